@@ -12,9 +12,9 @@ const layers = [
   "backup",
   "peers",
   "consensus",
-  "upkeep",
-  "depot",
-  "door",
+  "maintenance",
+  "service",
+  "api",
 ] as const;
 type Layer = (typeof layers)[number];
 
@@ -36,9 +36,9 @@ const also: Partial<Record<Layer, readonly Restriction[]>> = {
 
 /** Both protocols stand on what the door decides for every request, and neither knows the other. */
 const protocols = [
-  { files: ["node/door/*.ts", "node/door/headers/**"], regex: "^\\.{1,2}/(http|s3)/", of: "what both protocols share" },
-  { files: ["node/door/http/**"], regex: "^(\\.\\./)+s3/", of: "the HTTP API" },
-  { files: ["node/door/s3/**"], regex: "^(\\.\\./)+http/", of: "S3" },
+  { files: ["node/api/*.ts", "node/api/headers/**"], regex: "^\\.{1,2}/(http|s3)/", of: "what both protocols share" },
+  { files: ["node/api/http/**"], regex: "^(\\.\\./)+s3/", of: "the HTTP API" },
+  { files: ["node/api/s3/**"], regex: "^(\\.\\./)+http/", of: "S3" },
 ];
 
 interface Restriction {
@@ -49,7 +49,7 @@ interface Restriction {
 
 /** Outside node/, the door alone knows the wire types it shares with clients. Packages that one folder has to itself. LevelDB is narrower still: test/tidy.test.ts allows one file. */
 const ownedPackages: Readonly<Record<string, readonly Layer[]>> = {
-  express: ["door"],
+  express: ["api"],
   level: ["storage"],
 };
 
@@ -58,7 +58,7 @@ function restrictionsOf(layer: Layer): Restriction[] {
   const foreign = Object.entries(ownedPackages).filter(([, owners]) => !owners.includes(layer));
   return [
     {
-      regex: `^(\\.\\./)+(${[...above, ...(layer === "door" ? [] : ["client"]), "cli", "scripts", "test", "bench"].join("|")})/`,
+      regex: `^(\\.\\./)+(${[...above, ...(layer === "api" ? [] : ["client"]), "cli", "scripts", "test", "bench"].join("|")})/`,
       message: `${layer} imports only from the layers below it: ${layers.slice(0, layers.indexOf(layer)).join(", ")}.`,
     },
     {
@@ -164,7 +164,7 @@ export default defineConfig({
       rules: { "no-restricted-imports": ["error", { patterns: restrictionsOf(layer) }] as ["error", object] },
     })),
     ...protocols.map(({ files, regex, of }) => {
-      const patterns = [...restrictionsOf("door"), { regex, message: `${of} knows nothing of the other protocol.` }];
+      const patterns = [...restrictionsOf("api"), { regex, message: `${of} knows nothing of the other protocol.` }];
       return { files, rules: { "no-restricted-imports": ["error", { patterns }] as ["error", object] } };
     }),
   ],

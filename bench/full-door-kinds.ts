@@ -1,6 +1,6 @@
 import { request } from "undici";
 import { basicAuth, type Credentials } from "../cli/local/cluster-api.ts";
-import { signRequest } from "../test/s3/support/sign-request.ts";
+import { signRequest } from "../test/api/s3/support/sign-request.ts";
 
 const mib = 2 ** 20;
 /** Each owner has a bucket with an object of 8 MiB and an unfinished upload in parts before the measurement. */

@@ -9,7 +9,7 @@
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { inParallel } from "../node/storage/blobs/parallel.ts";
+import { inParallel } from "../node/storage/blobs/in-parallel.ts";
 import type { ApiClient } from "../test/support/api-client.ts";
 import { Cluster } from "../test/support/cluster.ts";
 import { cpuSecondsOf } from "../test/support/process-facts.ts";

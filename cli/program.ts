@@ -2,8 +2,8 @@ import { styleText } from "node:util";
 import { Command } from "commander";
 import type { CheckOptions } from "./node/check-config.ts";
 import type { BackupOptions, NodeSelection, RestoreOptions } from "./node/commands.ts";
-import { exitWithError } from "./node/ending.ts";
-import { withOptionRules } from "./option-rules.ts";
+import { exitWithError } from "./node/exit-with-error.ts";
+import { withOptionRules } from "./options/option-rules.ts";
 
 /** Those that a node's machine runs; all others speak to nodes. */
 const nodeCommands = ["serve", "check-config", "backup", "restore"];

@@ -8,20 +8,20 @@ import {
   type Retry,
   type Together,
 } from "../client/index.ts";
-import { trustCaCertificates } from "./authority.ts";
-import { CommandError } from "./command-error.ts";
-import { forceExit } from "./end-at-once.ts";
-import { onExitSignal } from "./end-signals.ts";
-import { type ExitReason, exitCodes } from "./exit-codes.ts";
-import { type Failure, toFailure } from "./failure.ts";
-import { type ProfileSelection, resolveProfile } from "./identity.ts";
-import { addJoinedNodes, pruneRemovedNodes } from "./other-nodes.ts";
-import { Output } from "./output.ts";
-import { PausedUploads } from "./paused-uploads.ts";
-import { type Profile, Profiles } from "./profiles.ts";
-import { RateLimit } from "./rate-limit.ts";
-import { UnreachableNodes } from "./silent-nodes.ts";
+import { CommandError } from "./errors/command-error.ts";
+import { type ExitReason, exitCodes } from "./errors/exit-codes.ts";
+import { type Failure, toFailure } from "./errors/failure.ts";
+import { Output } from "./output/output.ts";
+import { onExitSignal } from "./process/exit-signals.ts";
+import { forceExit } from "./process/force-exit.ts";
+import { trustCaCertificates } from "./profile/certificate-authority.ts";
+import { addJoinedNodes, pruneRemovedNodes } from "./profile/node-discovery.ts";
+import { type Profile, Profiles } from "./profile/profiles.ts";
+import { type ProfileSelection, resolveProfile } from "./profile/resolve-profile.ts";
+import { UnreachableNodes } from "./profile/unreachable-nodes.ts";
 import { textsFor } from "./texts/texts.ts";
+import { RateLimit } from "./transfer/rate-limit.ts";
+import { PausedUploads } from "./upload/paused-uploads.ts";
 
 /** What every command that speaks to a cluster takes. */
 export interface CommonOptions extends ProfileSelection {

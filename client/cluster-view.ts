@@ -1,6 +1,6 @@
-import { clusterStatus, traffic, unsafeFilePage, whatIf } from "./answers.ts";
-import { type ClusterEvent, followCluster } from "./cluster-events.ts";
-import type { Abortable, Connection } from "./connection.ts";
+import type { Abortable, Connection } from "./connection/connection.ts";
+import { clusterStatus, traffic, unsafeFilePage, whatIf } from "./connection/response-checks.ts";
+import { type ClusterEvent, followCluster } from "./operations/cluster-events.ts";
 import type { WhatIfJson } from "./what-if-wire.ts";
 import type { ClusterStatusJson, ClusterTrafficJson, UnsafeFileJson, UnsafeFilePage } from "./wire.ts";
 

@@ -1,3 +1,23 @@
+import { basic, bearer, rangeHeader } from "./base/headers.ts";
+import { encodeName } from "./base/names.ts";
+import { runtimeModule } from "./base/runtime-module.ts";
+import type { Source } from "./base/source.ts";
+import {
+  BatchChanges,
+  type EditOptions,
+  type EditResult,
+  type FileToEdit,
+  type FileToRemove,
+  type MoveOptions,
+  type RemovalResult,
+} from "./batch/batch-changes.ts";
+import { type FileToGet, type GetResult, getMany } from "./batch/batch-gets.ts";
+import { BatchPuts, type PutManyOptions, type PutResult } from "./batch/batch-puts.ts";
+import { Together } from "./batch/batching-client.ts";
+import type { Many } from "./batch/in-batches.ts";
+import type { FileToPut } from "./batch/upload-archive.ts";
+import { ClusterView } from "./cluster-view.ts";
+import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
 import {
   account,
   clientKeys,
@@ -10,41 +30,21 @@ import {
   recordPage,
   requireFile,
   usagePage,
-} from "./answers.ts";
-import { type ArchiveOptions, openArchive } from "./archive.ts";
-import { ClusterView } from "./cluster-view.ts";
-import { type Abortable, Connection, type ConnectionOptions } from "./connection.ts";
-import { type CopyOptions, copyFile } from "./copy.ts";
-import { depositInOneRequest, type PutOptions, recordPath } from "./deposit.ts";
-import { ResumableUpload } from "./deposit-in-parts.ts";
+} from "./connection/response-checks.ts";
+import { type ArchiveOptions, openArchive } from "./download/archive.ts";
+import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
 import { DepositoProblem } from "./errors.ts";
-import { basic, bearer, rangeHeader } from "./header-fields.ts";
-import { type CommonPrefix, sortedEntries } from "./listing.ts";
-import type { FileToPut } from "./many/archive-of.ts";
-import {
-  BatchChanges,
-  type EditOptions,
-  type EditResult,
-  type FileToEdit,
-  type FileToRemove,
-  type MoveOptions,
-  type RemovalResult,
-} from "./many/change-many.ts";
-import { type FileToGet, type GetResult, getMany } from "./many/get-many.ts";
-import type { Many } from "./many/in-groups.ts";
-import { BatchPuts, type PutManyOptions, type PutResult } from "./many/put-many.ts";
-import { Together } from "./many/together.ts";
-import { encodeName } from "./names.ts";
-import { withHealth } from "./older-records.ts";
-import type { PublicFolderJson, Publishing } from "./public-folders.ts";
-import { filePath, type GetOptions, Retrieval } from "./retrieval.ts";
-import { Rules } from "./rules.ts";
-import { runtimeModule } from "./runtime.ts";
-import { UploadSource } from "./sent-source.ts";
-import { shareLink } from "./share-link.ts";
-import type { Source } from "./source.ts";
-import { sumUsagePages, type Usage } from "./usage.ts";
-import { Versions } from "./versions.ts";
+import { type CopyOptions, copyFile } from "./operations/copy.ts";
+import { withHealth } from "./operations/legacy-records.ts";
+import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
+import { Rules } from "./operations/rules.ts";
+import { shareLink } from "./operations/share-link.ts";
+import { sumUsagePages, type Usage } from "./operations/usage.ts";
+import { Versions } from "./operations/versions.ts";
+import type { PublicFolderJson, Publishing } from "./publish-wire.ts";
+import { depositInOneRequest, type PutOptions, recordPath } from "./upload/deposit.ts";
+import { ResumableUpload } from "./upload/resumable-upload.ts";
+import { UploadSource } from "./upload/upload-source.ts";
 import type {
   ClientAccount,
   ClientKey,

@@ -1,7 +1,15 @@
-import { account, clientPage, clientRemoval, clusterLevel, leadership, membership, newSecret } from "./answers.ts";
+import { bearer } from "./base/headers.ts";
 import { ClusterView, paginateFiles } from "./cluster-view.ts";
-import { type Abortable, Connection, type ConnectionOptions } from "./connection.ts";
-import { bearer } from "./header-fields.ts";
+import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
+import {
+  account,
+  clientPage,
+  clientRemoval,
+  clusterLevel,
+  leadership,
+  membership,
+  newSecret,
+} from "./connection/response-checks.ts";
 import type {
   AddNodeRequest,
   ClientEdit,

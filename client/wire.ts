@@ -142,7 +142,7 @@ function inMilliseconds(text: string): string {
   return Number.isNaN(time.getTime()) ? text : time.toISOString();
 }
 
-/** What a client may say of a file; `file-terms.ts` has the header field of each. */
+/** What a client may say of a file; `file-metadata.ts` has the header field of each. */
 export const fileMetadata = {
   replicas: z
     .int("must be a whole number")

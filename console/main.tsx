@@ -6,9 +6,9 @@ import "./style/cluster.css";
 import "./style/files.css";
 import "./style/access.css";
 import { render } from "preact";
-import { App } from "./frame/frame.tsx";
+import { App } from "./layout/app.tsx";
 import { followCluster } from "./state/cluster.ts";
-import { removeOldDownloads } from "./state/download.ts";
+import { removeOldDownloads } from "./state/transfers/downloads.ts";
 
 // Where the console begins: one page, which follows the cluster as long as it is open.
 followCluster();

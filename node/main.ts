@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-import { isNodeTooOld, reexecOnBundledNode } from "./own-node.ts";
-import { setV8Flags } from "./rare-code.ts";
+import { isNodeTooOld, reexecOnBundledNode } from "./process/reexec.ts";
+import { setV8Flags } from "./process/v8-flags.ts";
 
 // What else is needed is imported after this check, because an older Node cannot load it.
 if (isNodeTooOld()) reexecOnBundledNode();
@@ -9,7 +9,7 @@ else {
   if (command === "serve") setV8Flags();
   // So many files are synced side by side. Once the first file was touched, it is too late to say so.
   if (command === "get" || command === "sync") process.env["UV_THREADPOOL_SIZE"] ??= "16";
-  const { useCompileCache } = await import("../cli/compiled-code.ts");
+  const { useCompileCache } = await import("../cli/process/compile-cache.ts");
   useCompileCache();
 
   if (command === undefined && process.stdin.isTTY && process.stdout.isTTY) {

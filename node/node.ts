@@ -6,30 +6,34 @@
  * Everything is released in the opposite order.
  */
 
-import { advertisedAddress, listenAddress } from "./addresses.ts";
-import { waitForAbort } from "./base/aborting.ts";
+import { AuditLog } from "./api/observability/audit-log.ts";
+import { HttpMetrics } from "./api/observability/http-metrics.ts";
+import { createAdmissionControl, defaultApiLimits } from "./api/options.ts";
 import { DepositoError, hasCode } from "./base/errors.ts";
+import { waitForAbort } from "./base/flow/abort.ts";
 import { newIncarnation, staged } from "./base/ids.ts";
 import { invariant } from "./base/invariant.ts";
-import { bootstrap, describeSelf, identityOf } from "./begin.ts";
-import { readMeta } from "./catalog/apply.ts";
-import { readLevel } from "./catalog/tables.ts";
-import { CertificateWatcher, registerCertificateMetrics } from "./certificate-watch.ts";
-import { startupWarnings } from "./config.ts";
-import { BackupSource } from "./consensus/backup-source.ts";
-import type { CatalogReplacement } from "./consensus/catalog-fetch.ts";
-import { MemberDirectory } from "./consensus/member-directory.ts";
-import { createService } from "./depot/depot.ts";
-import { RequestLatencies } from "./depot/door-tally.ts";
-import { endpointOf } from "./depot/node-doors.ts";
-import { SealedCursors } from "./depot/sealed-places.ts";
-import { SealedSecrets } from "./depot/sealed-secrets.ts";
-import { TrafficHistory } from "./depot/traffic-history.ts";
-import { AuditLog } from "./door/audit-log.ts";
-import { createAdmissionControl, defaultApiLimits } from "./door/context.ts";
-import { HttpMetrics } from "./door/http-metrics.ts";
-import { type ClusterParticipation, joinCluster } from "./group.ts";
-import type { CloseServer } from "./network.ts";
+import { readMeta } from "./catalog/apply/apply.ts";
+import { readLevel } from "./catalog/tables/read-rows.ts";
+import { CertificateWatcher, registerCertificateMetrics } from "./config/certificate-watcher.ts";
+import { startupWarnings } from "./config/config.ts";
+import { advertisedAddress, listenAddress } from "./config/port-settings.ts";
+import { MemberDirectory } from "./consensus/membership/member-directory.ts";
+import { BackupSource } from "./consensus/snapshot/backup-source.ts";
+import type { CatalogReplacement } from "./consensus/snapshot/catalog-fetch.ts";
+import { ClientTraffic } from "./maintenance/client-traffic.ts";
+import { BlobHolder } from "./maintenance/disk/blob-holder.ts";
+import { FreeSpaceMonitor } from "./maintenance/disk/free-space-monitor.ts";
+import type { PeerClient } from "./peers/types.ts";
+import { SealedCursors } from "./service/access/sealed-cursors.ts";
+import { SealedSecrets } from "./service/access/sealed-secrets.ts";
+import { endpointOf } from "./service/cluster/node-endpoint.ts";
+import { RequestLatencies } from "./service/cluster/request-latencies.ts";
+import { TrafficHistory } from "./service/cluster/traffic-history.ts";
+import { createService } from "./service/create-service.ts";
+import { bootstrap, describeSelf, identityOf } from "./startup/bootstrap.ts";
+import { type ClusterParticipation, joinCluster } from "./startup/join-cluster.ts";
+import type { CloseServer } from "./startup/network.ts";
 import {
   type CarryOver,
   type LateBindings,
@@ -37,18 +41,14 @@ import {
   type NodeContext,
   type NodeOptions,
   secretsOf,
-} from "./node-context.ts";
-import { openStores } from "./open-stores.ts";
-import type { PeerClient } from "./peers/types.ts";
+} from "./startup/node-context.ts";
+import { openStores } from "./startup/open-stores.ts";
 import { openBlobStore } from "./storage/blobs/blob-store.ts";
 import { openDataDirectory } from "./storage/data-directory.ts";
-import { layoutOf } from "./storage/layout.ts";
-import { openScrubProgressFile } from "./storage/scrub-file.ts";
+import { layoutOf } from "./storage/disk/layout.ts";
+import { openScrubProgressFile } from "./storage/scrub-progress-file.ts";
 import type { DataDirectory } from "./storage/types.ts";
-import { UploadStore } from "./storage/uploads/upload-files.ts";
-import { ClientTraffic } from "./upkeep/client-traffic.ts";
-import { BlobHolder } from "./upkeep/disk/blob-holder.ts";
-import { FreeSpaceMonitor } from "./upkeep/disk/free-space.ts";
+import { UploadStore } from "./storage/uploads/upload-store.ts";
 
 const leaderTransferMs = 2000;
 const drainRequestsMs = 10_000;

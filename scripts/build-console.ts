@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, type InlineConfig, type Plugin } from "vite";
 
-// The console, the page that every node serves: console/ becomes console/page/, plain files for node/console-page.ts.
+// The console, the page that every node serves: console/ becomes console/page/, plain files for node/startup/console-page.ts.
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const folder = join(root, "console");

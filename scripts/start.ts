@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { planCluster } from "../cli/local/cluster-file.ts";
 import { isExpectedError, runInForeground } from "../cli/local/foreground.ts";
-import { firstStepsText } from "../cli/local/start-text.ts";
+import { firstStepsText } from "../cli/local/startup-text.ts";
 import { readOptions, wholeNumber } from "./options.ts";
 
 // npm start: a cluster on this machine, in the foreground.

@@ -111,18 +111,18 @@ test("Tidy: a switch over the type of a union has no default, so that a new memb
   assert.deepEqual(defaults, []);
 });
 
-test("Tidy: only node/storage/system/level-database.ts opens LevelDB", () => {
+test("Tidy: only node/storage/system/leveldb-database.ts opens LevelDB", () => {
   const opener = /from "(level|classic-level|abstract-level)"|import\("(level|classic-level)"\)/;
   const isTypeOnly = /: import type /;
   assert.deepEqual(
-    findings(opener, (path) => path.startsWith("node/") && path !== "node/storage/system/level-database.ts").filter(
+    findings(opener, (path) => path.startsWith("node/") && path !== "node/storage/system/leveldb-database.ts").filter(
       (line) => !isTypeOnly.test(line),
     ),
     [],
   );
 });
 
-test("Tidy: only node/storage/system/ touches files, node/settings-file.ts what people write, and two others the package's own", () => {
+test("Tidy: only node/storage/system/ touches files, node/config/settings-file.ts what people write, and two others the package's own", () => {
   const files = /from "(node:)?fs(\/promises)?"/;
   assert.deepEqual(
     findings(
@@ -163,7 +163,7 @@ test("Tidy: the depot proposes through `propose.ts`, which feeds the audit log, 
   const others =
     /^node\/depot\/(propose|many\/batch-orders|order-once|clients|client-terms|members|key-uses|seal-anew|signers)\.ts$/;
   assert.deepEqual(
-    findings(/\.propose(?:All)?\(/, (path) => path.startsWith("node/depot/") && !others.test(path)),
+    findings(/\.propose(?:All)?\(/, (path) => path.startsWith("node/service/") && !others.test(path)),
     [],
   );
 });

@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import { text } from "node:stream/consumers";
 import { crc32 } from "node:zlib";
-import { unsignedPayload } from "../../node/door/s3/signature.ts";
-import { signRequest } from "../../test/s3/support/sign-request.ts";
+import { unsignedPayload } from "../../node/api/s3/auth/signature-v4.ts";
+import { signRequest } from "../../test/api/s3/support/sign-request.ts";
 import { type Part, pageLimit, requestOf, type System } from "./system.ts";
 
 export interface S3Access {

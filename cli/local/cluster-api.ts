@@ -1,4 +1,4 @@
-import { basic as basicField } from "../../client/header-fields.ts";
+import { basic as basicField } from "../../client/base/headers.ts";
 import { type ClientOptions, type ClusterStatusJson, DepositoClient, OperatorClient } from "../../client/index.ts";
 import type { Secrets } from "./cluster-file.ts";
 

@@ -2,12 +2,12 @@ import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { createServer } from "node:net";
 import { join, resolve } from "node:path";
-import { listenAddress } from "../../node/addresses.ts";
+import { encodeSecret } from "../../node/base/encode-secret.ts";
 import { DepositoError } from "../../node/base/errors.ts";
-import { encodeSecret } from "../../node/base/secret-text.ts";
-import { loadConfig, type NodeConfig } from "../../node/config.ts";
-import { readEnvironmentFile, readJsonFile } from "../../node/settings-file.ts";
-import { writePrivateFile } from "../private-file.ts";
+import { loadConfig, type NodeConfig } from "../../node/config/config.ts";
+import { listenAddress } from "../../node/config/port-settings.ts";
+import { readEnvironmentFile, readJsonFile } from "../../node/config/settings-file.ts";
+import { writePrivateFile } from "../profile/private-file.ts";
 
 /** A node as the configuration file names it. */
 export type ClusterNode = Omit<NodeConfig, "id"> & { readonly id: string };

@@ -1,11 +1,11 @@
 import { createInterface } from "node:readline";
 import { DepositoError } from "../../node/base/errors.ts";
-import { onExitSignal } from "../end-signals.ts";
+import { onExitSignal } from "../process/exit-signals.ts";
 import type { Credentials } from "./cluster-api.ts";
 import type { ClusterPlan } from "./cluster-file.ts";
 import { exitText, type NodeProcess } from "./cluster-process.ts";
 import { RunningCluster, StartError } from "./running-cluster.ts";
-import { nodeExitedText, nodesText, nonMemberText, type StartedCluster, serveCommand } from "./start-text.ts";
+import { nodeExitedText, nodesText, nonMemberText, type StartedCluster, serveCommand } from "./startup-text.ts";
 
 // A cluster on this machine, in the foreground: what `npm start` and `deposito dev` do.
 //

@@ -1,15 +1,15 @@
 import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, posix } from "node:path";
-import { depositFile } from "../deposit-file.ts";
-import { sizeText } from "../format.ts";
-import { withRecords } from "../known-files.ts";
-import { hashFile } from "../local-files.ts";
-import { localPath } from "../local-name.ts";
-import { presentReplicas, replicasText, waitForReplicas } from "../replicas.ts";
-import { retrieveFile } from "../retrieve-file.ts";
+import { retrieveFile } from "../download/retrieve-file.ts";
+import { hashFile } from "../fs/local-files.ts";
+import { localPath } from "../fs/local-path.ts";
+import { sizeText } from "../output/format.ts";
+import { presentReplicas, replicasText, waitForReplicas } from "../remote/replica-status.ts";
 import type { Session } from "../session.ts";
-import { parseTypedPath } from "./typed-path.ts";
+import { depositFile } from "../upload/deposit-file.ts";
+import { withRecords } from "../upload/remote-records.ts";
+import { parseTypedPath } from "./parse-path.ts";
 
 // The actions of a client in the menu. Each asks for what it needs, and prints the result.
 

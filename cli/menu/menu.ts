@@ -1,12 +1,12 @@
 import { join } from "node:path";
-import { apiUrl } from "../api-url.ts";
-import { CommandError } from "../command-error.ts";
+import { CommandError } from "../errors/command-error.ts";
 import { isPortFree, planCluster } from "../local/cluster-file.ts";
 import { isExpectedError } from "../local/foreground.ts";
 import { RunningCluster } from "../local/running-cluster.ts";
-import { dataFolder } from "../own-folders.ts";
+import { apiUrl } from "../profile/api-url.ts";
+import { dataFolder } from "../profile/app-folders.ts";
 import { inSession, type Session } from "../session.ts";
-import { runClientMenu } from "./client.ts";
+import { runClientMenu } from "./client-menu.ts";
 
 /** The menu of `deposito` without a command. */
 export async function openMenu(): Promise<void> {

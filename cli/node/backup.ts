@@ -5,22 +5,22 @@
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { Agent, request } from "undici";
-import { isTlsError, networkError } from "../../client/failures.ts";
+import { isTlsError, networkError } from "../../client/connection/classify-error.ts";
 import { type BackupHeader } from "../../node/backup/format.ts";
 import { withLogTail } from "../../node/backup/log-tail.ts";
 import { readBackup } from "../../node/backup/read.ts";
 import { writeBackup } from "../../node/backup/write.ts";
 import { DepositoError } from "../../node/base/errors.ts";
-import type { Logger } from "../../node/base/logger.ts";
-import { readMeta } from "../../node/catalog/apply.ts";
-import type { NodeConfig } from "../../node/config.ts";
-import { readPemFile } from "../../node/settings-file.ts";
+import type { Logger } from "../../node/base/telemetry/logger.ts";
+import { readMeta } from "../../node/catalog/apply/apply.ts";
+import type { NodeConfig } from "../../node/config/config.ts";
+import { readPemFile } from "../../node/config/settings-file.ts";
+import { migrateCatalogFormat } from "../../node/storage/catalog/format-migration.ts";
 import { openDataDirectory } from "../../node/storage/data-directory.ts";
-import { migrateCatalogFormat } from "../../node/storage/format-change.ts";
+import { replaceFile } from "../../node/storage/system/atomic-file.ts";
 import { chownToDirectoryOwner } from "../../node/storage/system/directory-owner.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
-import { replaceFile } from "../../node/storage/system/whole-file.ts";
-import { apiUrl } from "../api-url.ts";
+import { apiUrl } from "../profile/api-url.ts";
 
 export interface BackupOptions {
   readonly self: NodeConfig;

@@ -1,15 +1,21 @@
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import { advertisedAddress, listenAddress, type PortSettings } from "../../node/addresses.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
 import { DepositoError } from "../../node/base/errors.ts";
-import { createLogger } from "../../node/base/logger.ts";
-import { type CertificateFiles, readCertificate } from "../../node/certificate.ts";
-import { type Config, type NodeConfig, readConfig, secretVariables, startupWarnings } from "../../node/config.ts";
-import { isLoopback } from "../../node/peers/encryption.ts";
-import { readEnvironmentFile } from "../../node/settings-file.ts";
-import { durationText, sizeText } from "../format.ts";
-import { shellQuote } from "../shell-word.ts";
+import { createLogger } from "../../node/base/telemetry/logger.ts";
+import { type CertificateFiles, readCertificate } from "../../node/config/certificate.ts";
+import {
+  type Config,
+  type NodeConfig,
+  readConfig,
+  secretVariables,
+  startupWarnings,
+} from "../../node/config/config.ts";
+import { advertisedAddress, listenAddress, type PortSettings } from "../../node/config/port-settings.ts";
+import { readEnvironmentFile } from "../../node/config/settings-file.ts";
+import { isLoopback } from "../../node/peers/transport/encryption.ts";
+import { durationText, sizeText } from "../output/format.ts";
+import { shellQuote } from "../output/shell-quote.ts";
 
 export interface CheckOptions {
   readonly config: string;

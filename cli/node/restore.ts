@@ -2,13 +2,13 @@ import { type BackupHeader, backupId } from "../../node/backup/format.ts";
 import { readBackup } from "../../node/backup/read.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { newIncarnation } from "../../node/base/ids.ts";
-import type { Logger } from "../../node/base/logger.ts";
-import { readMeta } from "../../node/catalog/apply.ts";
-import type { NodeConfig } from "../../node/config.ts";
-import { restoreDirectory } from "../../node/storage/restored-directory.ts";
+import type { Logger } from "../../node/base/telemetry/logger.ts";
+import { readMeta } from "../../node/catalog/apply/apply.ts";
+import type { NodeConfig } from "../../node/config/config.ts";
+import { restoreDirectory } from "../../node/storage/restore-directory.ts";
+import { streamFile } from "../../node/storage/system/atomic-file.ts";
 import { chownToDirectoryOwner, firstMissingAncestor } from "../../node/storage/system/directory-owner.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
-import { streamFile } from "../../node/storage/system/whole-file.ts";
 
 export interface RestoreCommandOptions {
   readonly self: NodeConfig;

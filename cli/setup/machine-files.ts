@@ -1,7 +1,7 @@
 import { version } from "../../node/base/version.ts";
 import { type ClusterFile, keepVersionsDays, newSecrets } from "../local/cluster-file.ts";
 import { composeFile } from "./compose-file.ts";
-import type { ServiceManager } from "./starters.ts";
+import type { ServiceManager } from "./service-managers.ts";
 import { systemdUnit, unitName } from "./systemd-unit.ts";
 
 /** The ports of every node: for clients, for S3 programs, and for the other nodes. */

@@ -1,8 +1,8 @@
 import { version } from "../../node/base/version.ts";
-import { apiUrl } from "../api-url.ts";
+import { apiUrl } from "../profile/api-url.ts";
 import type { Texts } from "../texts/texts.ts";
 import { type GeneratedFile, nodeId, ports, type Setup } from "./machine-files.ts";
-import type { ServiceManager } from "./starters.ts";
+import type { ServiceManager } from "./service-managers.ts";
 import { unitName } from "./systemd-unit.ts";
 
 /** How the nodes are started with each. */

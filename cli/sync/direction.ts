@@ -1,5 +1,5 @@
-import type { TransferProgress } from "../progress.ts";
-import type { SyncPair } from "./side-files.ts";
+import type { TransferProgress } from "../output/progress.ts";
+import type { SyncPair } from "./list-files.ts";
 
 /** What a sync did to a file. `same`: its bytes and its replica count, though its time or permissions may have been updated. */
 export type SyncOutcome = "copied" | "recounted" | "same";

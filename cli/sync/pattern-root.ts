@@ -1,9 +1,9 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
-import { realPathOf } from "../download-target.ts";
-import { homeFolder } from "../own-folders.ts";
-import type { PatternRoot } from "./excluding.ts";
-import type { SyncRoots } from "./sides.ts";
+import { realPathOf } from "../download/download-target.ts";
+import { homeFolder } from "../profile/app-folders.ts";
+import type { PatternRoot } from "./exclude-patterns.ts";
+import type { SyncRoots } from "./sync-roots.ts";
 
 /**
  * Recognizes the synced folder at the beginning of a pattern: by its prefix in the cluster, or by any path that leads to it here.

@@ -1,4 +1,4 @@
-import { stateLabels } from "../../client/state-words.ts";
+import { stateLabels } from "../../client/display/state-labels.ts";
 
 const untrusted = "its certificate is not trusted here: --ca names a file with that of its authority";
 

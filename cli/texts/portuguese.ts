@@ -1,4 +1,4 @@
-import { stateLabels } from "../../client/state-words.ts";
+import { stateLabels } from "../../client/display/state-labels.ts";
 import type { Texts } from "./english.ts";
 
 const untrusted = "o certificado dele não é confiável aqui: --ca indica um arquivo com o da autoridade dele";

@@ -1,4 +1,4 @@
-import { sha256Of } from "../sha256.ts";
+import { sha256Of } from "../base/sha256.ts";
 import { recordPrefix, recordsSha256Keyword } from "./digests.ts";
 import { TarError } from "./error.ts";
 import { type TarText, textOf } from "./read-header.ts";

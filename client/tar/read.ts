@@ -1,6 +1,6 @@
+import { detectFormat, signatureBytes } from "./detect-format.ts";
 import { TarError } from "./error.ts";
 import { blockBytes, checksumOf, fields, paddingOf, type TarHeader } from "./format.ts";
-import { detectFormat, signatureBytes } from "./other-formats.ts";
 import { PaxRecords } from "./pax-records.ts";
 import { kindOf, nameIn, numberOf, readNumber, untilNul } from "./read-header.ts";
 

@@ -1,4 +1,4 @@
-import { sha256Of } from "../sha256.ts";
+import { sha256Of } from "../base/sha256.ts";
 import { recordsSha256Keyword, sha256Keyword } from "./digests.ts";
 import { blockBytes, fields, isFolder, paddingOf, type TarHeader } from "./format.ts";
 

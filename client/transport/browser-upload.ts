@@ -1,4 +1,4 @@
-import { toReadableStream } from "../source.ts";
+import { toReadableStream } from "../base/source.ts";
 import type { OutgoingRequest, StreamedBody } from "./request.ts";
 
 /** The part of a browser's `XMLHttpRequest` that is used here. */

@@ -1,4 +1,4 @@
-import { toReadableStream } from "../source.ts";
+import { toReadableStream } from "../base/source.ts";
 import { isStreamed, type OutgoingRequest, type StreamedBody, type Transport } from "./request.ts";
 
 /** By `fetch`, the runtime's own or another. */

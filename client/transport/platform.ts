@@ -1,4 +1,4 @@
-import { runtimeModule } from "../runtime.ts";
+import { runtimeModule } from "../base/runtime-module.ts";
 import { Browser, uploadByBrowser } from "./browser-upload.ts";
 import { fetchTransport } from "./fetch.ts";
 import { type NodeHttp, NodeUpload, sendBytes } from "./node-upload.ts";

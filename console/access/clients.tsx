@@ -1,11 +1,11 @@
 import { useState } from "preact/hooks";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClientEntry, OperatorClient } from "../../client/index.ts";
-import { escapeUnprintable } from "../../client/unseen-marks.ts";
+import { ActionTable } from "../components/action-table.tsx";
+import { useAction, useQuery } from "../components/async-hooks.ts";
+import { Confirm } from "../components/dialog.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
 import { ago, bytes, count } from "../format.ts";
-import { useAction, useQuery } from "../parts/asking.ts";
-import { Confirm } from "../parts/dialog.tsx";
-import { ErrorMessage } from "../parts/problem-note.tsx";
-import { ActionTable } from "../parts/titled-table.tsx";
 import { text } from "../text/text.ts";
 
 const maxShown = 500;

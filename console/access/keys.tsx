@@ -1,15 +1,15 @@
 import { useState } from "preact/hooks";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClientKey, DepositoClient, MadeKey } from "../../client/index.ts";
-import { escapeUnprintable } from "../../client/unseen-marks.ts";
+import { ActionTable } from "../components/action-table.tsx";
+import { useQuery } from "../components/async-hooks.ts";
+import { Confirm } from "../components/dialog.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { Time } from "../components/time.tsx";
 import { ago } from "../format.ts";
-import { useQuery } from "../parts/asking.ts";
-import { Confirm } from "../parts/dialog.tsx";
-import { ErrorMessage } from "../parts/problem-note.tsx";
-import { Time } from "../parts/time.tsx";
-import { ActionTable } from "../parts/titled-table.tsx";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
-import { CreateKeyDialog, NewSecretDialog } from "./make-key.tsx";
+import { CreateKeyDialog, NewSecretDialog } from "./create-key-dialog.tsx";
 
 /** The client's further keys: what each may do, a new one, and the end of one. */
 export function Keys({ client }: { readonly client: DepositoClient }) {

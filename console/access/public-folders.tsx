@@ -1,9 +1,9 @@
 import { useState } from "preact/hooks";
-import { escapeUnprintable } from "../../client/unseen-marks.ts";
-import { PublishDialog, PublishingProblem } from "../files/publish-dialog.tsx";
-import { useQuery } from "../parts/asking.ts";
-import { ActionTable } from "../parts/titled-table.tsx";
-import { publicFolders, readPublicFolders } from "../state/public-folders.ts";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { ActionTable } from "../components/action-table.tsx";
+import { useQuery } from "../components/async-hooks.ts";
+import { PublishDialog, PublishingProblem } from "../files/actions/publish-dialog.tsx";
+import { publicFolders, readPublicFolders } from "../state/files/public-folders.ts";
 import { filesLink } from "../state/route.ts";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";

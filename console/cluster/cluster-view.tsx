@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
-import { outdatedNodes } from "../../client/held-back.ts";
+import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { bytes, count, list } from "../format.ts";
 import { cluster, connection } from "../state/cluster.ts";

@@ -1,5 +1,5 @@
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClusterEvent } from "../../client/index.ts";
-import { escapeUnprintable } from "../../client/unseen-marks.ts";
 import { clockTime } from "../format.ts";
 import { type EventLogEntry, eventLog } from "../state/events.ts";
 import type { Text } from "../text/en.ts";

@@ -1,6 +1,6 @@
 import { useState } from "preact/hooks";
 import type { ClusterNodeJson, OperatorClient } from "../../client/index.ts";
-import { Confirm } from "../parts/dialog.tsx";
+import { Confirm } from "../components/dialog.tsx";
 import { refreshCluster } from "../state/cluster.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import type { ClusterStatusJson } from "../../client/index.ts";
-import { Confirm } from "../parts/dialog.tsx";
-import { fieldValue } from "../parts/form-fields.ts";
+import { Confirm } from "../components/dialog.tsx";
+import { fieldValue } from "../components/form-fields.ts";
 import { refreshCluster } from "../state/cluster.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";

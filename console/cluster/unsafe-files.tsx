@@ -1,10 +1,10 @@
 import { useEffect, useState } from "preact/hooks";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClusterStatusJson, UnsafeFileJson } from "../../client/index.ts";
-import { escapeUnprintable } from "../../client/unseen-marks.ts";
+import { useQuery } from "../components/async-hooks.ts";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { ReplicaMap } from "../components/replica-map.tsx";
 import { bytes } from "../format.ts";
-import { useQuery } from "../parts/asking.ts";
-import { ErrorMessage } from "../parts/problem-note.tsx";
-import { ReplicaMap } from "../parts/replica-map.tsx";
 import { filesLink } from "../state/route.ts";
 import { client, operator, owner } from "../state/session.ts";
 import { text } from "../text/text.ts";

@@ -1,9 +1,9 @@
 import { useState } from "preact/hooks";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClusterStatusJson, WhatIfJson } from "../../client/index.ts";
-import { escapeUnprintable } from "../../client/unseen-marks.ts";
+import { useQuery } from "../components/async-hooks.ts";
+import { ErrorMessage } from "../components/error-message.tsx";
 import { count } from "../format.ts";
-import { useQuery } from "../parts/asking.ts";
-import { ErrorMessage } from "../parts/problem-note.tsx";
 import { filesLink } from "../state/route.ts";
 import { statusClient } from "../state/session.ts";
 import { text } from "../text/text.ts";

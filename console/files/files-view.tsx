@@ -1,16 +1,16 @@
 import { useEffect, useState } from "preact/hooks";
 import type { RegisteredClient } from "../../client/index.ts";
-import { ClientForm, NewClient, RegisterForm } from "../frame/sign-in.tsx";
-import { followListing } from "../state/listing.ts";
-import { readPublicFolders } from "../state/public-folders.ts";
+import { ClientForm, NewClient, RegisterForm } from "../layout/sign-in.tsx";
+import { followListing } from "../state/files/listing.ts";
+import { readPublicFolders } from "../state/files/public-folders.ts";
+import { isViewing } from "../state/files/viewer.ts";
 import { route } from "../state/route.ts";
 import { client, owner } from "../state/session.ts";
-import { isViewing } from "../state/viewing.ts";
 import { text } from "../text/text.ts";
-import { FileDetails } from "./file-details.tsx";
-import { FileList } from "./file-list.tsx";
+import { FileDetails } from "./details/file-details.tsx";
+import { Viewer } from "./details/viewer.tsx";
+import { FileList } from "./list/file-list.tsx";
 import { Toolbar } from "./toolbar.tsx";
-import { Viewer } from "./viewer.tsx";
 
 /** A client's files: one folder, and beside it the selected file. */
 export function FilesView() {

@@ -1,14 +1,14 @@
 import { useRef, useState } from "preact/hooks";
-import { escapeUnprintable } from "../../client/unseen-marks.ts";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { maxReplicas } from "../state/cluster.ts";
-import { depositFiles, newFileReplicas } from "../state/deposits.ts";
-import { pickedFiles } from "../state/dropped-files.ts";
-import { search } from "../state/listing.ts";
-import { publicCoverage } from "../state/public-folders.ts";
+import { search } from "../state/files/listing.ts";
+import { publicCoverage } from "../state/files/public-folders.ts";
 import { filesLink } from "../state/route.ts";
+import { depositFiles, newFileReplicas } from "../state/transfers/deposits.ts";
+import { pickedFiles } from "../state/transfers/dropped-files.ts";
 import { text } from "../text/text.ts";
-import { DeletedFiles } from "./deleted-files.tsx";
-import { PublishDialog } from "./publish-dialog.tsx";
+import { DeletedFiles } from "./actions/deleted-files.tsx";
+import { PublishDialog } from "./actions/publish-dialog.tsx";
 
 /** The path of the folder, the filter, and the buttons for depositing. */
 export function Toolbar({ folder }: { readonly folder: string }) {

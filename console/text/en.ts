@@ -1,4 +1,4 @@
-import { stateLabels } from "../../client/state-words.ts";
+import { stateLabels } from "../../client/display/state-labels.ts";
 import { bytes, count } from "../format.ts";
 import { accessEn } from "./access-en.ts";
 import { filesEn } from "./files-en.ts";

@@ -1,4 +1,4 @@
-import { stateLabels } from "../../client/state-words.ts";
+import { stateLabels } from "../../client/display/state-labels.ts";
 import { bytes, count } from "../format.ts";
 import { accessPt } from "./access-pt.ts";
 import type { Text } from "./en.ts";

@@ -15,6 +15,7 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
 import { DepositoError } from "../base/errors.ts";
+import { idSchema } from "../base/id-schema.ts";
 import {
   type BackupId,
   type ClusterId,
@@ -25,8 +26,7 @@ import {
   term,
 } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
-import { idSchema } from "../base/parsed.ts";
-import type { CatalogTotals } from "../catalog/types.ts";
+import type { CatalogTotals } from "../catalog/model/types.ts";
 import type { LogPosition } from "../raft/types.ts";
 
 export const magic: Buffer = Buffer.from("deposito backup 1\n", "latin1");

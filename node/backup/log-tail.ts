@@ -1,9 +1,9 @@
 import { logIndex } from "../base/ids.ts";
-import { applyEntries, type CatalogMeta, readMeta } from "../catalog/apply.ts";
+import { applyEntries, type CatalogMeta, readMeta } from "../catalog/apply/apply.ts";
 import { CommandIndex } from "../catalog/journal/command-index.ts";
 import { commandRing } from "../catalog/journal/ring.ts";
-import { commandJournalRange, keyAfter, keyText } from "../catalog/keys.ts";
-import type { CatalogReader, Write } from "../catalog/types.ts";
+import type { CatalogReader, Write } from "../catalog/model/types.ts";
+import { commandJournalRange, keyAfter, keyText } from "../catalog/tables/keys.ts";
 import type { Entry } from "../raft/types.ts";
 import type { LogStore } from "../storage/types.ts";
 

@@ -1,9 +1,9 @@
 import { crc32 } from "node:zlib";
 import { hasCode } from "../base/errors.ts";
-import { DigestAccumulator, digestHex } from "../catalog/digest.ts";
-import { keyText, levelKey, membersKey, metaKey } from "../catalog/keys.ts";
-import { readMeta } from "../catalog/meta.ts";
-import { readLevel, readMembers } from "../catalog/tables.ts";
+import { DigestAccumulator, digestHex } from "../catalog/tables/digest.ts";
+import { keyText, levelKey, membersKey, metaKey } from "../catalog/tables/keys.ts";
+import { readMeta } from "../catalog/tables/meta.ts";
+import { readLevel, readMembers } from "../catalog/tables/read-rows.ts";
 import {
   type BackupHeader,
   checksumBytes,

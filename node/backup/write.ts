@@ -1,10 +1,10 @@
 import { crc32 } from "node:zlib";
-import { digestHex } from "../catalog/digest.ts";
-import { allRowsRange, keyAfter } from "../catalog/keys.ts";
-import { readMeta } from "../catalog/meta.ts";
-import { readMembers } from "../catalog/tables.ts";
-import { currentFileTotals } from "../catalog/totals.ts";
-import type { CatalogReader } from "../catalog/types.ts";
+import type { CatalogReader } from "../catalog/model/types.ts";
+import { digestHex } from "../catalog/tables/digest.ts";
+import { allRowsRange, keyAfter } from "../catalog/tables/keys.ts";
+import { readMeta } from "../catalog/tables/meta.ts";
+import { readMembers } from "../catalog/tables/read-rows.ts";
+import { currentFileTotals } from "../catalog/tables/totals.ts";
 import { type BackupHeader, type FrameKind, frameHeaderBytes, kindCode, magic } from "./format.ts";
 
 interface Row {

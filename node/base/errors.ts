@@ -1,7 +1,7 @@
 /** Every expected failure, by a stable code. */
 export type ErrorCode = ProblemCode | InternalCode;
 
-/** Codes that reach clients, as the slugs of problem documents; `node/door/http/problems.ts` has their status and title. */
+/** Codes that reach clients, as the slugs of problem documents; `node/api/http/problems/problems.ts` has their status and title. */
 export type ProblemCode =
   | "invalid-name"
   | "invalid-header"

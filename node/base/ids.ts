@@ -1,6 +1,6 @@
 import type { Brand } from "./brand.ts";
-import { type RandomSource, systemRandom } from "./chance.ts";
 import { invariant } from "./invariant.ts";
+import { type RandomSource, systemRandom } from "./random-source.ts";
 
 /** A node's name in the configuration: 1 to 32 of `a-z`, `0-9` and `-`, not starting with `-`. */
 export type NodeId = Brand<string, "NodeId">;

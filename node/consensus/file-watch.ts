@@ -1,11 +1,11 @@
 import type { ClientId } from "../base/ids.ts";
 import { Listeners } from "../base/listeners.ts";
-import { fileNameOffset } from "../catalog/key-space.ts";
-import { clientFilesKey, fileKey, keyText, parseFileKey } from "../catalog/keys.ts";
-import type { FileName } from "../catalog/names.ts";
-import type { ChangedRow } from "../catalog/overlay.ts";
-import { fileOfRow } from "../catalog/tables.ts";
-import type { FileRecord } from "../catalog/types.ts";
+import type { FileName } from "../catalog/model/names.ts";
+import type { FileRecord } from "../catalog/model/types.ts";
+import { fileNameOffset } from "../catalog/tables/key-space.ts";
+import { clientFilesKey, fileKey, keyText, parseFileKey } from "../catalog/tables/keys.ts";
+import type { ChangedRow } from "../catalog/tables/overlay.ts";
+import { fileOfRow } from "../catalog/tables/read-rows.ts";
 
 /** A record before and after an apply; undefined: there was, or is, no file of this name. */
 export interface FileChange {

@@ -1,11 +1,11 @@
-import { type Meter, type Metrics, meterOf } from "../base/metrics.ts";
-import type { ConsensusReport } from "../peers/status.ts";
+import { type Meter, type Metrics, meterOf } from "../base/telemetry/metrics.ts";
+import type { ConsensusReport } from "../peers/streams/node-status.ts";
 import type { SnapshotChunk } from "../peers/types.ts";
 import type { Leadership, RaftStatus } from "../raft/types.ts";
 import type { LogSize } from "../storage/types.ts";
 import type { QueueDepth } from "./queue-depth.ts";
 import { createElectionMetrics, registerRaftGauges } from "./raft-metrics.ts";
-import type { SnapshotTransfer } from "./snapshot-install.ts";
+import type { SnapshotTransfer } from "./snapshot/pull-snapshot.ts";
 
 /** What replication counts. */
 export interface ReplicationMetrics {

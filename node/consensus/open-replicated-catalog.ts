@@ -1,11 +1,11 @@
 import { term } from "../base/ids.ts";
-import { readMeta } from "../catalog/apply.ts";
-import { readLevel } from "../catalog/tables.ts";
+import { readMeta } from "../catalog/apply/apply.ts";
+import { readLevel } from "../catalog/tables/read-rows.ts";
 import { Raft } from "../raft/raft.ts";
 import type { RaftOptions } from "../raft/types.ts";
+import { readStartState } from "./log/start-state.ts";
 import type { ReplicatedCatalogOptions } from "./options.ts";
 import { ReplicatedCatalog } from "./replicated-catalog.ts";
-import { readStartState } from "./start-state.ts";
 
 /** Opens the replicated catalog on this node's stores; nothing moves before `start`. */
 export async function openReplicatedCatalog(options: ReplicatedCatalogOptions): Promise<ReplicatedCatalog> {

@@ -1,21 +1,21 @@
-import type { RandomSource } from "../base/chance.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Incarnation, NodeId } from "../base/ids.ts";
-import type { Logger } from "../base/logger.ts";
-import type { Metrics } from "../base/metrics.ts";
+import type { RandomSource } from "../base/random-source.ts";
 import type { RaftSettings } from "../base/settings.ts";
-import type { CatalogMeta } from "../catalog/apply.ts";
-import { commandWindowEntries } from "../catalog/limits.ts";
+import type { Logger } from "../base/telemetry/logger.ts";
+import type { Metrics } from "../base/telemetry/metrics.ts";
+import type { CatalogMeta } from "../catalog/apply/apply.ts";
+import { commandWindowEntries } from "../catalog/model/limits.ts";
 import type { PeerClient, PeerFrame } from "../peers/types.ts";
 import type { ConsensusCore, RaftOptions } from "../raft/types.ts";
 import type { CatalogStore, OpenedStores } from "../storage/types.ts";
-import type { AppliedBatch, Applier } from "./applier.ts";
-import type { ApplyLimits } from "./apply-queue.ts";
-import type { CatalogReplacement } from "./catalog-fetch.ts";
-import { checkpointEntries } from "./checkpoints.ts";
-import type { RetentionLimits } from "./log-retention.ts";
-import type { StartCounter } from "./own-start.ts";
-import { type ChunkLimits, defaultChunkLimits } from "./snapshot-source.ts";
+import type { AppliedBatch, Applier } from "./log/applier.ts";
+import type { ApplyLimits } from "./log/apply-queue.ts";
+import { checkpointEntries } from "./log/checkpoints.ts";
+import type { RetentionLimits } from "./log/log-retention.ts";
+import type { StartCounter } from "./membership/start-counter.ts";
+import type { CatalogReplacement } from "./snapshot/catalog-fetch.ts";
+import { type ChunkLimits, defaultChunkLimits } from "./snapshot/snapshot-server.ts";
 import type { Gossip } from "./types.ts";
 
 /** What a replicated catalog is made from. */

@@ -1,5 +1,5 @@
 import type { LogIndex, NodeId } from "../base/ids.ts";
-import type { Meter } from "../base/metrics.ts";
+import type { Meter } from "../base/telemetry/metrics.ts";
 import type { Leadership, ProgressStatus, RaftStatus, Role } from "../raft/types.ts";
 
 const roles: readonly Role[] = ["follower", "pre-candidate", "candidate", "leader"];

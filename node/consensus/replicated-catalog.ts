@@ -9,14 +9,14 @@ import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import type { CommandId, LogIndex, NodeId } from "../base/ids.ts";
 import { Listeners } from "../base/listeners.ts";
-import { isRecentCommand, readMeta } from "../catalog/apply.ts";
-import { validateProposals } from "../catalog/codec.ts";
-import { levelOfCommand } from "../catalog/command-layouts.ts";
-import { hasFeature } from "../catalog/level.ts";
-import { readLevel, readMembers } from "../catalog/tables.ts";
-import type { CatalogReader, CatalogTotals, MemberRecord, Outcome, TaskRow } from "../catalog/types.ts";
+import { isRecentCommand, readMeta } from "../catalog/apply/apply.ts";
+import { levelOfCommand } from "../catalog/commands/command-layouts.ts";
+import { validateProposals } from "../catalog/commands/proposal-codec.ts";
+import { hasFeature } from "../catalog/model/level.ts";
+import type { CatalogReader, CatalogTotals, MemberRecord, Outcome, TaskRow } from "../catalog/model/types.ts";
+import { readLevel, readMembers } from "../catalog/tables/read-rows.ts";
 import type { Roster } from "../peers/calls/hello.ts";
-import type { ConsensusReport } from "../peers/status.ts";
+import type { ConsensusReport } from "../peers/streams/node-status.ts";
 import type { PeerFrame } from "../peers/types.ts";
 import { isQuorum } from "../raft/quorum.ts";
 import type {
@@ -29,26 +29,26 @@ import type {
   RaftStatus,
 } from "../raft/types.ts";
 import type { CatalogStore } from "../storage/types.ts";
-import { clusterClock, withLaterTimestamps } from "./agreed-time.ts";
-import { type AppliedBatch, Applier } from "./applier.ts";
-import { CatalogComparison } from "./catalog-comparison.ts";
-import { CatalogFetch } from "./catalog-fetch.ts";
-import { type Checkpoint, Checkpoints } from "./checkpoints.ts";
-import { LeadershipHandover } from "./departure.ts";
-import { ConsensusDriver } from "./driver.ts";
+import { withDamageGuard } from "./catalog-damage-guard.ts";
+import { clusterClock, withLaterTimestamps } from "./cluster-clock.ts";
 import { FileWatch } from "./file-watch.ts";
-import { appliedByOthers, LogRetention, logDemandsOf } from "./log-retention.ts";
-import { MemberList, removedError } from "./member-list.ts";
-import { type AppliedMembership, LogMembership } from "./members-by-log.ts";
+import { type AppliedBatch, Applier } from "./log/applier.ts";
+import { CatalogComparison } from "./log/catalog-comparison.ts";
+import { type Checkpoint, Checkpoints } from "./log/checkpoints.ts";
+import { ConsensusDriver } from "./log/driver.ts";
+import { appliedByOthers, LogRetention, logDemandsOf } from "./log/log-retention.ts";
+import { LeadershipHandover } from "./membership/leadership-handover.ts";
+import { type AppliedMembership, LogMembership } from "./membership/log-membership.ts";
+import { MemberList, removedError } from "./membership/member-list.ts";
+import { Readiness } from "./membership/readiness.ts";
+import { lostChangesError, type StartCounter } from "./membership/start-counter.ts";
 import { createReplicationMetrics, type ReplicationMetrics } from "./metrics.ts";
 import type { ReplicatedCatalogOptions } from "./options.ts";
-import { lostChangesError, type StartCounter } from "./own-start.ts";
-import { Readiness } from "./readiness.ts";
-import { PendingRequests } from "./requests.ts";
-import { SnapshotServer } from "./snapshot-source.ts";
-import { rankSnapshotSources } from "./snapshot-sources.ts";
+import { PendingRequests } from "./requests/pending-requests.ts";
+import { CatalogFetch } from "./snapshot/catalog-fetch.ts";
+import { rankSnapshotSources } from "./snapshot/rank-snapshot-sources.ts";
+import { SnapshotServer } from "./snapshot/snapshot-server.ts";
 import type { ProposalRequest, ProposalResult, Replication } from "./types.ts";
-import { withDamageGuard } from "./watched-catalog.ts";
 
 /** Made by `openReplicatedCatalog`; nothing moves before `start`. */
 export class ReplicatedCatalog implements Replication {

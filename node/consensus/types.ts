@@ -1,10 +1,10 @@
 import type { DepositoError } from "../base/errors.ts";
 import type { CommandId, LogIndex, NodeId } from "../base/ids.ts";
-import type { CatalogReader, CatalogTotals, Command, MemberRecord, Outcome, TaskRow } from "../catalog/types.ts";
-import type { NodeStatus } from "../peers/status.ts";
+import type { CatalogReader, CatalogTotals, Command, MemberRecord, Outcome, TaskRow } from "../catalog/model/types.ts";
+import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { Configuration, RaftStatus } from "../raft/types.ts";
 import type { FileWatch } from "./file-watch.ts";
-import type { StartCounter } from "./own-start.ts";
+import type { StartCounter } from "./membership/start-counter.ts";
 
 /** The request that a command is for. */
 export interface Requester {

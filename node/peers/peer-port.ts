@@ -1,20 +1,20 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { DepositoError } from "../base/errors.ts";
 import { encodeHello, type Hello } from "./calls/hello.ts";
-import { serveLink } from "./calls/links.ts";
-import { serveRead } from "./calls/reads.ts";
+import { serveLink } from "./calls/link-parts.ts";
+import { serveRead } from "./calls/read-blobs.ts";
+import { serveSink } from "./calls/remote-sink.ts";
 import { serveCopy, serveDiscard, servePull, serveStore, serveVerify } from "./calls/replicas.ts";
-import { serveSink } from "./calls/sink.ts";
 import { serveSnapshot } from "./calls/snapshot.ts";
 import { serveAppendToUpload, serveCreateUpload, serveGetUpload, serveRemoveUpload } from "./calls/uploads.ts";
-import { type ClusterSecrets, firstEncryptedByte } from "./encryption.ts";
-import { accept, createHandshakeContext, type Purpose, readExactly, refuse } from "./handshake.ts";
-import { type PeerConnection, SocketConnection } from "./line.ts";
-import type { Caller, PeerAuthenticator } from "./membership.ts";
-import type { AcceptingPeerStreams } from "./peer-streams.ts";
-import { type Refusal, refusalOf } from "./refusal.ts";
-import { type CallHandler, type CallServerOptions, type PeerServices, serveCalls } from "./serving.ts";
-import { UnauthenticatedSockets } from "./unauthenticated-sockets.ts";
+import { type CallHandler, type CallServerOptions, type PeerServices, serveCalls } from "./rpc/serve-calls.ts";
+import type { AcceptingPeerStreams } from "./streams/peer-streams.ts";
+import { type PeerConnection, SocketConnection } from "./transport/connection.ts";
+import { type ClusterSecrets, firstEncryptedByte } from "./transport/encryption.ts";
+import { accept, createHandshakeContext, type Purpose, readExactly, refuse } from "./transport/handshake.ts";
+import type { Caller, PeerAuthenticator } from "./transport/peer-authenticator.ts";
+import { type Refusal, refusalOf } from "./transport/refusal.ts";
+import { UnauthenticatedSockets } from "./transport/unauthenticated-sockets.ts";
 
 export interface PeerPortOptions extends ClusterSecrets, CallServerOptions {
   /** Read for each call. */

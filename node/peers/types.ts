@@ -1,11 +1,11 @@
 import type { BlobId, ClusterId, Incarnation, LogIndex, NodeId, Staged, Term } from "../base/ids.ts";
-import type { Address, BlobInfo } from "../catalog/types.ts";
+import type { Address, BlobInfo } from "../catalog/model/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
-import type { BlobSink, LinkedParts, LinkRequest } from "../storage/holder.ts";
+import type { BlobSink, LinkedParts, LinkRequest } from "../storage/local-holder.ts";
 import type { SmallBlob } from "../storage/types.ts";
 import type { UploadHolder } from "../storage/uploads/upload-holder.ts";
 import type { Hello } from "./calls/hello.ts";
-import type { NodeStatus } from "./status.ts";
+import type { NodeStatus } from "./streams/node-status.ts";
 
 /** One-way frames of the long-lived stream between two nodes. Any of them may be lost. */
 export type PeerFrame =

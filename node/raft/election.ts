@@ -8,7 +8,7 @@
 import { type NodeId, type Term, term } from "../base/ids.ts";
 import { votersOf } from "./configuration.ts";
 import { becomeLeader } from "./leader.ts";
-import { isCandidateUpToDate } from "./lost-promises.ts";
+import { isCandidateUpToDate } from "./lost-acks.ts";
 import { countVotes } from "./quorum.ts";
 import { becomeFollower, setLeader } from "./roles.ts";
 import {

@@ -11,7 +11,7 @@
 import type { NodeId } from "../base/ids.ts";
 import { encodeConfiguration, isJoint, isVoter, membersOf } from "./configuration.ts";
 import { beginChange, hasMembers, leaveJoint } from "./configuration-change.ts";
-import { appendAsLeader } from "./own-entries.ts";
+import { appendAsLeader } from "./leader-append.ts";
 import { Progress } from "./progress.ts";
 import { notifyRemoved } from "./replicate.ts";
 import { becomeFollower } from "./roles.ts";

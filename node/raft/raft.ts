@@ -12,7 +12,7 @@
 import { logIndex, type NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { isSoleVoter, isVoter, membersOf } from "./configuration.ts";
-import { EffectsBuilder } from "./effects.ts";
+import { EffectsBuilder } from "./effects-builder.ts";
 import {
   onElectionTimeout,
   onLeaderDown,
@@ -32,7 +32,7 @@ import {
 } from "./follower.ts";
 import { onHeartbeatTick } from "./heartbeats.ts";
 import { finishLeaderStep, onReadIndexRequest, propose, registerRead } from "./leader.ts";
-import { capLostAck, clearLostAckIfRestored } from "./lost-promises.ts";
+import { capLostAck, clearLostAckIfRestored } from "./lost-acks.ts";
 import { changeMembership } from "./membership.ts";
 import { readExpiryMs } from "./read-index.ts";
 import { onAppendResponse, onEntriesLoaded, onHeartbeatResponse } from "./replicate.ts";

@@ -2,7 +2,7 @@ import { type LogIndex, logIndex, type NodeId, type Term, term } from "../base/i
 import { invariant } from "../base/invariant.ts";
 import { isSoleVoter, isVoter } from "./configuration.ts";
 import { ConfigurationHistory } from "./configuration-history.ts";
-import { EffectsBuilder } from "./effects.ts";
+import { EffectsBuilder } from "./effects-builder.ts";
 import { RaftLog } from "./log.ts";
 import type { Progress } from "./progress.ts";
 import { ForwardedReads, type ReadRounds } from "./read-index.ts";
@@ -40,7 +40,7 @@ export interface RaftState {
   failedElections: number;
   /** Another node asked for this one's vote with a worse log, and no leader was heard since. */
   sawStaleCandidate: boolean;
-  /** The last position this node may have acknowledged, while its log does not reach that: see `lost-promises.ts`. */
+  /** The last position this node may have acknowledged, while its log does not reach that: see `lost-acks.ts`. */
   lostAck: LogPosition | undefined;
   effects: EffectsBuilder;
 }

@@ -1,8 +1,8 @@
 import type { BackupId, BlobId, ClusterId, Incarnation, LogIndex, NodeId, Sha256, Staged, Term } from "../base/ids.ts";
-import type { BlobInfo, CatalogReader, CatalogView, Founding, WallMs, Write } from "../catalog/types.ts";
+import type { BlobInfo, CatalogReader, CatalogView, Founding, WallMs, Write } from "../catalog/model/types.ts";
 import type { Entry, HardState, LogPosition } from "../raft/types.ts";
-import type { ReadBufferPool } from "./blobs/chunk-buffers.ts";
-import type { HardStateWrites } from "./hard-state-file.ts";
+import type { ReadBufferPool } from "./blobs/read-buffer-pool.ts";
+import type { HardStateWrites } from "./log/hard-state-file.ts";
 
 /** Which node this data directory belongs to. `clusterId` is undefined until the group is founded or joined. */
 export interface NodeIdentity {
@@ -179,7 +179,7 @@ export interface SmallBlob {
 export type StoreResult = StoredBlob | { readonly failed: "digest-mismatch" };
 
 /**
- * Whole blobs on this node's disk: staged → synced → visible. `test/storage/blob-store-conformance.ts` is what every
+ * Whole blobs on this node's disk: staged → synced → visible. `test/storage/blobs/blob-store-conformance.ts` is what every
  * implementation must do.
  */
 export interface BlobStore {

@@ -4,8 +4,8 @@ import { crc32 } from "node:zlib";
 import { backupId } from "../../node/backup/format.ts";
 import { readBackup } from "../../node/backup/read.ts";
 import { type ErrorCode, hasCode } from "../../node/base/errors.ts";
-import { digestHex } from "../../node/catalog/digest.ts";
-import { membersKey, metaKey } from "../../node/catalog/keys.ts";
+import { digestHex } from "../../node/catalog/tables/digest.ts";
+import { membersKey, metaKey } from "../../node/catalog/tables/keys.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
 import { backupOf, catalogWith, chunksOf, contentOf, rowsOf } from "./support.ts";
 

@@ -1,8 +1,8 @@
 import { readBackup } from "../../node/backup/read.ts";
 import { writeBackup } from "../../node/backup/write.ts";
 import { newClientId } from "../../node/base/ids.ts";
-import { applyEntries, type CatalogMeta, foundingWrites } from "../../node/catalog/apply.ts";
-import type { CatalogReader } from "../../node/catalog/types.ts";
+import { applyEntries, type CatalogMeta, foundingWrites } from "../../node/catalog/apply/apply.ts";
+import type { CatalogReader } from "../../node/catalog/model/types.ts";
 import { commandEntry, groupOf, registerClient } from "../consensus/support/node-disk.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
 

@@ -9,14 +9,14 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { brotliDecompressSync } from "node:zlib";
 import { logIndex, term } from "../../node/base/ids.ts";
-import { digestHex } from "../../node/catalog/digest.ts";
-import { metaKey } from "../../node/catalog/keys.ts";
-import { readMeta } from "../../node/catalog/meta.ts";
+import { digestHex } from "../../node/catalog/tables/digest.ts";
+import { metaKey } from "../../node/catalog/tables/keys.ts";
+import { readMeta } from "../../node/catalog/tables/meta.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { rowsOfFirstFormat } from "../support/first-format.ts";
 import { releasedFounding } from "../support/released-founding.ts";
-import { founding, TestCatalog } from "./fixture.ts";
-import { walkMembers } from "./random-commands.ts";
+import { founding, TestCatalog } from "./support/fixture.ts";
+import { walkMembers } from "./support/random-commands.ts";
 
 interface ReleasedLog {
   readonly entries: readonly string[];

@@ -33,7 +33,7 @@ async function assertServed(client: ApiClient, name: string, bytes: Uint8Array, 
   }
 }
 
-/** Of each part one byte; test/storage/blobs/format.test.ts has every bit. */
+/** Of each part one byte; test/storage/blobs/blob-format.test.ts has every bit. */
 const damages = (sizeBytes: number) => ({
   "its header": 40,
   "its middle": headerBytes + Math.floor(sizeBytes / 2),

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
-import { inParallel } from "../../node/storage/blobs/parallel.ts";
+import { inParallel } from "../../node/storage/blobs/in-parallel.ts";
 import type { ApiClient } from "../support/api-client.ts";
 import { startCluster } from "../support/cluster.ts";
 import { openSmallDisk, whyNoSmallDisk } from "../support/small-disk.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { toReadableStream } from "../../client/base/source.ts";
 import { DepositoClient, DepositoProblem, DigestMismatch, NodesUnreachable, type Retry } from "../../client/index.ts";
-import { toReadableStream } from "../../client/source.ts";
 import { answerLost, badWire, flipAfter } from "../client/support/bad-wire.ts";
 import { pseudoBytes } from "../client/support/pseudo-bytes.ts";
 import { startCluster } from "../support/cluster.ts";

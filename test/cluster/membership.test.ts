@@ -4,9 +4,9 @@ import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "no
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { readiness } from "../../cli/local/cluster-api.ts";
-import { bearer } from "../../client/header-fields.ts";
+import { bearer } from "../../client/base/headers.ts";
 import { type NodeId, newIncarnation } from "../../node/base/ids.ts";
-import { decodeSlot, slotBytes } from "../../node/storage/hard-state-slot.ts";
+import { decodeSlot, slotBytes } from "../../node/storage/log/hard-state-slot.ts";
 import { openBlankDirectory } from "../consensus/support/node-disk.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";

@@ -7,9 +7,9 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { request } from "undici";
-import { basic } from "../../client/header-fields.ts";
+import { basic } from "../../client/base/headers.ts";
 import { DepositoClient } from "../../client/index.ts";
-import { signRequest } from "../s3/support/sign-request.ts";
+import { signRequest } from "../api/s3/support/sign-request.ts";
 import { startCluster } from "../support/cluster.ts";
 import { freePorts } from "../support/free-ports.ts";
 

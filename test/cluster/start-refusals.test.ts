@@ -4,9 +4,9 @@ import { chmodSync, existsSync, mkdirSync, rmSync, statSync, writeFileSync } fro
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
-import { apiUrl } from "../../cli/api-url.ts";
 import { readiness } from "../../cli/local/cluster-api.ts";
 import { type ClusterNode, localNodes, newSecrets } from "../../cli/local/cluster-file.ts";
+import { apiUrl } from "../../cli/profile/api-url.ts";
 import { Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
 import { hangsMs } from "../support/cluster-options.ts";
@@ -66,7 +66,7 @@ function empty(dataDir: string): void {
   mkdirSync(dataDir);
 }
 
-// What else is refused, test/config.test.ts and test/storage/data-directory.test.ts show.
+// What else is refused, test/config/config.test.ts and test/storage/data-directory.test.ts show.
 describe("Start refusals: one line that says why, and exit code 1", () => {
   test("a wrong configuration: every problem with its path, all at once", async (t) => {
     const folder = temporaryFolder(t);

@@ -54,7 +54,7 @@ test("A deposit under way when a node ends", async (t) => {
   const bytes = randomBytes(20 * MiB);
   const deposited = new Map<string, Buffer>();
 
-  // A death at each of them costs one replica: test/depot/deposit-failures.test.ts.
+  // A death at each of them costs one replica: test/service/deposit/deposit-failures.test.ts.
   for (const tenth of [5, 10]) {
     await t.test(`a holder killed after ${tenth} tenths of 20 MiB: the deposit succeeds`, async () => {
       const [door, victim] = [nodeIds[tenth % 3] ?? "n1", nodeIds[(tenth + 1) % 3] ?? "n1"];

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId, term } from "../../node/base/ids.ts";
-import { createMetrics, type Metrics } from "../../node/base/metrics.ts";
+import { createMetrics, type Metrics } from "../../node/base/telemetry/metrics.ts";
 import { createReplicationMetrics } from "../../node/consensus/metrics.ts";
 import type { RaftStatus, Role } from "../../node/raft/types.ts";
 import { metricValue } from "../support/metric-value.ts";

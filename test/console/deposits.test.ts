@@ -6,8 +6,8 @@ test("Console: deposits", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
   const page = await Page.open();
   const { signInClient, signOut, hasExpired } = await import("../../console/state/session.ts");
-  const { deposits, depositFiles, finished, retry, stop } = await import("../../console/state/deposits.ts");
-  const { listing, readListing } = await import("../../console/state/listing.ts");
+  const { deposits, depositFiles, finished, retry, stop } = await import("../../console/state/transfers/deposits.ts");
+  const { listing, readListing } = await import("../../console/state/files/listing.ts");
   const stages = () => deposits.value.map(({ stage }) => stage.type);
   const given = (name: string, bytes = name) => ({ path: name, file: new File([bytes], name) });
   const signIn = (clientId: string) => signInClient({ clientId, secret: page.secret });

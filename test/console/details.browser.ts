@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startLoneNode } from "./support/lone-node.ts";
+import { startLoneNode } from "./support/single-node.ts";
 import { Visitor } from "./support/visitor.ts";
 
 test("Console: the details of a file stay inside the window, at the end of a long list and on a phone", async (t) => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { droppedFiles } from "../../console/state/dropped-files.ts";
+import { droppedFiles } from "../../console/state/transfers/dropped-files.ts";
 
 test("Console: a dropped folder with a file that cannot be read is refused with the name of that file", async () => {
   const fileOf = (name: string, isReadable: boolean) => ({

@@ -5,8 +5,10 @@ import { Page, until } from "./support/page.ts";
 test("Console: the list of a folder", async (t) => {
   const page = await Page.open();
   const { signInClient } = await import("../../console/state/session.ts");
-  const { listing, applyChange, sortOrder, readListing, rows, search } = await import("../../console/state/listing.ts");
-  const { folderUsage } = await import("../../console/state/sums.ts");
+  const { listing, applyChange, sortOrder, readListing, rows, search } = await import(
+    "../../console/state/files/listing.ts"
+  );
+  const { folderUsage } = await import("../../console/state/files/folder-usage.ts");
   const { route } = await import("../../console/state/route.ts");
   const { client } = await import("../../console/state/session.ts");
   const names = () => rows.value.map(({ name }) => name);

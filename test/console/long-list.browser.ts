@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
-import { startLoneNode } from "./support/lone-node.ts";
+import { startLoneNode } from "./support/single-node.ts";
 import { Visitor } from "./support/visitor.ts";
 
 const files = 20_000;

@@ -7,7 +7,7 @@ test("Console: deposits outlast an outage", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval", "setTimeout"] });
   const page = await Page.open();
   const { signInClient, signOut } = await import("../../console/state/session.ts");
-  const { deposits, depositFiles, stop } = await import("../../console/state/deposits.ts");
+  const { deposits, depositFiles, stop } = await import("../../console/state/transfers/deposits.ts");
   const stages = () => deposits.value.map(({ stage }) => stage.type).join();
   /** Minutes pass while something is not so. */
   const until = async (isSo: () => boolean) => {

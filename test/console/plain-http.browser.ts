@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startLoneNode } from "./support/lone-node.ts";
+import { startLoneNode } from "./support/single-node.ts";
 import { Visitor } from "./support/visitor.ts";
 
 test("Console: by plain HTTP and a host name, where browsers give pages less, everything can be copied", async (t) => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startLoneNode } from "./support/lone-node.ts";
+import { startLoneNode } from "./support/single-node.ts";
 import { Visitor } from "./support/visitor.ts";
 
 test("Console: a folder is shown to everyone, and to nobody else any more", async (t) => {

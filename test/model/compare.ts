@@ -1,7 +1,7 @@
 /** Reads everything that a server shows, and compares it with the model. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import type { FileVersion, VersionPage } from "../../client/former-versions.ts";
+import type { FileVersion, VersionPage } from "../../client/versions-wire.ts";
 import type { ClientAccount, RecordPage } from "../../client/wire.ts";
 import type { Model } from "./model.ts";
 import { bytesOf, idOf, iso, typeOf } from "./requests.ts";

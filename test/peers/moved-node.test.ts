@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type NodeId, newIncarnation } from "../../node/base/ids.ts";
-import type { MemberInfo } from "../../node/catalog/types.ts";
-import { MemberDirectory } from "../../node/consensus/member-directory.ts";
-import type { AddressBook } from "../../node/peers/membership.ts";
-import { encodeStreamFrame } from "../../node/peers/stream-frames.ts";
+import type { MemberInfo } from "../../node/catalog/model/types.ts";
+import { MemberDirectory } from "../../node/consensus/membership/member-directory.ts";
+import { encodeStreamFrame } from "../../node/peers/streams/stream-frames.ts";
+import type { AddressBook } from "../../node/peers/transport/peer-authenticator.ts";
 import type { PeerDirectory } from "../../node/peers/types.ts";
 import { Group, nodeId } from "./support/nodes.ts";
 import { start } from "./support/pair.ts";

@@ -7,7 +7,19 @@ import { ConfigurationHistory } from "../../node/raft/configuration-history.ts";
 import { Progress } from "../../node/raft/progress.ts";
 import { countVotes, majority, reachedByQuorum } from "../../node/raft/quorum.ts";
 import { TermRuns } from "../../node/raft/term-runs.ts";
-import { at, bytes, configurationEntry, configurationOf, entriesOf, n1, n2, n3, n4, node, runsOf } from "./support.ts";
+import {
+  at,
+  bytes,
+  configurationEntry,
+  configurationOf,
+  entriesOf,
+  n1,
+  n2,
+  n3,
+  n4,
+  node,
+  runsOf,
+} from "./support/fixtures.ts";
 
 const someNodes = fc
   .uniqueArray(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 5 })

@@ -7,7 +7,7 @@ import { beginChange, hasMembers, isValidTransition, leaveJoint } from "../../no
 import { ConfigurationHistory } from "../../node/raft/configuration-history.ts";
 import { isQuorum } from "../../node/raft/quorum.ts";
 import type { Configuration, DesiredMembers } from "../../node/raft/types.ts";
-import { configurationEntry, configurationOf, n1, n2, n3, n4, node } from "./support.ts";
+import { configurationEntry, configurationOf, n1, n2, n3, n4, node } from "./support/fixtures.ts";
 
 const nodeCount = 6;
 const allNodes = Array.from({ length: nodeCount }, (_, place) => node(place + 1));

@@ -4,9 +4,9 @@ import type { NodeId } from "../../node/base/ids.ts";
 import { isJoint } from "../../node/raft/configuration.ts";
 import type { Configuration } from "../../node/raft/types.ts";
 import { examples } from "../support/long-form.ts";
-import type { Cluster } from "./cluster.ts";
-import { ledCluster } from "./led.ts";
-import { configurationOf, electionTimeoutMs, n1, n2, n3, n4 } from "./support.ts";
+import type { Cluster } from "./support/cluster.ts";
+import { ledCluster } from "./support/cluster-with-leader.ts";
+import { configurationOf, electionTimeoutMs, n1, n2, n3, n4 } from "./support/fixtures.ts";
 
 // A change of members, stopped after every single delivery and sync, there struck by a crash; and again with the other
 // order of things. Whatever the crash takes, the group ends with the old members or the new, and can go on to the new.

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../node/base/ids.ts";
-import { ledCluster } from "./led.ts";
+import { ledCluster } from "./support/cluster-with-leader.ts";
 import {
   at,
   configurationOf,
@@ -14,7 +14,7 @@ import {
   only,
   Solo,
   voteRequest,
-} from "./support.ts";
+} from "./support/fixtures.ts";
 
 test("Raft: the term on start is at least that of the last entry, and the vote of an older term is void", () => {
   const solo = new Solo({ terms: [1, 4], hardState: { term: term(3), votedFor: n2 } });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Cluster } from "./cluster.ts";
-import { ledCluster } from "./led.ts";
-import { electionTimeoutMs, heartbeatMs, messagesOf, n1, n2, n3, n4, n5, Solo } from "./support.ts";
+import type { Cluster } from "./support/cluster.ts";
+import { ledCluster } from "./support/cluster-with-leader.ts";
+import { electionTimeoutMs, heartbeatMs, messagesOf, n1, n2, n3, n4, n5, Solo } from "./support/fixtures.ts";
 
 function quiet(setup: Parameters<typeof ledCluster>[0] = {}): Cluster {
   const cluster = ledCluster(setup);

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { logIndex } from "../../node/base/ids.ts";
 import { entryBytes, RaftLog } from "../../node/raft/log.ts";
 import type { Entry, LogPosition } from "../../node/raft/types.ts";
-import { at, entry } from "./support.ts";
+import { at, entry } from "./support/fixtures.ts";
 
 /** A log that keeps everything: all entries, and the writes whose sync has not returned. */
 class PlainLog {

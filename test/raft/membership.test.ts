@@ -3,8 +3,8 @@ import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
 import { InvariantError } from "../../node/base/invariant.ts";
 import type { Configuration } from "../../node/raft/types.ts";
-import type { Cluster } from "./cluster.ts";
-import { ledCluster } from "./led.ts";
+import type { Cluster } from "./support/cluster.ts";
+import { ledCluster } from "./support/cluster-with-leader.ts";
 import {
   appendRequest,
   configurationEntry,
@@ -17,7 +17,7 @@ import {
   n4,
   n5,
   Solo,
-} from "./support.ts";
+} from "./support/fixtures.ts";
 
 const three = configurationOf({ voters: [n1, n2, n3] });
 

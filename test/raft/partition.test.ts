@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
-import type { Cluster } from "./cluster.ts";
-import { ledCluster } from "./led.ts";
-import { electionTimeoutMs, heartbeatMs, n1, n2, n3, n4, n5 } from "./support.ts";
+import type { Cluster } from "./support/cluster.ts";
+import { ledCluster } from "./support/cluster-with-leader.ts";
+import { electionTimeoutMs, heartbeatMs, n1, n2, n3, n4, n5 } from "./support/fixtures.ts";
 
 // Networks that are cut in part. Writes go on wherever a majority can reach one node, while the fault stays.
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
-import type { Cluster } from "./cluster.ts";
-import { ledCluster } from "./led.ts";
-import { configurationOf, electionTimeoutMs, heartbeatMs, n1, n2, n3, n4, n5, Solo } from "./support.ts";
+import type { Cluster } from "./support/cluster.ts";
+import { ledCluster } from "./support/cluster-with-leader.ts";
+import { configurationOf, electionTimeoutMs, heartbeatMs, n1, n2, n3, n4, n5, Solo } from "./support/fixtures.ts";
 
 // What becomes a voter: a learner that answers and is close, and no other (§6, dissertation §4.2.1).
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { examples } from "../support/long-form.ts";
-import { History, type HistorySetup } from "./history.ts";
-import { reigns } from "./reigns.ts";
-import { wander } from "./wander.ts";
+import { History, type HistorySetup } from "./support/random-history.ts";
+import { wander } from "./support/random-walk.ts";
+import { reigns } from "./support/short-terms.ts";
 
 // Random histories, each from one seed that replays exactly; every step is checked.
 // DEPOSITO_TEST_SEEDS=5000 plays so many of each kind, DEPOSITO_TEST_SEED=123 only that one.

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../../node/base/ids.ts";
 import type { LogPosition } from "../../node/raft/types.ts";
-import { checkedCluster, ledCluster } from "./led.ts";
+import { checkedCluster, ledCluster } from "./support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -19,7 +19,7 @@ import {
   type Setup,
   Solo,
   voteRequest,
-} from "./support.ts";
+} from "./support/fixtures.ts";
 
 /** n1 acknowledged up to `acknowledged`, and holds `terms` of it. */
 function doubtful(terms: readonly number[], acknowledged: LogPosition, setup: Setup = {}): Solo {

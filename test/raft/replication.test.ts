@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../../node/base/ids.ts";
-import type { Cluster } from "./cluster.ts";
-import { ledCluster } from "./led.ts";
+import type { Cluster } from "./support/cluster.ts";
+import { ledCluster } from "./support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -21,7 +21,7 @@ import {
   n5,
   only,
   Solo,
-} from "./support.ts";
+} from "./support/fixtures.ts";
 
 function leaderOf(terms: readonly number[], setup: ConstructorParameters<typeof Solo>[0] = {}): Solo {
   const solo = new Solo({ terms, ...setup });

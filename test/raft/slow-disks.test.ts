@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Cluster } from "./cluster.ts";
-import { ledCluster } from "./led.ts";
-import { electionTimeoutMs, n1, n2, n3 } from "./support.ts";
+import { Cluster } from "./support/cluster.ts";
+import { ledCluster } from "./support/cluster-with-leader.ts";
+import { electionTimeoutMs, n1, n2, n3 } from "./support/fixtures.ts";
 
 /** Two of three voters, whose disks take this long for each write; how long it takes them to elect a leader. */
 function electionMs(seed: number, syncMs: number): number {

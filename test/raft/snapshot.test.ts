@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../../node/base/ids.ts";
 import type { LogPosition } from "../../node/raft/types.ts";
-import type { Cluster } from "./cluster.ts";
-import { ledCluster } from "./led.ts";
+import type { Cluster } from "./support/cluster.ts";
+import { ledCluster } from "./support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -19,7 +19,7 @@ import {
   n5,
   only,
   Solo,
-} from "./support.ts";
+} from "./support/fixtures.ts";
 
 const configuration = configurationOf({ voters: [n1, n2, n3] });
 

@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import type { Clock } from "../../node/base/clock.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import type { ClientId, NodeId } from "../../node/base/ids.ts";
-import type { BlobInfo } from "../../node/catalog/types.ts";
-import type { Service } from "../../node/depot/types.ts";
+import type { BlobInfo } from "../../node/catalog/model/types.ts";
+import type { Service } from "../../node/service/types.ts";
 import type { World } from "./world.ts";
 
 /** What a client learns of a call through a door. */

@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
-import type { Row, StorageDisk } from "../../node/storage/disk.ts";
-import { layoutOf } from "../../node/storage/layout.ts";
+import { layoutOf } from "../../node/storage/disk/layout.ts";
+import type { Row, StorageDisk } from "../../node/storage/disk/storage-disk.ts";
 import type { SimulatedDisk } from "./disk/simulated-disk.ts";
 
 /** A copy of a data directory. */

@@ -1,7 +1,7 @@
 import type { NodeId, Version } from "../../node/base/ids.ts";
-import { parseFileName } from "../../node/catalog/names.ts";
-import type { Grant } from "../../node/depot/grant.ts";
-import type { Service } from "../../node/depot/types.ts";
+import { parseFileName } from "../../node/catalog/model/names.ts";
+import type { Grant } from "../../node/service/request/grant.ts";
+import type { Service } from "../../node/service/types.ts";
 import { bytesOf } from "./client.ts";
 import type { FaultName } from "./faults/fault.ts";
 import { mustBeKept } from "./kept-content.ts";

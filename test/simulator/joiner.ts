@@ -1,6 +1,6 @@
 import type { NodeId } from "../../node/base/ids.ts";
-import { parseFileName } from "../../node/catalog/names.ts";
-import type { FileRecord } from "../../node/catalog/types.ts";
+import { parseFileName } from "../../node/catalog/model/names.ts";
+import type { FileRecord } from "../../node/catalog/model/types.ts";
 import { sha256Of } from "../support/sha256.ts";
 import { bytesOf } from "./client.ts";
 import { SeededChance } from "./seeded-chance.ts";

@@ -1,6 +1,6 @@
 import { hasCode } from "../../node/base/errors.ts";
-import type { Grant } from "../../node/depot/grant.ts";
-import type { Retrieval, Service } from "../../node/depot/types.ts";
+import type { Grant } from "../../node/service/request/grant.ts";
+import type { Retrieval, Service } from "../../node/service/types.ts";
 import { bytesOf } from "./client.ts";
 import type { SimulatedClient } from "./simulated-client.ts";
 import { type CheckName, must } from "./violation.ts";

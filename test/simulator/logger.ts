@@ -1,4 +1,4 @@
-import { type Logger, silentLogger } from "../../node/base/logger.ts";
+import { type Logger, silentLogger } from "../../node/base/telemetry/logger.ts";
 import type { Trace } from "./trace.ts";
 
 const levels = ["trace", "debug", "info", "warn", "error", "fatal"] as const;

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../node/base/ids.ts";
-import { parseFileName } from "../../node/catalog/names.ts";
+import { parseFileName } from "../../node/catalog/model/names.ts";
 import type { Credentials } from "./client.ts";
 import { rotCopyOf } from "./faults/copies.ts";
 import { SeededChance } from "./seeded-chance.ts";

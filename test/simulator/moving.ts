@@ -1,5 +1,5 @@
-import { parseFileName } from "../../node/catalog/names.ts";
-import type { FileRecord, ReplicaMove } from "../../node/catalog/types.ts";
+import { parseFileName } from "../../node/catalog/model/names.ts";
+import type { FileRecord, ReplicaMove } from "../../node/catalog/model/types.ts";
 import { leaderOf } from "./faults/processes.ts";
 import { orderThrough } from "./ordering.ts";
 import { SeededChance } from "./seeded-chance.ts";

@@ -1,4 +1,4 @@
-import { parseFileName } from "../../node/catalog/names.ts";
+import { parseFileName } from "../../node/catalog/model/names.ts";
 import { bytesOf, type Credentials, isValueOf } from "./client.ts";
 import { SeededChance } from "./seeded-chance.ts";
 import { noPreconditions, SimulatedClient } from "./simulated-client.ts";

@@ -1,12 +1,12 @@
 import { backupId } from "../../node/backup/format.ts";
 import { readBackup } from "../../node/backup/read.ts";
 import { newIncarnation } from "../../node/base/ids.ts";
-import { silentLogger } from "../../node/base/logger.ts";
-import { readMeta } from "../../node/catalog/apply.ts";
-import { isFileKey } from "../../node/catalog/keys.ts";
-import { fileOfRow } from "../../node/catalog/tables.ts";
-import type { FileRecord } from "../../node/catalog/types.ts";
-import { restoreDirectory } from "../../node/storage/restored-directory.ts";
+import { silentLogger } from "../../node/base/telemetry/logger.ts";
+import { readMeta } from "../../node/catalog/apply/apply.ts";
+import type { FileRecord } from "../../node/catalog/model/types.ts";
+import { isFileKey } from "../../node/catalog/tables/keys.ts";
+import { fileOfRow } from "../../node/catalog/tables/read-rows.ts";
+import { restoreDirectory } from "../../node/storage/restore-directory.ts";
 import { chanceOf, SeededChance } from "./seeded-chance.ts";
 import type { World } from "./world.ts";
 

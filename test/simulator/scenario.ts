@@ -1,9 +1,9 @@
 import { DepositoError } from "../../node/base/errors.ts";
 import type { NodeId } from "../../node/base/ids.ts";
-import { digestHex } from "../../node/catalog/digest.ts";
-import { isStaying } from "../../node/catalog/members.ts";
-import { readReplica } from "../../node/catalog/tables.ts";
-import type { FileRecord } from "../../node/catalog/types.ts";
+import type { FileRecord } from "../../node/catalog/model/types.ts";
+import { isStaying } from "../../node/catalog/placement/members.ts";
+import { digestHex } from "../../node/catalog/tables/digest.ts";
+import { readReplica } from "../../node/catalog/tables/read-rows.ts";
 import type { Replication } from "../../node/consensus/types.ts";
 import type { FileOperation, FileResult } from "../linearizability/file-model.ts";
 import { type Credentials, callDoor, isValueOf } from "./client.ts";

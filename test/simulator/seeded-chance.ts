@@ -1,4 +1,4 @@
-import type { RandomSource } from "../../node/base/chance.ts";
+import type { RandomSource } from "../../node/base/random-source.ts";
 
 /**
  * Seeded chance. Each purpose has a stream of its own, so that drawing one lot more for one purpose leaves all the others

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../node/base/ids.ts";
-import { parseFileName } from "../../node/catalog/names.ts";
-import type { Grant } from "../../node/depot/grant.ts";
-import type { DepositRequest, DepositResult, Service } from "../../node/depot/types.ts";
+import { parseFileName } from "../../node/catalog/model/names.ts";
+import type { Grant } from "../../node/service/request/grant.ts";
+import type { DepositRequest, DepositResult, Service } from "../../node/service/types.ts";
 import { type Answer, type Credentials, callDoor } from "./client.ts";
 import type { SeededChance } from "./seeded-chance.ts";
 import type { World } from "./world.ts";

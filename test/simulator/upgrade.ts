@@ -1,9 +1,9 @@
 import { DepositoError } from "../../node/base/errors.ts";
-import { silentLogger } from "../../node/base/logger.ts";
-import { allRowsRange, migrationKey } from "../../node/catalog/keys.ts";
-import { currentLevel, firstLevel } from "../../node/catalog/level.ts";
-import { readMeta } from "../../node/catalog/meta.ts";
-import { readLevel } from "../../node/catalog/tables.ts";
+import { silentLogger } from "../../node/base/telemetry/logger.ts";
+import { currentLevel, firstLevel } from "../../node/catalog/model/level.ts";
+import { allRowsRange, migrationKey } from "../../node/catalog/tables/keys.ts";
+import { readMeta } from "../../node/catalog/tables/meta.ts";
+import { readLevel } from "../../node/catalog/tables/read-rows.ts";
 import type { Replication } from "../../node/consensus/types.ts";
 import { openDataDirectory } from "../../node/storage/data-directory.ts";
 import { rowsOfFirstFormat } from "../support/first-format.ts";

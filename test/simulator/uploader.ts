@@ -1,5 +1,5 @@
 import { nodeOfUpload } from "../../node/base/ids.ts";
-import { parseFileName } from "../../node/catalog/names.ts";
+import { parseFileName } from "../../node/catalog/model/names.ts";
 import type { UploadKey, UploadState } from "../../node/storage/uploads/upload-holder.ts";
 import type { Invocation } from "../linearizability/checker.ts";
 import { grantTo } from "../support/grants.ts";

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "../../node/base/ids.ts";
-import { modifiedAtOf } from "../../node/catalog/file-changes.ts";
-import { type FileName, parseFileName } from "../../node/catalog/names.ts";
-import type { RulesChange } from "../../node/catalog/rules.ts";
-import type { Grant } from "../../node/depot/grant.ts";
-import { markerIdOf, parseVersionId, versionIdOf } from "../../node/depot/history/version-id.ts";
-import type { Service } from "../../node/depot/types.ts";
+import { type FileName, parseFileName } from "../../node/catalog/model/names.ts";
+import { modifiedAtOf } from "../../node/catalog/model/record-updates.ts";
+import type { RulesChange } from "../../node/catalog/tables/rules.ts";
+import type { Grant } from "../../node/service/request/grant.ts";
+import type { Service } from "../../node/service/types.ts";
+import { markerIdOf, parseVersionId, versionIdOf } from "../../node/service/versions/s3-version-id.ts";
 import { bytesOf, callDoor } from "./client.ts";
 import { SeededChance } from "./seeded-chance.ts";
 import { noPreconditions, SimulatedClient } from "./simulated-client.ts";

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../node/base/ids.ts";
-import { placementMembers } from "../../node/catalog/members.ts";
-import type { Holder, MemberRecord } from "../../node/catalog/types.ts";
+import type { Holder, MemberRecord } from "../../node/catalog/model/types.ts";
+import { placementMembers } from "../../node/catalog/placement/members.ts";
 import { callDoor } from "./client.ts";
 import { cancelDrains } from "./faults/members.ts";
 import { must } from "./violation.ts";

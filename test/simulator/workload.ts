@@ -2,10 +2,10 @@ import { hash } from "node:crypto";
 import type { Clock } from "../../node/base/clock.ts";
 import { type DepositoError, hasCode } from "../../node/base/errors.ts";
 import type { NodeId } from "../../node/base/ids.ts";
-import { parseFileName } from "../../node/catalog/names.ts";
-import type { FileRecord, Preconditions } from "../../node/catalog/types.ts";
-import { RequestIdempotency, type RequestIdentity } from "../../node/depot/request-commands.ts";
-import type { DepositRequest, Service } from "../../node/depot/types.ts";
+import { parseFileName } from "../../node/catalog/model/names.ts";
+import type { FileRecord, Preconditions } from "../../node/catalog/model/types.ts";
+import { RequestIdempotency, type RequestIdentity } from "../../node/service/request/idempotency.ts";
+import type { DepositRequest, Service } from "../../node/service/types.ts";
 import { checkHistory, type Invocation } from "../linearizability/checker.ts";
 import type { FileOperation, FileResult } from "../linearizability/file-model.ts";
 import { findStaleSighting, type Sighting } from "../linearizability/monotonic-reads.ts";
@@ -245,7 +245,7 @@ export class Workload {
   }
 
   /** Clients that come here at about the same time all try to create the same name, through any door. */
-  async #contest(process: string, number, random: SeededChance): Promise<void> {
+  async #contest(process: string, number: number, random: SeededChance): Promise<void> {
     this.#contests = Math.max(this.#contests, number);
     const door = random.pick(this.#world.nodes).id;
     const value = `${process}-contest`;

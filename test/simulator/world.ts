@@ -1,7 +1,7 @@
 import { type NodeId, parseNodeId } from "../../node/base/ids.ts";
-import type { Logger } from "../../node/base/logger.ts";
-import type { FileRecord } from "../../node/catalog/types.ts";
-import type { Config } from "../../node/config.ts";
+import type { Logger } from "../../node/base/telemetry/logger.ts";
+import type { FileRecord } from "../../node/catalog/model/types.ts";
+import type { Config } from "../../node/config/config.ts";
 import { Checks } from "./checkers/checks.ts";
 import { Coverage } from "./coverage.ts";
 import { DamagedNodes } from "./faults/disks.ts";

@@ -3,13 +3,13 @@ import fs, { readdirSync } from "node:fs";
 import { appendFile, cp, open, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { basename } from "node:path";
 import { test } from "node:test";
-import { readLevelDbLog } from "../../node/storage/system/level-records.ts";
-import { repairWal } from "../../node/storage/system/level-wal.ts";
+import { readLevelDbLog } from "../../node/storage/system/leveldb-log-records.ts";
+import { repairWal } from "../../node/storage/system/leveldb-wal.ts";
 import { examples, isLongForm } from "../support/long-form.ts";
 import { filesOf, flipBit } from "./damage.ts";
 import { cutPower, pageBytes, randomFrom, replay, type Taken, takeTurns, turnOf } from "./power-cut.ts";
 import { layout, temporaryDirectory, withStores } from "./support.ts";
-import { groupFrom, rowsOf, writesOf } from "./turns.ts";
+import { groupFrom, rowsOf, writesOf } from "./workload.ts";
 
 const seeds = examples(4, 16);
 

@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { after } from "node:test";
 import { filesOf } from "./damage.ts";
 import { contentOf, type InUse, layout, lineOf } from "./support.ts";
-import { entryOf, groupFrom, rowsAfter, rowsOf, writesOf } from "./turns.ts";
+import { entryOf, groupFrom, rowsAfter, rowsOf, writesOf } from "./workload.ts";
 
 /** What a killed process left, and which part of it a power cut may not take. */
 export interface Taken {

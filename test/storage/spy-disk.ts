@@ -1,4 +1,4 @@
-import type { LevelDbHandle, LevelDbReader, StorageDisk } from "../../node/storage/disk.ts";
+import type { LevelDbHandle, LevelDbReader, StorageDisk } from "../../node/storage/disk/storage-disk.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 
 export type DiskOperation =

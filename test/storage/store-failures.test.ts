@@ -7,9 +7,9 @@ import {
   LevelDbDamagedError,
   type LevelDbHandle,
   type LevelDbReader,
-} from "../../node/storage/disk.ts";
-import { baseKey } from "../../node/storage/entry-codec.ts";
-import { everything, key, put, there } from "./catalog-rows.ts";
+} from "../../node/storage/disk/storage-disk.ts";
+import { baseKey } from "../../node/storage/log/entry-codec.ts";
+import { everything, key, put, there } from "./catalog/catalog-rows.ts";
 import { type SpyDisk, spyDisk, systemError } from "./spy-disk.ts";
 import { appliedRow, entries, entry, layout, openDirectory, position, use, vote, withStores } from "./support.ts";
 import { type DiskPlace, onEachDisk, putFile } from "./test-disks.ts";

@@ -1,7 +1,7 @@
 import { describe } from "node:test";
-import type { StorageDisk } from "../../node/storage/disk.ts";
+import type { StorageDisk } from "../../node/storage/disk/storage-disk.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
-import { seeded } from "../raft/support.ts";
+import { seeded } from "../raft/support/fixtures.ts";
 import { SelfWindingClock } from "../simulator/disk/self-winding-clock.ts";
 import { SimulatedDisk } from "../simulator/disk/simulated-disk.ts";
 import { temporaryDirectory } from "./support.ts";

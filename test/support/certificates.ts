@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { CertificateFiles } from "../../node/certificate.ts";
+import type { CertificateFiles } from "../../node/config/certificate.ts";
 
 /** Why a test that needs certificates cannot run here; false where it can. */
 export const lacksOpenssl =

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
-import { apiUrl } from "../../cli/api-url.ts";
 import { type ClusterNode } from "../../cli/local/cluster-file.ts";
 import { type Exit, exitText, type NodeProcess } from "../../cli/local/cluster-process.ts";
+import { apiUrl } from "../../cli/profile/api-url.ts";
 import { hangsMs } from "./cluster-options.ts";
 
 /** One node of a test's cluster: a real process with a real folder. */

@@ -12,7 +12,7 @@ import {
   type Secrets,
 } from "../../cli/local/cluster-file.ts";
 import { exitText, NodeProcess } from "../../cli/local/cluster-process.ts";
-import { bearer } from "../../client/header-fields.ts";
+import { bearer } from "../../client/base/headers.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { ApiClient, type UnansweredRequest } from "./api-client.ts";
 import { ClusterMember } from "./cluster-member.ts";

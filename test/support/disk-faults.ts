@@ -1,7 +1,7 @@
 import { closeSync, openSync, readdirSync, readSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 
-// What goes wrong on a disk, done by hand to the files of a node. Where things lie is drawn in node/storage/layout.ts.
+// What goes wrong on a disk, done by hand to the files of a node. Where things lie is drawn in node/storage/disk/layout.ts.
 
 /** The LevelDB folder in use, by its kind; after a new installation it has another number. */
 export function levelFolder(dataDir: string, kind: "log" | "catalog"): string {

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 
 // Reads a replica from the disk with code of its own, not the store's, so that it can judge the store. The format is drawn
-// in node/storage/blobs/format.ts.
+// in node/storage/blobs/blob-format.ts.
 
 /** How long the header is; the plain bytes stand behind it, and behind those a checksum of four bytes for each block. */
 export const headerBytes = 128;

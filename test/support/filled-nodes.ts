@@ -15,12 +15,12 @@ import {
   staged,
   term,
 } from "../../node/base/ids.ts";
-import { silentLogger } from "../../node/base/logger.ts";
-import { applyEntries, foundingWrites, readMeta } from "../../node/catalog/apply.ts";
-import { encodeProposal } from "../../node/catalog/codec.ts";
-import { parseFileName } from "../../node/catalog/names.ts";
-import type { Command, MemberInfo } from "../../node/catalog/types.ts";
-import { createFounding } from "../../node/consensus/founding.ts";
+import { silentLogger } from "../../node/base/telemetry/logger.ts";
+import { applyEntries, foundingWrites, readMeta } from "../../node/catalog/apply/apply.ts";
+import { encodeProposal } from "../../node/catalog/commands/proposal-codec.ts";
+import { parseFileName } from "../../node/catalog/model/names.ts";
+import type { Command, MemberInfo } from "../../node/catalog/model/types.ts";
+import { createFounding } from "../../node/consensus/membership/founding.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { openDataDirectory } from "../../node/storage/data-directory.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";

@@ -1,9 +1,9 @@
-import { DigestAccumulator } from "../../node/catalog/digest.ts";
-import { encodeFields } from "../../node/catalog/fields.ts";
-import { blobRange, isMetaKey, taskKey } from "../../node/catalog/keys.ts";
-import { metaWrite, readMeta } from "../../node/catalog/meta.ts";
-import { blobOfRow, type Row } from "../../node/catalog/tables.ts";
-import { uuidToBytes } from "../../node/catalog/uuid-bytes.ts";
+import { encodeFields } from "../../node/catalog/codec/fields.ts";
+import { uuidToBytes } from "../../node/catalog/codec/uuid-bytes.ts";
+import { DigestAccumulator } from "../../node/catalog/tables/digest.ts";
+import { blobRange, isMetaKey, taskKey } from "../../node/catalog/tables/keys.ts";
+import { metaWrite, readMeta } from "../../node/catalog/tables/meta.ts";
+import { blobOfRow, type Row } from "../../node/catalog/tables/read-rows.ts";
 
 /** All rows of a catalog as the first release wrote them: one for each replica, and a meta row without a format. */
 export function rowsOfFirstFormat(present: readonly Row[]): readonly Row[] {

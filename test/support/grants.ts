@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import type { ClientId, Sha256 } from "../../node/base/ids.ts";
-import { clientKey, keyText } from "../../node/catalog/keys.ts";
-import { encodeClient } from "../../node/catalog/row-codec.ts";
-import type { SecretFingerprint } from "../../node/catalog/secret-mark.ts";
-import type { CatalogView, ClientRecord } from "../../node/catalog/types.ts";
-import { Grant } from "../../node/depot/grant.ts";
-import type { Service } from "../../node/depot/types.ts";
+import type { SecretFingerprint } from "../../node/catalog/model/secret-fingerprint.ts";
+import type { CatalogView, ClientRecord } from "../../node/catalog/model/types.ts";
+import { clientKey, keyText } from "../../node/catalog/tables/keys.ts";
+import { encodeClient } from "../../node/catalog/tables/row-codec.ts";
+import { Grant } from "../../node/service/request/grant.ts";
+import type { Service } from "../../node/service/types.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
 
 /** What a client may do, as of a request that another node has authenticated; without `provenBy` the log checks no secret. */

@@ -1,16 +1,16 @@
-import { unlessAborted } from "../../node/base/aborting.ts";
 import { totalLength } from "../../node/base/chunks.ts";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
+import { unlessAborted } from "../../node/base/flow/abort.ts";
 import type { BlobId, NodeId, Staged } from "../../node/base/ids.ts";
-import type { Address, BlobInfo } from "../../node/catalog/types.ts";
+import type { Address, BlobInfo } from "../../node/catalog/model/types.ts";
+import type { LocalDisk } from "../../node/maintenance/local-disk.ts";
+import type { ReplicaMaintenance } from "../../node/maintenance/replica-maintenance.ts";
 import type { Hello } from "../../node/peers/calls/hello.ts";
-import { reportLoss } from "../../node/peers/serving.ts";
+import { reportLoss } from "../../node/peers/rpc/serve-calls.ts";
 import type { BlobRead, PeerClient, SnapshotChunk } from "../../node/peers/types.ts";
-import type { BlobSink, LinkedParts, LinkRequest, LocalHolder, LostReplica } from "../../node/storage/holder.ts";
+import type { BlobSink, LinkedParts, LinkRequest, LocalHolder, LostReplica } from "../../node/storage/local-holder.ts";
 import type { SmallBlob } from "../../node/storage/types.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
-import type { ReplicaMaintenance } from "../../node/upkeep/own-replicas.ts";
-import type { LocalDisk } from "../../node/upkeep/types.ts";
 
 /** One step on the way to a holder, its own node's too; `bytes` is how many went through this sink or read before. */
 export interface HolderCall {

@@ -1,6 +1,6 @@
 import { CommandIndex } from "../../node/catalog/journal/command-index.ts";
-import { keyText } from "../../node/catalog/keys.ts";
-import type { CatalogReader, Write } from "../../node/catalog/types.ts";
+import type { CatalogReader, Write } from "../../node/catalog/model/types.ts";
+import { keyText } from "../../node/catalog/tables/keys.ts";
 import type { CatalogSnapshot } from "../../node/storage/types.ts";
 
 /** A catalog in memory, in key order. */

@@ -1,5 +1,5 @@
 import { logIndex, type NodeId, term } from "../../node/base/ids.ts";
-import type { ConsensusReport, NodeStatus } from "../../node/peers/status.ts";
+import type { ConsensusReport, NodeStatus } from "../../node/peers/streams/node-status.ts";
 
 /** What a quiet follower tells of consensus. */
 export const quietFollower: ConsensusReport = {

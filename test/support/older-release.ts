@@ -1,8 +1,8 @@
 // Loaded into a node before its own code: it follows the rules of the first release only, until a file beside its
 // configuration says that another one was installed.
 import { existsSync } from "node:fs";
-import { firstLevel } from "../../node/catalog/level.ts";
-import { systemEnvironment } from "../../node/environment.ts";
+import { firstLevel } from "../../node/catalog/model/level.ts";
+import { systemEnvironment } from "../../node/startup/environment.ts";
 import { installedFile } from "./installed-file.ts";
 
 const valueOf = (option: string) => process.argv[process.argv.indexOf(option) + 1] ?? "";

@@ -1,5 +1,5 @@
 import { pino } from "pino";
-import type { Logger } from "../../node/base/logger.ts";
+import type { Logger } from "../../node/base/telemetry/logger.ts";
 
 /** A logger that keeps what it is told, at `level` and above. */
 export function recordedLog(level: "info" | "warn" | "error"): { readonly logger: Logger; readonly said: string[] } {

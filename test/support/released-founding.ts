@@ -1,6 +1,6 @@
-import { foundingWrites } from "../../node/catalog/apply.ts";
-import { firstLevel } from "../../node/catalog/level.ts";
-import type { Founding } from "../../node/catalog/types.ts";
+import { foundingWrites } from "../../node/catalog/apply/apply.ts";
+import { firstLevel } from "../../node/catalog/model/level.ts";
+import type { Founding } from "../../node/catalog/model/types.ts";
 
 /** The first catalog of a group as the first release wrote it: without a level. */
 export function releasedFounding(founding: Founding): ReturnType<typeof foundingWrites> {

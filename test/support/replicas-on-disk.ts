@@ -5,14 +5,14 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { Level } from "level";
 import type { BlobId } from "../../node/base/ids.ts";
-import { writeRecord } from "../../node/storage/blobs/format.ts";
+import { writeRecord } from "../../node/storage/blobs/blob-format.ts";
 import {
   blobRecordBytes,
   encodeSegmentHeader,
   firstRecordAt,
   recordLocation,
-} from "../../node/storage/blobs/segment-format.ts";
-import { layoutOf } from "../../node/storage/layout.ts";
+} from "../../node/storage/blobs/segments/segment-format.ts";
+import { layoutOf } from "../../node/storage/disk/layout.ts";
 import type { StoredBlob } from "../../node/storage/types.ts";
 import { damage } from "./disk-faults.ts";
 import { type HeaderFacts, headerBytes, headerFacts, inOneFile, isIntact } from "./encoded-replica.ts";

@@ -1,5 +1,5 @@
 // Reads segments from the disk with code of its own, not the store's, so that it can judge the store.
-// Where things stand is drawn in node/storage/blobs/segment-format.ts and format.ts. What is damaged lies there all the same.
+// Where things stand is drawn in node/storage/blobs/segments/segment-format.ts and format.ts. What is damaged lies there all the same.
 
 import { basename } from "node:path";
 import { crc32 } from "node:zlib";

@@ -1,5 +1,5 @@
 // Loaded into a node before its own code: its log is trimmed after some hundred entries instead of some thousand.
-import { systemEnvironment } from "../../node/environment.ts";
+import { systemEnvironment } from "../../node/startup/environment.ts";
 
 const short = {
   syncEveryEntries: 250,

@@ -1,5 +1,5 @@
 // Loaded into a node before its own code: its disk claims room for 16 MiB of blobs, so that a few files fill much of it.
-import { systemEnvironment } from "../../node/environment.ts";
+import { systemEnvironment } from "../../node/startup/environment.ts";
 import { replicaBytesIn } from "./replicas-on-disk.ts";
 
 const capacityBytes = 16 << 20;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import { inParallel } from "../../node/storage/blobs/parallel.ts";
+import { inParallel } from "../../node/storage/blobs/in-parallel.ts";
 import type { ApiClient, RecordBody } from "./api-client.ts";
 import type { Cluster } from "./cluster.ts";
 import { replicasIn } from "./replicas-on-disk.ts";

@@ -8,14 +8,14 @@
  * `decide` reads single rows only, so the second table is how it finds the folders over a name.
  */
 import type { LogIndex } from "../../base/ids.ts";
-import { decodeFields, encodeFields, flagOf, listOf, textOf } from "../fields.ts";
-import { choice, integer, logIndex, repeated, verbatim } from "../layouts.ts";
-import { maxAttributeLength } from "../limits.ts";
-import { maxNameBytes } from "../names.ts";
-import { type Definitions, OptionalFields, type OrNull, orNull } from "../optional-fields.ts";
-import { type PublicationSettings, publicationFields } from "../publications.ts";
-import { type Rules, ruleFields } from "../rules.ts";
-import type { WallMs } from "../types.ts";
+import { decodeFields, encodeFields, flagOf, listOf, textOf } from "../codec/fields.ts";
+import { choice, integer, logIndex, repeated, verbatim } from "../codec/layouts.ts";
+import { type Definitions, OptionalFields, type OrNull, orNull } from "../codec/optional-fields.ts";
+import { maxAttributeLength } from "../model/limits.ts";
+import { maxNameBytes } from "../model/names.ts";
+import type { WallMs } from "../model/types.ts";
+import { type PublicationSettings, publicationFields } from "../tables/publications.ts";
+import { type Rules, ruleFields } from "../tables/rules.ts";
 
 /** What blocks a bucket from becoming public, by S3's names. */
 export const publicBlocks = [
@@ -49,12 +49,12 @@ export interface Folder {
   readonly prefix: string;
   readonly rules?: Rules | undefined;
   readonly publication?: PublicationSettings | undefined;
-  /** The entry that turned public ACLs on; left out if that was before level 4. See `visibility.ts`. */
+  /** The entry that turned public ACLs on; left out if that was before level 4. See `public-access.ts`. */
   readonly aclEpoch?: LogIndex | undefined;
   /** Set where the bucket was created, or given settings, by S3. */
   readonly createdAt?: WallMs | undefined;
   readonly settings?: BucketSettings | undefined;
-  /** How far back the history was complete when `keepFormerMs` was set. See `history-reach.ts`. */
+  /** How far back the history was complete when `keepFormerMs` was set. See `history-completeness.ts`. */
   readonly historySince?: WallMs | undefined;
   /** The entry since which nothing has arrived in a bucket that is about to be deleted. */
   readonly unchangedSince?: LogIndex | undefined;

@@ -1,7 +1,7 @@
 import type { CommandId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import { commandSlotOf } from "../keys.ts";
-import { uuidSizeBytes, writeUuid } from "../uuid-bytes.ts";
+import { uuidSizeBytes, writeUuid } from "../codec/uuid-bytes.ts";
+import { commandSlotOf } from "../tables/keys.ts";
 import { checkedRow, commandAt, newerOf, type RecentCommand, recordBytes } from "./command-rows.ts";
 import { commandRing, damagedRow, indexBytes } from "./ring.ts";
 

@@ -5,8 +5,8 @@
  *   up to level 3, in the row of the id's first bits:   index:u48  id:16                    newest first
  */
 import type { CommandId, LogIndex } from "../../base/ids.ts";
-import { asBuffer } from "../key-space.ts";
-import { uuidSizeBytes, uuidText, uuidToBytes } from "../uuid-bytes.ts";
+import { uuidSizeBytes, uuidText, uuidToBytes } from "../codec/uuid-bytes.ts";
+import { asBuffer } from "../tables/key-space.ts";
 import { damagedRow, indexAt, indexBytes } from "./ring.ts";
 
 /** A command, and the entry that decided it. */

@@ -1,16 +1,16 @@
 import type { CommandId, LogIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { Draft } from "../draft.ts";
-import { responseKey } from "../keys.ts";
-import { hasJournal } from "../level.ts";
-import { commandWindowEntries } from "../limits.ts";
-import { findInJournal } from "../recent-commands.ts";
-import { addLegacyCommand, drainLegacyCommands, findLegacyCommand } from "../released/recent-commands.ts";
-import type { CatalogView } from "../types.ts";
-import { uuidSizeBytes, writeUuid } from "../uuid-bytes.ts";
-import { appendResponse, maxJournalledBytes, removeResponseRow } from "./answer-rows.ts";
+import { uuidSizeBytes, writeUuid } from "../codec/uuid-bytes.ts";
+import { hasJournal } from "../model/level.ts";
+import { commandWindowEntries } from "../model/limits.ts";
+import type { CatalogView } from "../model/types.ts";
+import type { Draft } from "../tables/draft.ts";
+import { responseKey } from "../tables/keys.ts";
 import { CommandIndex } from "./command-index.ts";
 import { checkedRow, type RecentCommand, recordBytes, responseFlagOffset } from "./command-rows.ts";
+import { addLegacyCommand, drainLegacyCommands, findLegacyCommand } from "./legacy-commands.ts";
+import { findInJournal } from "./recent-commands.ts";
+import { appendResponse, maxJournalledBytes, removeResponseRow } from "./response-rows.ts";
 import { commandRing, indexAt, indexBytes, RingWriter, responseRing } from "./ring.ts";
 
 /**

@@ -6,11 +6,11 @@
  */
 import { DepositoError } from "../../base/errors.ts";
 import { type LogIndex, logIndex } from "../../base/ids.ts";
-import { asBuffer, table } from "../key-space.ts";
-import { ringKey } from "../keys.ts";
-import { commandWindowEntries } from "../limits.ts";
-import type { Overlay } from "../overlay.ts";
-import type { CatalogView } from "../types.ts";
+import { commandWindowEntries } from "../model/limits.ts";
+import type { CatalogView } from "../model/types.ts";
+import { asBuffer, table } from "../tables/key-space.ts";
+import { ringKey } from "../tables/keys.ts";
+import type { Overlay } from "../tables/overlay.ts";
 
 export const indexBytes = 6;
 

@@ -1,7 +1,7 @@
 import { z } from "zod";
+import { idSchema } from "../../base/id-schema.ts";
 import { logIndex, parseBackupId, parseClusterId, parseIncarnation, parseNodeId } from "../../base/ids.ts";
-import { idSchema } from "../../base/parsed.ts";
-import { firstLevel } from "../../catalog/level.ts";
+import { firstLevel } from "../../catalog/model/level.ts";
 
 const address = z.object({ host: z.string().min(1).max(255), port: z.number().int().min(0).max(65_535) });
 const memberInfo = z.object({
@@ -37,7 +37,7 @@ const hello = z
     roster: roster.optional(),
     /** The backup that the catalog of a node without a group came from. */
     restored: idSchema(parseBackupId).optional(),
-    /** The highest level (`catalog/level.ts`) that a node without a group can follow; the first release does not say. */
+    /** The highest level (`catalog/model/level.ts`) that a node without a group can follow; the first release does not say. */
     level: z.number().int().min(firstLevel).optional(),
     /** The cluster that a node without a group is configured for. */
     clusterName: z.string().max(255).optional(),

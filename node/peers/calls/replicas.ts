@@ -1,9 +1,9 @@
 import { type BlobId, type NodeId, parseNodeId, type Staged, staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { BlobInfo } from "../../catalog/types.ts";
+import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { SmallBlob } from "../../storage/types.ts";
-import type { ConnectionPool } from "../call-lines.ts";
-import { type CallHandler, malformedCall } from "../serving.ts";
+import type { ConnectionPool } from "../rpc/connection-pool.ts";
+import { type CallHandler, malformedCall } from "../rpc/serve-calls.ts";
 import { maxBlobsPerRead } from "../types.ts";
 import {
   decodeBlobId,
@@ -13,7 +13,7 @@ import {
   encodeBlobInfo,
   isNonNegativeInteger,
   malformedResponse,
-} from "./values.ts";
+} from "./arguments.ts";
 
 /**
  * Stores small blobs there, many in one call: facts of each, then the bytes of all. Besides come their checksums, null for none. One

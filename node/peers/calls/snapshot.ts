@@ -1,9 +1,9 @@
 import { crc32 } from "node:zlib";
 import { logIndex, term as parseTerm } from "../../base/ids.ts";
-import { ByteReader, ByteWriter } from "../bytes.ts";
-import type { ConnectionPool } from "../call-lines.ts";
-import { unreachableError } from "../handshake.ts";
-import { type CallHandler, malformedCall } from "../serving.ts";
+import type { ConnectionPool } from "../rpc/connection-pool.ts";
+import { type CallHandler, malformedCall } from "../rpc/serve-calls.ts";
+import { ByteReader, ByteWriter } from "../transport/byte-codec.ts";
+import { unreachableError } from "../transport/handshake.ts";
 import type { HeldRange, SnapshotChunk, SnapshotCursor } from "../types.ts";
 
 /** The next chunk of the catalog there. */

@@ -1,8 +1,8 @@
 import { z } from "zod";
+import { idSchema } from "../../base/id-schema.ts";
 import { parseClientId, parseUploadId } from "../../base/ids.ts";
-import { idSchema } from "../../base/parsed.ts";
-import { freeTransient } from "../../base/passing-bytes.ts";
-import type { SecretFingerprint } from "../../catalog/secret-mark.ts";
+import { freeTransient } from "../../base/transient-buffers.ts";
+import type { SecretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
 import {
   checksumAlgorithms,
   parseUploadState,
@@ -10,10 +10,10 @@ import {
   type UploadState,
 } from "../../storage/uploads/upload-holder.ts";
 import { uploadInfo } from "../../storage/uploads/upload-record.ts";
-import { awaitResponse, type ConnectionPool } from "../call-lines.ts";
-import type { Exchange } from "../exchange.ts";
-import { type CallHandler, malformedCall } from "../serving.ts";
-import { malformedResponse } from "./values.ts";
+import { awaitResponse, type ConnectionPool } from "../rpc/connection-pool.ts";
+import type { Exchange } from "../rpc/exchange.ts";
+import { type CallHandler, malformedCall } from "../rpc/serve-calls.ts";
+import { malformedResponse } from "./arguments.ts";
 
 /** The uploads that a peer keeps. */
 export function remoteUploads(pool: ConnectionPool): UploadHolder {

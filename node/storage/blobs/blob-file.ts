@@ -1,7 +1,7 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
-import { type StorageDisk, systemErrorCode } from "../disk.ts";
-import { readFailure } from "../disk-errors.ts";
+import { readFailure } from "../disk/disk-errors.ts";
+import { type StorageDisk, systemErrorCode } from "../disk/storage-disk.ts";
 
 /** The file of one blob. */
 export interface BlobFile {

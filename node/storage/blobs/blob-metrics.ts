@@ -1,7 +1,7 @@
 import type { DepositoError } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
-import type { Logger } from "../../base/logger.ts";
-import { type Metrics, meterOf } from "../../base/metrics.ts";
+import type { Logger } from "../../base/telemetry/logger.ts";
+import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 
 /** What the blob store tells of itself at `/metrics`. */
 export type BlobMetrics = ReturnType<typeof createBlobMetrics>;

@@ -1,10 +1,9 @@
 import { totalLength } from "../../base/chunks.ts";
-import { crc32 } from "../../base/crc32.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import { crc32 } from "../../base/hash/crc32.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { BlobReader, StoredBlob } from "../types.ts";
 import { type BlobFile, damagedError, fileLength, openBlobFile, readExactly } from "./blob-file.ts";
-import { blocksPerChunk, type ReadBufferPool } from "./chunk-buffers.ts";
 import {
   type BlobHeader,
   BlockChecksums,
@@ -20,8 +19,9 @@ import {
   type RecordLocation,
   standaloneLocation,
   type VerifiedBlock,
-} from "./format.ts";
+} from "./blob-format.ts";
 import { openLinkedContent } from "./linked-reader.ts";
+import { blocksPerChunk, type ReadBufferPool } from "./read-buffer-pool.ts";
 
 /** What a reader reads: a file, or a record of a segment that is in memory. */
 export interface BlobContent {

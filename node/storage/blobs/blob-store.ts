@@ -1,18 +1,18 @@
 import { join } from "node:path";
-import { type RandomSource, systemRandom } from "../../base/chance.ts";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import { Coalescer } from "../../base/gathering.ts";
+import { type Throttle, unthrottled } from "../../base/flow/background-throttle.ts";
+import { Coalescer } from "../../base/flow/coalescer.ts";
+import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
 import { type BlobId, type Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { Logger } from "../../base/logger.ts";
-import type { Metrics } from "../../base/metrics.ts";
+import { type RandomSource, systemRandom } from "../../base/random-source.ts";
 import { defaultMinFreeBytes } from "../../base/settings.ts";
-import { FairSharePool } from "../../base/shared-places.ts";
-import { type Throttle, unthrottled } from "../../base/spare-time.ts";
-import type { StorageDisk } from "../disk.ts";
-import { FailStop } from "../fail-stop.ts";
-import { layoutOf } from "../layout.ts";
+import type { Logger } from "../../base/telemetry/logger.ts";
+import type { Metrics } from "../../base/telemetry/metrics.ts";
+import { FailStop } from "../disk/fail-stop.ts";
+import { layoutOf } from "../disk/layout.ts";
+import type { StorageDisk } from "../disk/storage-disk.ts";
 import type {
   BlobReader,
   BlobStore,
@@ -23,24 +23,24 @@ import type {
   StoredBlob,
   StoreResult,
 } from "../types.ts";
-import { BlobCounter } from "./blob-count.ts";
+import { BlobCounter } from "./blob-counter.ts";
 import type { BlobFile } from "./blob-file.ts";
 import { type BlobMetrics, createBlobMetrics, recordFailedRead, registerUsageGauges } from "./blob-metrics.ts";
 import { isPlainFile, readHeader, readUnverified, VerifyingReader } from "./blob-reader.ts";
-import { FileBlobWriter } from "./blob-writer.ts";
-import { ReadBufferPool } from "./chunk-buffers.ts";
-import { missingFolderError, requireBlobFolders, rethrowNotFound } from "./folders.ts";
-import { WriteBufferPool } from "./held-back.ts";
+import { inParallel } from "./in-parallel.ts";
 import { readUnverifiedExtents } from "./linked-reader.ts";
-import { LinkedBlobWriter } from "./linked-writer.ts";
-import { mergeSortedIds } from "./merged-ids.ts";
-import { storeMixedSizes } from "./mixed-store.ts";
-import { inParallel } from "./parallel.ts";
-import { type SegmentTuning, segmentTuningFor } from "./segment-tuning.ts";
-import { minStaged, SegmentStore } from "./segments.ts";
-import { ShardStore } from "./shelves.ts";
-import { SpillingWriter } from "./sized-writer.ts";
-import { StagingSequence } from "./staged-numbers.ts";
+import { mergeSortedIds } from "./merge-sorted-ids.ts";
+import { missingFolderError, requireBlobFolders, rethrowNotFound } from "./mount-checks.ts";
+import { ReadBufferPool } from "./read-buffer-pool.ts";
+import { minStaged, SegmentStore } from "./segments/segment-store.ts";
+import { type SegmentTuning, segmentTuningFor } from "./segments/segment-tuning.ts";
+import { FileBlobWriter } from "./shards/file-blob-writer.ts";
+import { LinkedBlobWriter } from "./shards/linked-writer.ts";
+import { ShardStore } from "./shards/shard-store.ts";
+import { SpillingWriter } from "./spilling-writer.ts";
+import { StagingSequence } from "./staging-sequence.ts";
+import { storeMixedSizes } from "./store-mixed-sizes.ts";
+import { WriteBufferPool } from "./write-buffer-pool.ts";
 
 export interface BlobStoreOptions {
   readonly dataDir: string;
@@ -70,8 +70,8 @@ const saltBytes = 16;
 /**
  * Opens the store of a node's blobs, below a directory locked for this process. The size of a blob decides where it lies:
  *
- *   small ──► segments.ts: many to a file, one write and one sync for all that wait
- *   large ──► shelves.ts: a file each; stage ──► bytes, table, header ──► fdatasync ──► rename ──► fsync of the shelf
+ *   small ──► segment-store.ts: many to a file, one write and one sync for all that wait
+ *   large ──► shard-store.ts: a file each; stage ──► bytes, table, header ──► fdatasync ──► rename ──► fsync of the shelf
  *             linked-writer.ts: or hard links to files that have the bytes already, and a file that lists them
  *
  * Reading looks into the segments first. A blob that was stored when other sizes were small is found where it lies, and

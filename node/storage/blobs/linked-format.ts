@@ -1,4 +1,4 @@
-import { extentBytes, readUInt64, writeUInt64 } from "./format.ts";
+import { extentBytes, readUInt64, writeUInt64 } from "./blob-format.ts";
 
 /**
  * A linked blob: its bytes lie in files that were written before it existed, such as the parts of an upload.
@@ -9,7 +9,7 @@ import { extentBytes, readUInt64, writeUInt64 } from "./format.ts";
  *
  *   extent:  0  start, u64      8  offset, u32      in the order of their starts; each ends where the next begins
  *
- * Header and CRCs are those of any blob (`format.ts`): blocks are counted over the whole, whatever files they span. So the
+ * Header and CRCs are those of any blob (`blob-format.ts`): blocks are counted over the whole, whatever files they span. So the
  * extents need no checksum, since a wrong one leads to no file, or to bytes that do not match. The names repeat the list, so
  * that size and bytes can still be found when the blob's own file is damaged. Readers use the list, which they need not parse.
  */

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import { hasCode } from "../../base/errors.ts";
-import { listDirectory } from "../directories.ts";
-import { readFailure } from "../disk-errors.ts";
+import { listDirectory } from "../disk/directories.ts";
+import { readFailure } from "../disk/disk-errors.ts";
 import { type BlobFile, damagedError, openBlobFile, readExactly } from "./blob-file.ts";
+import { type BlobHeader, extentsOffset, headerBytes } from "./blob-format.ts";
 import type { BlobContent } from "./blob-reader.ts";
-import { type BlobHeader, extentsOffset, headerBytes } from "./format.ts";
 import { encodeExtents, extentName, extentsOfNames, findExtent, folderSuffix } from "./linked-format.ts";
 
 /** Presents a linked blob, whose own file is open as `fd`, as if header, bytes and CRCs lay in one file. */

@@ -2,8 +2,8 @@ import { execFile } from "node:child_process";
 import { readdir, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
-import type { Logger } from "../../base/logger.ts";
-import { classifyName, layoutOf } from "../layout.ts";
+import type { Logger } from "../../base/telemetry/logger.ts";
+import { classifyName, layoutOf } from "../disk/layout.ts";
 
 /** The topmost folder of a path that is not there yet, or undefined: what a command makes there is all its own. */
 export async function firstMissingAncestor(path: string): Promise<string | undefined> {

@@ -1,6 +1,6 @@
 import { mkdir, stat } from "node:fs/promises";
-import { type DiskLock, type LevelDbHandle, LevelDbLockedError } from "../disk.ts";
-import { openOrCreateDatabase } from "./level-database.ts";
+import { type DiskLock, type LevelDbHandle, LevelDbLockedError } from "../disk/storage-disk.ts";
+import { openOrCreateDatabase } from "./leveldb-database.ts";
 
 // Also keeps the LevelDB reachable, because its lock ends when it is garbage-collected.
 const heldLocks = new Map<string, LevelDbHandle | "being-opened">();

@@ -1,9 +1,9 @@
 import { join } from "node:path";
-import type { StorageDisk } from "../disk.ts";
-import { systemFiles } from "./files.ts";
+import type { StorageDisk } from "../disk/storage-disk.ts";
 import { lockFolder } from "./folder-lock.ts";
-import { createDatabase, openDatabase } from "./level-database.ts";
-import { repairWal } from "./level-wal.ts";
+import { createDatabase, openDatabase } from "./leveldb-database.ts";
+import { repairWal } from "./leveldb-wal.ts";
+import { systemFiles } from "./system-files.ts";
 
 async function folderBytes(path: string): Promise<number> {
   const sizes = await Promise.all((await systemFiles.names(path)).map((name) => systemFiles.sizeAt(join(path, name))));

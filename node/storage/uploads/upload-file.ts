@@ -1,10 +1,10 @@
-import { crc32 } from "../../base/crc32.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { markTransient } from "../../base/passing-bytes.ts";
-import { guardStaging } from "../blobs/stage-errors.ts";
-import type { StorageDisk } from "../disk.ts";
-import { readFailure } from "../disk-errors.ts";
-import type { FailStop } from "../fail-stop.ts";
+import { crc32 } from "../../base/hash/crc32.ts";
+import { markTransient } from "../../base/transient-buffers.ts";
+import { readFailure } from "../disk/disk-errors.ts";
+import type { FailStop } from "../disk/fail-stop.ts";
+import { guardStaging } from "../disk/guard-staging.ts";
+import type { StorageDisk } from "../disk/storage-disk.ts";
 import type { FileExtent } from "../types.ts";
 import type { UploadRecord } from "./upload-record.ts";
 import { decodeSlot, encodeSlot, type SlotContent, slotBytes } from "./upload-slot.ts";

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { ClientId, UploadId } from "../../base/ids.ts";
-import type { SecretFingerprint } from "../../catalog/secret-mark.ts";
+import type { SecretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
 import { type UploadInfo, uploadResult } from "./upload-record.ts";
 
 /** An upload and its client; uploads of other clients are hidden. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { problemDocument } from "../../../client/wire.ts";
-import { type ProblemCode, problems } from "../../../node/door/http/problems.ts";
+import { type ProblemCode, problems } from "../../../node/api/http/problems/problems.ts";
 
 /** A reply as supertest or the raw socket brings it; field names in lower case. */
 export interface SeenReply {

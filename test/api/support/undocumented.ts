@@ -1,7 +1,7 @@
 import type { Server, ServerResponse } from "node:http";
-import type { ApiResponse } from "../../../node/door/exchange.ts";
-import { openApiDocument } from "../../../node/door/http/openapi.ts";
-import type { Route } from "../../../node/door/http/route.ts";
+import type { ApiResponse } from "../../../node/api/exchange.ts";
+import { openApiDocument } from "../../../node/api/http/openapi/openapi-document.ts";
+import type { Route } from "../../../node/api/http/route.ts";
 
 /** By the rules of the routes: making a document takes a while, and most tests start the same API. */
 const documents = new Map<string, ReturnType<typeof openApiDocument>["paths"]>();

@@ -1,5 +1,5 @@
 import { DepositoClient } from "../../../client/index.ts";
-import { parseFileName } from "../../../node/catalog/names.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { type ApiSettings, type RunningApi, startApi } from "../../api/support/running-api.ts";
 import { environmentOf, type Ran, type RunIn, runDeposito } from "../../support/run-deposito.ts";
 

@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { createProgram } from "../../../cli/program.ts";
 import { DepositoClient, DepositoProblem, NodesUnreachable } from "../../../client/index.ts";
-import { type Fault, openFaultyLine } from "./faulty-line.ts";
-import { FakeTime } from "./moved-time.ts";
+import { FakeTime } from "./fake-time.ts";
+import { type Fault, openFaultyLine } from "./faulty-connection.ts";
 
 // Runs one command after the other as `deposito` does, in a time of its own, behind a line that may fail.
 

@@ -9,10 +9,10 @@ import {
   type Sha256,
   staged,
 } from "../../../node/base/ids.ts";
-import { taskRange } from "../../../node/catalog/keys.ts";
-import { parseFileName } from "../../../node/catalog/names.ts";
-import { readFile, taskOfRow } from "../../../node/catalog/tables.ts";
-import type { Copy, FileRecord, TaskRow } from "../../../node/catalog/types.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { Copy, FileRecord, TaskRow } from "../../../node/catalog/model/types.ts";
+import { taskRange } from "../../../node/catalog/tables/keys.ts";
+import { readFile, taskOfRow } from "../../../node/catalog/tables/read-rows.ts";
 import type { Replication } from "../../../node/consensus/types.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 import { registerClient } from "./node-disk.ts";

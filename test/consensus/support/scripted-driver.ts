@@ -1,4 +1,4 @@
-import { ConsensusDriver, type DriverEvents } from "../../../node/consensus/driver.ts";
+import { ConsensusDriver, type DriverEvents } from "../../../node/consensus/log/driver.ts";
 import type { Effects, Envelope } from "../../../node/raft/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { GatedLog } from "./gated-log.ts";

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import { digestHeader } from "../../../client/sha256.ts";
+import { digestHeader } from "../../../client/base/sha256.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 
 /** A file as the stand-in for a node has it. */

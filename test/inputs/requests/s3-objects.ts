@@ -1,5 +1,5 @@
 import { createHmac } from "node:crypto";
-import { signPolicy } from "../../../node/door/s3/signature.ts";
+import { signPolicy } from "../../../node/api/s3/auth/signature-v4.ts";
 import { type Account, content, digestOfContent, objectKey } from "../support/account.ts";
 import { awsChunks, json, maxBytes, xml } from "../support/bodies.ts";
 import { allOptional, base64Of, bytesOf, Fields, optional, type Pairs } from "../support/fields.ts";

@@ -1,7 +1,7 @@
 // The formats of request bodies. Each returns one character for each byte.
 import { blockBytes, checksumOf, paddingOf, fields as tarFields } from "../../../client/tar/format.ts";
-import { sha256Hex } from "../../../node/door/s3/canonical-request.ts";
-import { type SigningKey, signChunk, signTrailer } from "../../../node/door/s3/signature.ts";
+import { sha256Hex } from "../../../node/api/s3/auth/canonical-request.ts";
+import { type SigningKey, signChunk, signTrailer } from "../../../node/api/s3/auth/signature-v4.ts";
 import { badJson, badXml, unique } from "./bad-values.ts";
 import { bytesOf, type Fields, type Optional, optional, type Pairs } from "./fields.ts";
 

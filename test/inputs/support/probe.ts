@@ -4,7 +4,7 @@ import { subscribe } from "node:diagnostics_channel";
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { connect, Socket } from "node:net";
 import { createInterface } from "node:readline";
-import { defaultApiLimits } from "../../../node/door/context.ts";
+import { defaultApiLimits } from "../../../node/api/options.ts";
 
 /** `compute` and `sleep` block the event loop for `ms` of processor time, or of time without any. */
 export type ProbeCommand = { readonly type: "report" } | { readonly type: "compute" | "sleep"; readonly ms: number };

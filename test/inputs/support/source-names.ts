@@ -1,10 +1,10 @@
 // What the source of the S3 API names, to be compared with what the test sends.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { S3Error } from "../../../node/door/s3/errors.ts";
-import { isSubresource, routeRequest } from "../../../node/door/s3/operations.ts";
+import { S3Error } from "../../../node/api/s3/errors.ts";
+import { isSubresource, routeRequest } from "../../../node/api/s3/router.ts";
 
-const folder = join(import.meta.dirname, "../../../node/door");
+const folder = join(import.meta.dirname, "../../../node/api");
 const sourceOf = (pattern: string) =>
   globSync(pattern, { cwd: folder })
     .map((file) => readFileSync(join(folder, file), "utf8"))

@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
-import { canonicalRequest, sha256Hex } from "../../../node/door/s3/canonical-request.ts";
-import { type SigningKey, signingKey } from "../../../node/door/s3/signature.ts";
-import { requestTarget } from "../../../node/door/target.ts";
+import { requestTarget } from "../../../node/api/request-target.ts";
+import { canonicalRequest, sha256Hex } from "../../../node/api/s3/auth/canonical-request.ts";
+import { type SigningKey, signingKey } from "../../../node/api/s3/auth/signature-v4.ts";
 import { maxBytes } from "./bodies.ts";
 import { base64Of, bytesOf, type Fields, optional, type Pairs } from "./fields.ts";
 import type { RawRequest } from "./raw-exchange.ts";

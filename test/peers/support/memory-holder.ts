@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { type BlobId, type NodeId, type Sha256, type Staged, staged } from "../../../node/base/ids.ts";
-import type { BlobInfo } from "../../../node/catalog/types.ts";
-import type { BlobSink, LinkedParts, LinkRequest, LocalHolder } from "../../../node/storage/holder.ts";
+import type { BlobInfo } from "../../../node/catalog/model/types.ts";
+import type { BlobSink, LinkedParts, LinkRequest, LocalHolder } from "../../../node/storage/local-holder.ts";
 import type { SmallBlob, StoreResult } from "../../../node/storage/types.ts";
 
 /** A node's disk in memory: keeps what it is given, checks every digest, and can be told to misbehave as disks do. */

@@ -16,14 +16,14 @@ import {
   parseSha256,
   term,
 } from "../../../node/base/ids.ts";
-import { silentLogger } from "../../../node/base/logger.ts";
-import type { Address, BlobInfo, MemberInfo } from "../../../node/catalog/types.ts";
-import type { PeerDeadlines } from "../../../node/peers/call-lines.ts";
-import type { PeerEncryption } from "../../../node/peers/encryption.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import type { Address, BlobInfo, MemberInfo } from "../../../node/catalog/model/types.ts";
 import { createPeerClient } from "../../../node/peers/peer-client.ts";
 import { createPeerPort, type PeerPortOptions } from "../../../node/peers/peer-port.ts";
-import { type AcceptingPeerStreams, SocketPeerStreams } from "../../../node/peers/peer-streams.ts";
-import type { PeerServices } from "../../../node/peers/serving.ts";
+import type { PeerDeadlines } from "../../../node/peers/rpc/connection-pool.ts";
+import type { PeerServices } from "../../../node/peers/rpc/serve-calls.ts";
+import { type AcceptingPeerStreams, SocketPeerStreams } from "../../../node/peers/streams/peer-streams.ts";
+import type { PeerEncryption } from "../../../node/peers/transport/encryption.ts";
 import type {
   PeerClient,
   PeerDirectory,
@@ -31,8 +31,8 @@ import type {
   PeerStreamEvents,
   SnapshotSource,
 } from "../../../node/peers/types.ts";
-import { ReadBufferPool } from "../../../node/storage/blobs/chunk-buffers.ts";
-import type { LocalHolder, LostReplica } from "../../../node/storage/holder.ts";
+import { ReadBufferPool } from "../../../node/storage/blobs/read-buffer-pool.ts";
+import type { LocalHolder, LostReplica } from "../../../node/storage/local-holder.ts";
 import type { UploadHolder } from "../../../node/storage/uploads/upload-holder.ts";
 import { MemoryHolder } from "./memory-holder.ts";
 

@@ -5,15 +5,15 @@ import { after } from "node:test";
 import { type Clock, systemClock } from "../../../node/base/clock.ts";
 import { type ErrorCode, hasCode } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
-import type { ClusterSecrets } from "../../../node/peers/encryption.ts";
-import { encodeMessage } from "../../../node/peers/exchange.ts";
-import { type Frame, frameTypes } from "../../../node/peers/frames.ts";
+import { encodeMessage } from "../../../node/peers/rpc/exchange.ts";
+import { SocketConnection } from "../../../node/peers/transport/connection.ts";
+import type { ClusterSecrets } from "../../../node/peers/transport/encryption.ts";
+import { type Frame, frameTypes } from "../../../node/peers/transport/frames.ts";
 import {
   accept,
   type HandshakeContext,
   createHandshakeContext as nodeHandshake,
-} from "../../../node/peers/handshake.ts";
-import { SocketConnection } from "../../../node/peers/line.ts";
+} from "../../../node/peers/transport/handshake.ts";
 import type { PeerDirectory } from "../../../node/peers/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { Group, type NodeChanges, nodeId, ok, secret, startNode, type TestNode } from "./nodes.ts";

@@ -1,6 +1,6 @@
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId, Staged } from "../../../node/base/ids.ts";
-import type { BlobInfo } from "../../../node/catalog/types.ts";
+import type { BlobInfo } from "../../../node/catalog/model/types.ts";
 import type { PeerClient } from "../../../node/peers/types.ts";
 
 /** Stores a batch of one blob on a peer. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
-import { Cluster } from "../cluster.ts";
-import { ledCluster } from "../led.ts";
-import { configurationOf, electionTimeoutMs, n1, n2, n3, n4, n5 } from "../support.ts";
+import { Cluster } from "../support/cluster.ts";
+import { ledCluster } from "../support/cluster-with-leader.ts";
+import { configurationOf, electionTimeoutMs, n1, n2, n3, n4, n5 } from "../support/fixtures.ts";
 
 // Ongaro's dissertation, §6.2: a leader that hears no majority steps down.
 

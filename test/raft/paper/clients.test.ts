@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ledCluster } from "../led.ts";
-import { at, electionTimeoutMs, heartbeat, messagesOf, n1, n2, n3, only, Solo } from "../support.ts";
+import { ledCluster } from "../support/cluster-with-leader.ts";
+import { at, electionTimeoutMs, heartbeat, messagesOf, n1, n2, n3, only, Solo } from "../support/fixtures.ts";
 
 // Raft §8: what clients may rely on. That a retry takes effect once is the catalog's part: test/catalog/.
 

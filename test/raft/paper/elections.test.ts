@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
-import { Cluster } from "../cluster.ts";
-import { ledCluster } from "../led.ts";
+import { Cluster } from "../support/cluster.ts";
+import { ledCluster } from "../support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -20,7 +20,7 @@ import {
   Solo,
   seeded,
   voteRequest,
-} from "../support.ts";
+} from "../support/fixtures.ts";
 
 // Raft §5.2: leader election. Pre-votes come first everywhere (see pre-vote.test.ts), and change nothing here.
 

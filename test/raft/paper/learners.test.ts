@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
-import { ledCluster } from "../led.ts";
+import { ledCluster } from "../support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -17,7 +17,7 @@ import {
   n5,
   only,
   Solo,
-} from "../support.ts";
+} from "../support/fixtures.ts";
 
 // Ongaro's dissertation, §4.2.1: members that receive the log and have no vote. Who becomes a voter: ../promotion.test.ts.
 

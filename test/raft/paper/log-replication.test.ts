@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type LogIndex, logIndex, term } from "../../../node/base/ids.ts";
 import type { Entry } from "../../../node/raft/types.ts";
-import { Cluster } from "../cluster.ts";
-import { ledCluster } from "../led.ts";
+import { Cluster } from "../support/cluster.ts";
+import { ledCluster } from "../support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -19,7 +19,7 @@ import {
   only,
   Solo,
   seeded,
-} from "../support.ts";
+} from "../support/fixtures.ts";
 
 // Raft §5.3: log replication.
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
 import type { Effects, Entry } from "../../../node/raft/types.ts";
-import { ledCluster } from "../led.ts";
+import { ledCluster } from "../support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -21,9 +21,9 @@ import {
   only,
   Solo,
   voteRequest,
-} from "../support.ts";
+} from "../support/fixtures.ts";
 
-// Raft §6: cluster membership changes, by joint consensus. What can go wrong on the way: ../joint.test.ts, ../leaving.test.ts.
+// Raft §6: cluster membership changes, by joint consensus. What can go wrong on the way: ../joint-consensus.test.ts, ../leaving.test.ts.
 
 const three = configurationOf({ voters: [n1, n2, n3] });
 const others = configurationOf({ voters: [n1, n4, n5] });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
-import { ledCluster } from "../led.ts";
+import { ledCluster } from "../support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -16,7 +16,7 @@ import {
   only,
   Solo,
   voteRequest,
-} from "../support.ts";
+} from "../support/fixtures.ts";
 
 // Raft figure 2: term, vote and log are on stable storage before anything that depends on them is said.
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
-import { ledCluster } from "../led.ts";
+import { ledCluster } from "../support/cluster-with-leader.ts";
 import {
   at,
   configurationOf,
@@ -15,7 +15,7 @@ import {
   n5,
   only,
   Solo,
-} from "../support.ts";
+} from "../support/fixtures.ts";
 
 // Ongaro's dissertation, §9.6: a candidate first asks whether it would be elected.
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId, term } from "../../../node/base/ids.ts";
-import { ledCluster } from "../led.ts";
+import { ledCluster } from "../support/cluster-with-leader.ts";
 import {
   at,
   configurationOf,
@@ -16,7 +16,7 @@ import {
   n5,
   only,
   Solo,
-} from "../support.ts";
+} from "../support/fixtures.ts";
 
 function readyLeader(): Solo {
   const solo = new Solo();

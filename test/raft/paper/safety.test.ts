@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type NodeId, term } from "../../../node/base/ids.ts";
-import { Cluster } from "../cluster.ts";
-import { ledCluster } from "../led.ts";
+import { Cluster } from "../support/cluster.ts";
+import { ledCluster } from "../support/cluster-with-leader.ts";
 import {
   at,
   electionTimeoutMs,
@@ -17,7 +17,7 @@ import {
   only,
   Solo,
   voteRequest,
-} from "../support.ts";
+} from "../support/fixtures.ts";
 
 // Raft §5.4: what makes the state machines the same.
 

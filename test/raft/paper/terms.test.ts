@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../../../node/base/ids.ts";
 import type { RaftMessage } from "../../../node/raft/types.ts";
-import { appendRequest, at, heartbeat, messagesOf, n1, n2, n3, only, Solo, voteRequest } from "../support.ts";
+import { appendRequest, at, heartbeat, messagesOf, n1, n2, n3, only, Solo, voteRequest } from "../support/fixtures.ts";
 
 // Raft §5.1: terms are a logical clock that every message carries.
 

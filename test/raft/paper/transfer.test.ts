@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
-import { ledCluster } from "../led.ts";
+import { ledCluster } from "../support/cluster-with-leader.ts";
 import {
   at,
   configurationOf,
@@ -16,7 +16,7 @@ import {
   only,
   Solo,
   voteRequest,
-} from "../support.ts";
+} from "../support/fixtures.ts";
 
 test("Transfer §3.10: to an up-to-date voter takes no time, in spite of the lease", () => {
   const cluster = ledCluster();

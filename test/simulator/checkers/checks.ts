@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "../../../node/base/ids.ts";
-import type { CatalogMeta } from "../../../node/catalog/apply.ts";
-import { digestHex } from "../../../node/catalog/digest.ts";
-import { readLevel } from "../../../node/catalog/tables.ts";
-import type { FileRecord } from "../../../node/catalog/types.ts";
+import type { CatalogMeta } from "../../../node/catalog/apply/apply.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { digestHex } from "../../../node/catalog/tables/digest.ts";
+import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
 import type { ReplicationObserver } from "../../../node/consensus/options.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { ConsensusCore, Input } from "../../../node/raft/types.ts";

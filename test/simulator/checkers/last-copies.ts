@@ -1,5 +1,5 @@
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
-import type { FileRecord } from "../../../node/catalog/types.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { must } from "../violation.ts";
 
 /** A node with its disk, whether it runs or not. */

@@ -1,11 +1,11 @@
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
-import { decodeProposal } from "../../../node/catalog/codec.ts";
-import { levelOfCommand } from "../../../node/catalog/command-layouts.ts";
-import { placementMembers, storingMembers } from "../../../node/catalog/members.ts";
-import { fileExtras } from "../../../node/catalog/row-codec.ts";
-import { readFile, readLevel, readMembers, readReplica } from "../../../node/catalog/tables.ts";
-import type { CatalogView, Command, FileRecord, Outcome, Proposal } from "../../../node/catalog/types.ts";
-import type { AppliedBatch } from "../../../node/consensus/applier.ts";
+import { levelOfCommand } from "../../../node/catalog/commands/command-layouts.ts";
+import { decodeProposal } from "../../../node/catalog/commands/proposal-codec.ts";
+import type { CatalogView, Command, FileRecord, Outcome, Proposal } from "../../../node/catalog/model/types.ts";
+import { placementMembers, storingMembers } from "../../../node/catalog/placement/members.ts";
+import { readFile, readLevel, readMembers, readReplica } from "../../../node/catalog/tables/read-rows.ts";
+import { fileExtras } from "../../../node/catalog/tables/row-codec.ts";
+import type { AppliedBatch } from "../../../node/consensus/log/applier.ts";
 import type { Entry } from "../../../node/raft/types.ts";
 import type { Coverage } from "../coverage.ts";
 import { must } from "../violation.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { seeded } from "../../raft/support.ts";
+import { seeded } from "../../raft/support/fixtures.ts";
 import { examples } from "../../support/long-form.ts";
 import { workOnDisk } from "./disk-worker.ts";
 import { History } from "./history.ts";

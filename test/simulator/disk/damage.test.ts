@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError, hasCode } from "../../../node/base/errors.ts";
 import type { BlobStore } from "../../../node/storage/types.ts";
-import { seeded } from "../../raft/support.ts";
+import { seeded } from "../../raft/support/fixtures.ts";
 import { examples } from "../../support/long-form.ts";
 import { recordedLog } from "../../support/recorded-log.ts";
 import { openAll, workOnDisk } from "./disk-worker.ts";

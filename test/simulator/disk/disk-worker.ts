@@ -2,14 +2,14 @@ import { hash } from "node:crypto";
 import type { Random } from "../../../node/base/clock.ts";
 import { hasCode } from "../../../node/base/errors.ts";
 import type { BlobId, Incarnation, Sha256 } from "../../../node/base/ids.ts";
-import { type Logger, silentLogger } from "../../../node/base/logger.ts";
+import { type Logger, silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { type BlobStoreOnDisk, openBlobStore } from "../../../node/storage/blobs/blob-store.ts";
-import type { StorageDisk } from "../../../node/storage/disk.ts";
+import type { StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
 import type { CatalogStore, OpenedStores } from "../../../node/storage/types.ts";
 import { tinySegments } from "../../storage/blobs/blob-harness.ts";
 import { stream, type TestBlob } from "../../storage/blobs/builders.ts";
 import { appliedRow, base, entry, founding, openDirectory, position, vote } from "../../storage/support.ts";
-import { rowsAfter, writesOf } from "../../storage/turns.ts";
+import { rowsAfter, writesOf } from "../../storage/workload.ts";
 import type { BlobState, History } from "./history.ts";
 
 /** What one process does on a disk, until the disk ends it. */

@@ -4,7 +4,7 @@ import type { Entry, HardState } from "../../../node/raft/types.ts";
 import type { BlobStore, OpenedStores } from "../../../node/storage/types.ts";
 import { readBack, rejectsWith, type TestBlob } from "../../storage/blobs/builders.ts";
 import { base, contentOf, lineOf, vote } from "../../storage/support.ts";
-import { rowsAfter, rowsOf } from "../../storage/turns.ts";
+import { rowsAfter, rowsOf } from "../../storage/workload.ts";
 
 /** A change of the log that was asked for and not yet acknowledged. */
 export type LogStep =
@@ -16,7 +16,7 @@ export type BlobState = "storing" | "kept" | "removing" | "removed";
 
 /**
  * What a disk has acknowledged to its user, through all crashes, and what was under way: the only things it may hold
- * when it is opened again. Turn n is entry n + 1 of the log and a write of the catalog (turns.ts).
+ * when it is opened again. Turn n is entry n + 1 of the log and a write of the catalog (workload.ts).
  */
 export class History {
   hardState: HardState = vote(base.term);

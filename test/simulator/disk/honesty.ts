@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { hasCode } from "../../../node/base/errors.ts";
 import { logIndex } from "../../../node/base/ids.ts";
-import type { CatalogReader } from "../../../node/catalog/types.ts";
+import type { CatalogReader } from "../../../node/catalog/model/types.ts";
 import type { BlobStore, LogStore, OpenedStores } from "../../../node/storage/types.ts";
 import { readBack } from "../../storage/blobs/builders.ts";
 import { lineOf } from "../../storage/support.ts";
-import { rowsAfter } from "../../storage/turns.ts";
+import { rowsAfter } from "../../storage/workload.ts";
 import { smallBlobBytes } from "./disk-worker.ts";
 import type { History } from "./history.ts";
 

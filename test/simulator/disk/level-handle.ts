@@ -1,4 +1,4 @@
-import type { Write } from "../../../node/catalog/types.ts";
+import type { Write } from "../../../node/catalog/model/types.ts";
 import {
   type KeyRange,
   LevelDbClosedError,
@@ -6,7 +6,7 @@ import {
   type LevelDbReader,
   type LevelDbSnapshot,
   type Row,
-} from "../../../node/storage/disk.ts";
+} from "../../../node/storage/disk/storage-disk.ts";
 import { type Rows, textOf } from "./rows.ts";
 import type { Session } from "./session.ts";
 import { type Batch, bytesOf, type SimulatedLevel } from "./simulated-level.ts";

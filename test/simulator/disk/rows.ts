@@ -1,4 +1,4 @@
-import type { KeyRange, Row } from "../../../node/storage/disk.ts";
+import type { KeyRange, Row } from "../../../node/storage/disk/storage-disk.ts";
 
 /** The key as text that sorts like its bytes. */
 export function textOf(key: Uint8Array): string {

@@ -1,5 +1,5 @@
 import type { Clock, Random } from "../../../node/base/clock.ts";
-import type { Write } from "../../../node/catalog/types.ts";
+import type { Write } from "../../../node/catalog/model/types.ts";
 import {
   type DiskLock,
   type DiskSpace,
@@ -8,7 +8,7 @@ import {
   LevelDbLockedError,
   type StorageDisk,
   type WalTruncation,
-} from "../../../node/storage/disk.ts";
+} from "../../../node/storage/disk/storage-disk.ts";
 import type { DiskContents } from "./disk-contents.ts";
 import type { DiskEvents } from "./disk-events.ts";
 import { type ArmedFaults, systemError } from "./disk-faults.ts";

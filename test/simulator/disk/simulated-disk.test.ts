@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { StorageDisk } from "../../../node/storage/disk.ts";
-import { seeded } from "../../raft/support.ts";
+import type { StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
+import { seeded } from "../../raft/support/fixtures.ts";
 import { bytesOf } from "../../storage/test-disks.ts";
 import { SelfWindingClock } from "./self-winding-clock.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";

@@ -1,6 +1,6 @@
 import type { Clock, Random } from "../../../node/base/clock.ts";
 import { invariant } from "../../../node/base/invariant.ts";
-import type { Row, StorageDisk } from "../../../node/storage/disk.ts";
+import type { Row, StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
 import { DiskContents, sizeOf } from "./disk-contents.ts";
 import { DiskEvents } from "./disk-events.ts";
 import { ArmedFaults } from "./disk-faults.ts";

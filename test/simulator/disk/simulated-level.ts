@@ -1,6 +1,6 @@
 import type { Random } from "../../../node/base/clock.ts";
-import type { Write } from "../../../node/catalog/types.ts";
-import type { Row, WalTruncation } from "../../../node/storage/disk.ts";
+import type { Write } from "../../../node/catalog/model/types.ts";
+import type { Row, WalTruncation } from "../../../node/storage/disk/storage-disk.ts";
 import { Rows, textOf } from "./rows.ts";
 
 /** One batch in the write-ahead log. */

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../../node/base/ids.ts";
-import { readReplica } from "../../../node/catalog/tables.ts";
-import type { FileRecord } from "../../../node/catalog/types.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
 import type { Replication } from "../../../node/consensus/types.ts";
 import type { SeededChance } from "../seeded-chance.ts";
 import type { World } from "../world.ts";

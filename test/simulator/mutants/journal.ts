@@ -7,7 +7,7 @@ export const journal: readonly Mutant[] = [
     foundBy: ["DecidedOnce", "EqualCatalogs"],
     edits: [
       {
-        file: "storage/catalog-store.ts",
+        file: "storage/catalog/catalog-store.ts",
         from: "for (const { key, value } of commands) this.commands.onWrite(key, value);",
         to: "",
       },

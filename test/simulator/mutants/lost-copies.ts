@@ -2,7 +2,7 @@ import type { Mutant } from "./mutants.ts";
 
 /** A sealed segment goes by what the index says of it, without having been compared. */
 const segmentsGoByTheIndex = {
-  file: "storage/blobs/segment-rewriter.ts",
+  file: "storage/blobs/segments/segment-compactor.ts",
   from: "const { reindexed, blobIds, hasLiveRecords } = await reconcileSegment(this.#options, segment, this.#stopping.signal);\n    if (reindexed > 0) return;",
   to: "const blobIds: BlobId[] = [];\n    const hasLiveRecords = recordBytes > 0;",
 };
@@ -16,7 +16,7 @@ export const lostCopies: readonly Mutant[] = [
     foundBy: ["LastCopy"],
     edits: [
       {
-        file: "upkeep/holder/replica-proofs.ts",
+        file: "maintenance/holder/replica-proofs.ts",
         from: "readFileByBlob(replication.catalog, blobId) ?? []);",
         to: 'readFileByBlob(replication.catalog, blobId) ?? []).filter(({ holders }) => !holders.assigned((each) => each.node !== node && each.state === "present"));',
       },
@@ -28,7 +28,7 @@ export const lostCopies: readonly Mutant[] = [
     foundBy: ["LastCopy"],
     edits: [
       {
-        file: "depot/commit-deposit.ts",
+        file: "service/deposit/commit-deposit.ts",
         from: "if (!(await hasReadableReplica(options, existing))) return undefined;",
         to: "",
       },
@@ -41,7 +41,7 @@ export const lostCopies: readonly Mutant[] = [
     foundBy: ["NothingLost"],
     edits: [
       {
-        file: "storage/blobs/segment-files.ts",
+        file: "storage/blobs/segments/segment-files.ts",
         from: "disk.write(fd, [bytes], offset)",
         to: "disk.write(fd, [bytes], offset && firstRecordAt)",
       },
@@ -55,7 +55,7 @@ export const lostCopies: readonly Mutant[] = [
     foundBy: ["LastCopy"],
     edits: [
       {
-        file: "upkeep/holder/garbage-collection.ts",
+        file: "maintenance/holder/garbage-collector.ts",
         from: "await proofs.deleteWhenProven(self, blobIds, async (deletable) => {",
         to: "await ((_, all, collect) => collect(all))(self, blobIds, async (deletable) => {",
       },
@@ -70,12 +70,12 @@ export const lostCopies: readonly Mutant[] = [
     edits: [
       segmentsGoByTheIndex,
       {
-        file: "storage/blobs/folders.ts",
+        file: "storage/blobs/mount-checks.ts",
         from: "if (!names.includes(basename(segmentIndex))) return;",
         to: "if (!names.includes(basename(segments))) await disk.removeTree(segmentIndex);\n  return;",
       },
       // Or the next start would replay them all, and know them again.
-      { file: "storage/blobs/segment-recovery.ts", from: " && !files.mayBeUnmounted", to: "" },
+      { file: "storage/blobs/segments/segment-recovery.ts", from: " && !files.mayBeUnmounted", to: "" },
     ],
   },
   {
@@ -86,7 +86,7 @@ export const lostCopies: readonly Mutant[] = [
     edits: [
       segmentsGoByTheIndex,
       {
-        file: "storage/blobs/segment-recovery.ts",
+        file: "storage/blobs/segments/segment-recovery.ts",
         from: "await (isRead ? index.unread.delete(number) : index.unread.add(number));",
         to: "await index.unread.delete(number);",
       },
@@ -99,12 +99,12 @@ export const lostCopies: readonly Mutant[] = [
     foundBy: ["LastCopy", "Liveness"],
     edits: [
       {
-        file: "storage/level.ts",
+        file: "storage/disk/leveldb-store.ts",
         from: "throw failStop.fail(unreadableAtStartMessage(path), error);",
         to: 'throw new (await import("./disk.ts")).LevelDbDamagedError(String(error));',
       },
       {
-        file: "storage/catalog-files.ts",
+        file: "storage/catalog/catalog-generations.ts",
         from: "await context.failStop.guard(unreadableAtStartMessage(path), () => context.disk.repairLevelDb(path));",
         to: "await context.disk.repairLevelDb(path).catch(() => undefined);",
       },

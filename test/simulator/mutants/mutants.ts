@@ -85,7 +85,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["VoteAfterSync", "OneVotePerTerm", "ElectionSafety"],
     edits: [
       {
-        file: "storage/hard-state-file.ts",
+        file: "storage/log/hard-state-file.ts",
         from: "await this.#write(next, counts);\n    if (",
         to: "await this.#write(next.term > this.#state.term ? { ...next, votedFor: undefined } : next, counts);\n    if (next.term === this.#state.term && ",
       },
@@ -96,7 +96,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["VoteAfterSync", "OneVotePerTerm", "ElectionSafety", "PromisesSurvive"],
     edits: [
       {
-        file: "storage/hard-state-file.ts",
+        file: "storage/log/hard-state-file.ts",
         from: "this.#disk.writeSynced(this.#fd,",
         to: "this.#disk.write(this.#fd,",
       },
@@ -107,12 +107,12 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["AckAfterSync", "VoteAfterSync", "PromisesSurvive", ...undone],
     edits: [
       {
-        file: "consensus/driver.ts",
+        file: "consensus/log/driver.ts",
         from: "queue.push(effects)",
         to: "queue.push({ ...effects, messagesAfterSync: [] })",
       },
       {
-        file: "consensus/driver.ts",
+        file: "consensus/log/driver.ts",
         from: "for (const envelope of effects.messages) this",
         to: "for (const envelope of [...effects.messages, ...effects.messagesAfterSync]) this",
       },
@@ -145,7 +145,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["ReadPositions", ...stale],
     edits: [
       {
-        file: "consensus/requests.ts",
+        file: "consensus/requests/pending-requests.ts",
         from: "firstPosition: boots * maxPositionsPerBoot",
         to: "firstPosition: 1",
       },
@@ -202,7 +202,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["DecidedOnce"],
     edits: [
       {
-        file: "catalog/apply.ts",
+        file: "catalog/apply/apply.ts",
         from: "if (!this.#journal.has(proposal.id))",
         to: "",
       },
@@ -214,14 +214,14 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["KnownLevel"],
     edits: [
       {
-        file: "upkeep/leader/group-level.ts",
+        file: "maintenance/leader/cluster-level.ts",
         from: 'if (state === "lost") continue;',
         to: 'if (state === "lost" || gossipOf(id)?.alive !== true) continue;',
       },
       // Or the leader would still wait until all have been up for a while.
-      { file: "upkeep/leader/group-level.ts", from: "const level = allAlive ?", to: "const level = true ?" },
+      { file: "maintenance/leader/cluster-level.ts", from: "const level = allAlive ?", to: "const level = true ?" },
       {
-        file: "upkeep/leader/group-level.ts",
+        file: "maintenance/leader/cluster-level.ts",
         from: "const stableGracePeriods = 10;",
         to: "const stableGracePeriods = 0;",
       },
@@ -245,7 +245,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["EqualCatalogs"],
     edits: [
       {
-        file: "catalog/first-format.ts",
+        file: "catalog/tables/format-upgrade.ts",
         from: "return readMeta(view).format < currentFormat;",
         to: "return readMeta(view).format <= currentFormat;",
       },
@@ -257,7 +257,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["KnownLevel"],
     edits: [
       {
-        file: "catalog/file-changes.ts",
+        file: "catalog/model/record-updates.ts",
         from: 'isUnchangedForReaders && hasFeature(change.level, "separateModifiedTime");',
         to: "isUnchangedForReaders;",
       },
@@ -268,9 +268,9 @@ export const mutants: readonly Mutant[] = [
     upgrades: true,
     foundBy: ["EqualCatalogs"],
     edits: [
-      { file: "storage/format-change.ts", from: "const rowsPerPage = 2000;", to: "const rowsPerPage = 8;" },
+      { file: "storage/catalog/format-migration.ts", from: "const rowsPerPage = 2000;", to: "const rowsPerPage = 8;" },
       {
-        file: "storage/format-change.ts",
+        file: "storage/catalog/format-migration.ts",
         from: "from: keyAfter(last.key)",
         to: "from: last.key",
       },
@@ -282,7 +282,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["Liveness"],
     edits: [
       {
-        file: "upkeep/leader/group-level.ts",
+        file: "maintenance/leader/cluster-level.ts",
         from: 'for (const { id, state } of members) {\n    if (state === "lost") continue;',
         to:
           "const { known } = Object.assign(heard, { known: new Set(), ...heard });\n" +
@@ -296,7 +296,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["VersionsKept"],
     edits: [
       {
-        file: "upkeep/leader/former-ends.ts",
+        file: "maintenance/leader/version-expiry.ts",
         from: "if (retentionMs === 0 || endedAt + retentionMs <= this.#options.nowMs) return true;",
         to: "if (retentionMs === 0 || endedAt <= this.#options.nowMs) return true;",
       },
@@ -308,7 +308,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["VersionsFreed"],
     edits: [
       {
-        file: "upkeep/leader/former-ends.ts",
+        file: "maintenance/leader/version-expiry.ts",
         from: "historyRetentionMs(rules, record));",
         to: "historyRetentionMs(rules, record) || 1e12);",
       },
@@ -319,7 +319,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["SoleWinner", "Linearizable"],
     edits: [
       {
-        file: "catalog/decide-deposit.ts",
+        file: "catalog/apply/decide-deposit.ts",
         from: "refuseByFile(deposit.preconditions, current, cluster.level)",
         to: "refuseByFile({ ...deposit.preconditions, ifNoneMatch: undefined }, current, cluster.level)",
       },
@@ -330,7 +330,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["MonotonicReads", "Linearizable"],
     edits: [
       {
-        file: "depot/retrieve.ts",
+        file: "service/read/retrieve.ts",
         from: "  const record = readRecord(options.replication.catalog, grant, name);\n",
         to:
           "  const { seen } = Object.assign(options, { seen: new Map(), ...options });\n" +
@@ -344,7 +344,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["Contract", ...stale],
     edits: [
       {
-        file: "consensus/read-barrier.ts",
+        file: "consensus/requests/read-barrier.ts",
         from: "if (readIndex <= applied) this",
         to: "if (readIndex <= applied + 1) this",
       },
@@ -355,7 +355,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: collected,
     edits: [
       {
-        file: "depot/commit-deposit.ts",
+        file: "service/deposit/commit-deposit.ts",
         from: "for (const [at, item] of proposed.entries()) {",
         to: "for (const [at, item] of proposed.entries()) {\n    if (results[at] instanceof DepositoError) await discardCopies(options, item.durable);",
       },
@@ -366,7 +366,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: collected,
     edits: [
       {
-        file: "upkeep/holder/garbage-collection.ts",
+        file: "maintenance/holder/garbage-collector.ts",
         from: "await holder.collect(unreferenced, fence);",
         to: "await holder.collect(unreferenced, holder.lastStaged);",
       },
@@ -377,27 +377,27 @@ export const mutants: readonly Mutant[] = [
     foundBy: collected,
     edits: [
       {
-        file: "upkeep/holder/garbage-collection.ts",
+        file: "maintenance/holder/garbage-collector.ts",
         from: "await this.#advanceFence(upTo);\n      await this.#sweep(signal);",
         to: "void this.#advanceFence(upTo).catch(() => undefined);\n      await this.#sweep(signal, upTo);",
       },
       {
-        file: "upkeep/holder/garbage-collection.ts",
+        file: "maintenance/holder/garbage-collector.ts",
         from: "async #sweep(signal: AbortSignal): Promise<Staged | undefined> {",
         to: "async #sweep(signal: AbortSignal, upTo?: Staged): Promise<Staged | undefined> {",
       },
       {
-        file: "upkeep/holder/garbage-collection.ts",
+        file: "maintenance/holder/garbage-collector.ts",
         from: "noteRemaining(await this.#collect(difference.blobIds.slice(offset, offset + collectBatchSize)));",
         to: "noteRemaining(await this.#collect(difference.blobIds.slice(offset, offset + collectBatchSize), upTo));",
       },
       {
-        file: "upkeep/holder/garbage-collection.ts",
+        file: "maintenance/holder/garbage-collector.ts",
         from: "async #collect(blobIds: readonly BlobId[]): Promise<Staged | undefined> {",
         to: "async #collect(blobIds: readonly BlobId[], upTo?: Staged): Promise<Staged | undefined> {",
       },
       {
-        file: "upkeep/holder/garbage-collection.ts",
+        file: "maintenance/holder/garbage-collector.ts",
         from: "await holder.collect(unreferenced, fence);",
         to: "await holder.collect(unreferenced, upTo ?? fence);",
       },
@@ -408,7 +408,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["EnoughCopies"],
     edits: [
       {
-        file: "catalog/replica-count.ts",
+        file: "catalog/placement/replica-count.ts",
         from: "return Math.floor(Math.min(replicas, storingMembers(members).length) / 2) + 1;",
         to: "return Math.min(replicas, members.length, 1);",
       },
@@ -422,7 +422,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["RestoredFiles"],
     edits: [
       {
-        file: "depot/record.ts",
+        file: "service/request/read-record.ts",
         from: "if (record === undefined || !grant.coversFile(record)) throw fileNotFound();",
         to: 'if (!record?.holders.some(({ state }) => state === "present")) throw fileNotFound();',
       },
@@ -434,7 +434,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["Oracle"],
     edits: [
       {
-        file: "depot/uploads/deposit-upload.ts",
+        file: "service/uploads/deposit-upload.ts",
         from: "  yield last;\n",
         to: "  yield new Uint8Array(last.length);\n",
       },
@@ -446,7 +446,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["LostIsLost"],
     edits: [
       {
-        file: "depot/retrieve.ts",
+        file: "service/read/retrieve.ts",
         from: 'return code === "blob-damaged" || code === "blob-not-found";',
         to: 'return code === "blob-damaged" || code === "blob-not-found" || code === "peer-unreachable";',
       },
@@ -457,7 +457,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["MonotonicReads"],
     edits: [
       {
-        file: "depot/depot.ts",
+        file: "service/create-service.ts",
         from: "list: (request) => clients.during(() => list(options.replication.catalog, turns, request)),",
         to:
           "list: async (request) => {\n" +
@@ -473,7 +473,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["Private"],
     edits: [
       {
-        file: "catalog/keys.ts",
+        file: "catalog/tables/keys.ts",
         from: "const range = { from, before };",
         to: "const range = { from, before: prefixRange(Buffer.of(table.file)).before };",
       },
@@ -486,7 +486,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["OneOwner", "Published"],
     edits: [
       {
-        file: "catalog/folders/decide-folders.ts",
+        file: "catalog/apply/decide-folders.ts",
         from: "&& readPublicNameOwner(draft, name) !== undefined)",
         to: "&& readPublicNameOwner(draft, name) === null)",
       },
@@ -497,7 +497,9 @@ export const mutants: readonly Mutant[] = [
     others: ["publishers"],
     durationMs: 4000,
     foundBy: ["Published"],
-    edits: [{ file: "depot/publications.ts", from: "      await barrier.pass();\n", to: "      void barrier;\n" }],
+    edits: [
+      { file: "service/folders/publications.ts", from: "      await barrier.pass();\n", to: "      void barrier;\n" },
+    ],
   },
   {
     name: "a locked version ends with its rule",
@@ -506,7 +508,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["LocksHold"],
     edits: [
       {
-        file: "catalog/destruction.ts",
+        file: "catalog/apply/destruction-guards.ts",
         from: "return refuseByLock(file, request);",
         to: "return file.ended === undefined ? refuseByLock(file, request) : undefined;",
       },
@@ -519,7 +521,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["LocksHold"],
     edits: [
       {
-        file: "catalog/history/write.ts",
+        file: "catalog/versions/write-history.ts",
         from: "if (!isKept && !isLocked(current, expiryTime(time))) return undefined;",
         to: "if (!isKept) return undefined;",
       },
@@ -530,7 +532,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["SafeIsSafe"],
     edits: [
       {
-        file: "upkeep/file-state.ts",
+        file: "maintenance/health/file-state.ts",
         from: 'if (nodeState === "here") reachable += 1;',
         to: 'if (nodeState !== "gone") reachable += 1;',
       },
@@ -542,7 +544,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["Answered"],
     edits: [
       {
-        file: "depot/shared-barrier.ts",
+        file: "service/request/shared-barrier.ts",
         from: "    return this.#gathering;\n",
         to:
           "    const { passed = 0 } = this as { passed?: number };\n    Object.assign(this, { passed: passed + 1 });\n" +
@@ -555,7 +557,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["AddBeforeDrop"],
     edits: [
       {
-        file: "catalog/holders.ts",
+        file: "catalog/placement/holders.ts",
         from: "return [...rankedPresent, ...rankedMissing].map(({ holder }) => holder);",
         to: "return [...rankedMissing, ...rankedPresent].map(({ holder }) => holder);",
       },
@@ -566,7 +568,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["AddBeforeDrop"],
     edits: [
       {
-        file: "catalog/holders.ts",
+        file: "catalog/placement/holders.ts",
         from: "return isPresent ? verified < wanted : unassigned-- > 0;",
         to: "return isPresent ? verified > wanted : unassigned-- > 0;",
       },
@@ -577,7 +579,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["Liveness"],
     edits: [
       {
-        file: "upkeep/leader/better-holders.ts",
+        file: "maintenance/leader/placement-planner.ts",
         from: "return member !== undefined && isAvailable(member);",
         to: 'return member !== undefined && member.state !== "lost";',
       },
@@ -588,7 +590,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["Liveness"],
     edits: [
       {
-        file: "upkeep/leader/better-holders.ts",
+        file: "maintenance/leader/placement-planner.ts",
         from: "inZone(from.zone) - inZone(to.zone) - 1;",
         to: "Math.min(0, inZone(from.zone) - inZone(to.zone) - 1);",
       },
@@ -599,7 +601,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["Liveness"],
     edits: [
       {
-        file: "upkeep/leader/file-walk.ts",
+        file: "maintenance/leader/placement-scanner.ts",
         from: "if (disks.length < placementMembers(this.#options.cluster.members()).length) return undefined;",
         to: "if (this.#options.cluster.totals().short > 0) return undefined;",
       },
@@ -611,12 +613,12 @@ export const mutants: readonly Mutant[] = [
     durationMs: 4000,
     edits: [
       {
-        file: "storage/opened-stores.ts",
+        file: "storage/open-stores.ts",
         from: "else if (current !== undefined) await requireSpace(context, hardState.state.catalogGeneration, fetching);",
         to: "",
       },
       {
-        file: "storage/catalog-installer.ts",
+        file: "storage/catalog/catalog-installer.ts",
         from: "await requireFreeSpace(context, batchBytes + spareBytesFor(catalogBytes, context.tuning));",
         to: "",
       },
@@ -628,7 +630,7 @@ export const mutants: readonly Mutant[] = [
     durationMs: 4000,
     edits: [
       {
-        file: "consensus/catalog-fetch.ts",
+        file: "consensus/snapshot/catalog-fetch.ts",
         from: 'if (hasCode(error, "not-enough-space")) this.#dropCatalogForSpace(source);',
         to: "",
       },
@@ -639,7 +641,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["Liveness"],
     edits: [
       {
-        file: "upkeep/leader/away-watch.ts",
+        file: "maintenance/leader/away-detector.ts",
         from: "const away = !isUp && (wasAway || silentMs >= this.#graceMs);",
         to: "const away = wasAway || (!isUp && silentMs >= this.#graceMs);",
       },
@@ -650,7 +652,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["OnlySyncedReplicas"],
     edits: [
       {
-        file: "storage/blobs/segment-appender.ts",
+        file: "storage/blobs/segments/segment-appender.ts",
         from: "disk.writeSynced(syncedFd,",
         to: "disk.write(syncedFd,",
       },
@@ -661,17 +663,17 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["OnlySyncedReplicas"],
     edits: [
       {
-        file: "storage/blobs/segment-rewriter.ts",
+        file: "storage/blobs/segments/segment-compactor.ts",
         from: "if (batch.length > 0) await this.#append(batch);",
         to: "if (batch.length > 0) void this.#append(batch);",
       },
       {
-        file: "storage/blobs/segment-rewriter.ts",
+        file: "storage/blobs/segments/segment-compactor.ts",
         from: "    if (usage.liveIn(segment).count > 0) await this.#moveRest(segment, moved);\n",
         to: "",
       },
       {
-        file: "storage/blobs/segment-rewriter.ts",
+        file: "storage/blobs/segments/segment-compactor.ts",
         from: "    if (usage.liveIn(segment).count > 0) return;\n",
         to: "",
       },
@@ -683,7 +685,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["FoundAgain"],
     edits: [
       {
-        file: "storage/blobs/segment-replay.ts",
+        file: "storage/blobs/segments/segment-replay.ts",
         from: "      from += lengthBytes ?? step;\n",
         to: "      if (lengthBytes === undefined) return yield events;\n      from += lengthBytes;\n",
       },
@@ -694,7 +696,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["OnlySyncedReplicas"],
     edits: [
       {
-        file: "storage/blobs/shelf.ts",
+        file: "storage/blobs/shards/shard.ts",
         from: "        if (areNamesChanged) await this.#sync();\n",
         to: "",
       },
@@ -705,7 +707,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["PromisesSurvive", ...undone],
     edits: [
       {
-        file: "storage/log-store.ts",
+        file: "storage/log/log-store.ts",
         from: "lostAcks: !isUpToDateWith(found.last, found.promised),",
         to: "lostAcks: false,",
       },
@@ -727,7 +729,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["NoDoubtfulVote"],
     edits: [
       {
-        file: "raft/lost-promises.ts",
+        file: "raft/lost-acks.ts",
         from: "log.isAtOrBehind(last) && (lostAck === undefined || isUpToDateWith(last, lostAck));",
         to: "log.isAtOrBehind(last);",
       },
@@ -739,13 +741,17 @@ export const mutants: readonly Mutant[] = [
     durationMs: 4000,
     edits: [
       {
-        file: "peers/stream-frames.ts",
+        file: "peers/streams/stream-frames.ts",
         from: 'frame.message.type === "append-request");',
         to: "/-request$|-notice$/.test(frame.message.type));",
       },
-      { file: "peers/outgoing-stream.ts", from: "supportsParts: supportsParts(version)", to: "supportsParts: false" },
       {
-        file: "peers/peer-streams.ts",
+        file: "peers/streams/outgoing-stream.ts",
+        from: "supportsParts: supportsParts(version)",
+        to: "supportsParts: false",
+      },
+      {
+        file: "peers/streams/peer-streams.ts",
         from: 'connection.queue.offer(encodeFrame("working", 0), "urgent");',
         to: "void encodeFrame;",
       },

@@ -10,11 +10,11 @@ export const storedModel: readonly Mutant[] = [
     ...ofVersioner,
     edits: [
       {
-        file: "catalog/destruction.ts",
+        file: "catalog/apply/destruction-guards.ts",
         from: "return file.ended !== undefined && !isS3Version(file);",
         to: "return file.ended !== undefined || isS3Version(file);",
       },
-      { file: "upkeep/leader/former-ends.ts", from: "undoBytesOf(client) > 0", to: "undoBytesOf(client) >= 0" },
+      { file: "maintenance/leader/version-expiry.ts", from: "undoBytesOf(client) > 0", to: "undoBytesOf(client) >= 0" },
     ],
   },
   {
@@ -22,7 +22,7 @@ export const storedModel: readonly Mutant[] = [
     ...ofVersioner,
     edits: [
       {
-        file: "upkeep/leader/former-ends.ts",
+        file: "maintenance/leader/version-expiry.ts",
         from: 'if (event.type !== "marker" || !isS3Version(event)) return isExpired;',
         to: 'if (event.type !== "marker" || isS3Version(event)) return isExpired;',
       },
@@ -32,14 +32,14 @@ export const storedModel: readonly Mutant[] = [
     name: "history: an undeleted version gets a new time",
     ...ofVersioner,
     upgrades: false,
-    edits: [{ file: "catalog/decide-remove.ts", from: "modifiedAt: modifiedAtOf(file)", to: "modifiedAt: at" }],
+    edits: [{ file: "catalog/apply/decide-remove.ts", from: "modifiedAt: modifiedAtOf(file)", to: "modifiedAt: at" }],
   },
   {
     name: "history: the migration drops delete markers",
     ...ofMigration,
     edits: [
       {
-        file: "catalog/released/migrate.ts",
+        file: "catalog/apply/migrate.ts",
         from: "changeEvent(draft, undefined, impliedMarker(",
         to: "void (draft, undefined, impliedMarker(",
       },
@@ -51,7 +51,7 @@ export const storedModel: readonly Mutant[] = [
     foundBy: ["HistoryStays", "VersionsKept"],
     edits: [
       {
-        file: "catalog/released/migrate.ts",
+        file: "catalog/apply/migrate.ts",
         from: "putFolders(draft, index, clientId, folders);",
         to: "void folders;",
       },
@@ -64,7 +64,11 @@ export const storedModel: readonly Mutant[] = [
     durationMs: 8000,
     foundBy: ["Published"],
     edits: [
-      { file: "catalog/visibility.ts", from: "&& aclEpoch === epoch;", to: "&& epoch !== undefined && aclEpoch >= 0;" },
+      {
+        file: "catalog/folders/public-access.ts",
+        from: "&& aclEpoch === epoch;",
+        to: "&& epoch !== undefined && aclEpoch >= 0;",
+      },
     ],
   },
 ];

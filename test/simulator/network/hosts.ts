@@ -1,7 +1,7 @@
+import type { ApiOptions } from "../../../node/api/options.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
-import type { ApiOptions } from "../../../node/door/context.ts";
-import type { PeerAuthenticator } from "../../../node/peers/membership.ts";
 import type { PeerPortOptions } from "../../../node/peers/peer-port.ts";
+import type { PeerAuthenticator } from "../../../node/peers/transport/peer-authenticator.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { Coverage } from "../coverage.ts";
 import type { SeededChance } from "../seeded-chance.ts";

@@ -1,9 +1,9 @@
 import type { NodeId } from "../../../node/base/ids.ts";
-import type { Dial } from "../../../node/peers/call-lines.ts";
-import { type EncodedFrame, FrameDecoder, frameTypes } from "../../../node/peers/frames.ts";
-import type { ConnectionEvents, PeerConnection } from "../../../node/peers/line.ts";
 import type { PeerClientOptions } from "../../../node/peers/peer-client.ts";
 import { serveCaller } from "../../../node/peers/peer-port.ts";
+import type { Dial } from "../../../node/peers/rpc/connection-pool.ts";
+import type { ConnectionEvents, PeerConnection } from "../../../node/peers/transport/connection.ts";
+import { type EncodedFrame, FrameDecoder, frameTypes } from "../../../node/peers/transport/frames.ts";
 import type { SimulatedProcess } from "../simulated-process.ts";
 import { reach } from "./dialing.ts";
 import type { SimulatedHosts } from "./hosts.ts";

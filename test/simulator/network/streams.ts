@@ -1,11 +1,11 @@
 import type { Duplex } from "node:stream";
 import type { NodeId } from "../../../node/base/ids.ts";
-import { FrameDecoder } from "../../../node/peers/frames.ts";
-import { wireVersion } from "../../../node/peers/handshake.ts";
-import type { Caller } from "../../../node/peers/membership.ts";
-import type { PeerStreamsOptions } from "../../../node/peers/outgoing-stream.ts";
-import { type AcceptingPeerStreams, SocketPeerStreams } from "../../../node/peers/peer-streams.ts";
-import { decodeStreamFrame, encodeStreamFrame } from "../../../node/peers/stream-frames.ts";
+import type { PeerStreamsOptions } from "../../../node/peers/streams/outgoing-stream.ts";
+import { type AcceptingPeerStreams, SocketPeerStreams } from "../../../node/peers/streams/peer-streams.ts";
+import { decodeStreamFrame, encodeStreamFrame } from "../../../node/peers/streams/stream-frames.ts";
+import { FrameDecoder } from "../../../node/peers/transport/frames.ts";
+import { wireVersion } from "../../../node/peers/transport/handshake.ts";
+import type { Caller } from "../../../node/peers/transport/peer-authenticator.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { SimulatedProcess } from "../simulated-process.ts";
 import { must } from "../violation.ts";

@@ -1,16 +1,16 @@
 import { join } from "node:path";
 import type { Clock } from "../../../node/base/clock.ts";
+import type { Throttle } from "../../../node/base/flow/background-throttle.ts";
 import type { BlobId } from "../../../node/base/ids.ts";
-import { silentLogger } from "../../../node/base/logger.ts";
-import type { Throttle } from "../../../node/base/spare-time.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import { headerBytes } from "../../../node/storage/blobs/blob-format.ts";
 import { type BlobStoreOnDisk, openBlobStore } from "../../../node/storage/blobs/blob-store.ts";
-import { headerBytes } from "../../../node/storage/blobs/format.ts";
-import type { SegmentTuning } from "../../../node/storage/blobs/segment-tuning.ts";
-import type { StorageDisk } from "../../../node/storage/disk.ts";
+import type { SegmentTuning } from "../../../node/storage/blobs/segments/segment-tuning.ts";
+import type { StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import { blobsIn, type SmallBlobOnDisk } from "../../support/segment-records.ts";
-import type { BlobStoreHarness } from "../blob-store-conformance.ts";
 import { bytesOf, flipByte } from "../test-disks.ts";
+import type { BlobStoreHarness } from "./blob-store-conformance.ts";
 import { temporaryFolder } from "./builders.ts";
 
 /** A blob store in a folder of its own. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { silentLogger } from "../../../node/base/logger.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { openBlobStore } from "../../../node/storage/blobs/blob-store.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
-import { describeBlobStore } from "../blob-store-conformance.ts";
 import { blobHarness } from "./blob-harness.ts";
+import { describeBlobStore } from "./blob-store-conformance.ts";
 
 describeBlobStore("as nodes have it", () => blobHarness(), {
   child: new URL("./crash-child.ts", import.meta.url),

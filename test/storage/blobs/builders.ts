@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ErrorCode, hasCode } from "../../../node/base/errors.ts";
 import { newBlobId, type Sha256 } from "../../../node/base/ids.ts";
-import type { BlobInfo } from "../../../node/catalog/types.ts";
+import type { BlobInfo } from "../../../node/catalog/model/types.ts";
 import type { BlobStore } from "../../../node/storage/types.ts";
 
 /** A blob before it is stored. */

@@ -1,7 +1,7 @@
-import { silentLogger } from "../../../node/base/logger.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { openBlobStore } from "../../../node/storage/blobs/blob-store.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
-import { depositUntilKilled } from "../blob-store-crashes.ts";
+import { depositUntilKilled } from "./blob-store-crashes.ts";
 
 // Started by `describeCrashes`: a process that stores blobs until it is killed.
 const [dataDir, boots] = process.argv.slice(2);

@@ -1,7 +1,7 @@
-import type { SegmentTuning } from "../../../node/storage/blobs/segment-tuning.ts";
-import { describeBlobStore } from "../blob-store-conformance.ts";
+import type { SegmentTuning } from "../../../node/storage/blobs/segments/segment-tuning.ts";
 import { simulatedPlace } from "../test-disks.ts";
 import { blobHarness } from "./blob-harness.ts";
+import { describeBlobStore } from "./blob-store-conformance.ts";
 
 type Layout = Partial<SegmentTuning>;
 

@@ -1,0 +1,151 @@
+import type { Command } from "commander";
+import { type ConnectionOptions, DepositoClient, DepositoProblem, OperatorClient } from "../../../client/index.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { caOption } from "../../options/common-options.ts";
+import { type OptionScope, withOptionRules } from "../../options/option-rules.ts";
+import { shellQuote } from "../../output/shell-quote.ts";
+import { loadCaCertificates, trustCaCertificates } from "../../profile/certificate-authority.ts";
+import { discoverNodes, membersOf, shortRetry } from "../../profile/node-discovery.ts";
+import { parseEndpoints } from "../../profile/parse-endpoints.ts";
+import type { Profile } from "../../profile/profiles.ts";
+import { register } from "../../profile/register.ts";
+import { findSavedSecret } from "../../profile/saved-secret.ts";
+import { inSession, type Session } from "../../session.ts";
+
+interface LoginOptions {
+  readonly name?: string;
+  readonly clientId?: string | undefined;
+  readonly label?: string;
+  readonly operator?: boolean;
+  readonly only?: boolean;
+  readonly ca?: string;
+  readonly json?: boolean;
+  readonly quiet?: boolean;
+}
+
+const newClient: OptionScope = {
+  description: "a new client, which needs the address of a node",
+  includes: (urls) => urls.length > 0,
+};
+
+export function addLogin(program: Command): void {
+  withOptionRules(
+    program
+      .command("login [url...]")
+      .summary("make yourself known to a cluster, and remember it")
+      .description(
+        "Registers a new client, or takes the one you have, and keeps its secret in a profile that only you can read. The profile is used " +
+          "from then on. Without an address, the client of the profile in use goes on, and --operator adds the admin token. Secrets are asked " +
+          "for, or come from DEPOSITO_CLIENT_SECRET and DEPOSITO_ADMIN_TOKEN; never from the command line.",
+      )
+      .option("--name <profile>", "what to call the profile; if left out, as DEPOSITO_PROFILE says, or default")
+      .option("--client-id <id>", "go on as this client")
+      .option("--label <text>", "what a new client is called in the cluster")
+      .option("--operator", "keep the admin token, too")
+      .option("--only", "use only the nodes that are named, not the others that they know")
+      .addOption(caOption())
+      .option("--json", "one JSON object per line, for programs")
+      .option("-q, --quiet", "no progress and no notes"),
+    {
+      "--name": "always",
+      "--client-id": "always",
+      "--label": { conflicts: ["--client-id"], only: newClient },
+      "--operator": "always",
+      "--only": "always",
+      "--ca": "always",
+      "--json": "always",
+      "--quiet": "always",
+    },
+  ).action((urls: string[], options: LoginOptions) => inSession(options, (session) => login(session, urls, options)));
+}
+
+async function login(session: Session, urls: readonly string[], options: LoginOptions): Promise<void> {
+  const { output, profiles, signal } = session;
+  const { texts } = output;
+  const currentName = urls.length === 0 ? profiles.current : undefined;
+  const currentProfile = currentName === undefined ? undefined : profiles.get(currentName, texts);
+  if (urls.length === 0 && currentProfile === undefined) throw session.notLoggedIn();
+  const ca = loadCaCertificates(options.ca, process.env, texts) ?? currentProfile?.ca;
+  trustCaCertificates(ca);
+  const connection = { endpoints: currentProfile?.endpoints ?? parseEndpoints(urls.join(",")), retry: shortRetry };
+  const needsToken = options.operator === true || Boolean(process.env["DEPOSITO_ADMIN_TOKEN"]?.trim());
+  const adminToken = needsToken
+    ? await readSecret(session, "DEPOSITO_ADMIN_TOKEN", texts.questions.adminToken)
+    : undefined;
+  if (options.operator === true) await checkToken(session, connection, adminToken ?? "");
+  const { clientId, secret } = await obtainCredentials(
+    session,
+    connection,
+    { clientId: currentProfile?.clientId, ...options },
+    adminToken,
+  );
+  const clientOptions = { ...connection, clientId, secret };
+  const members = currentProfile === undefined ? [] : membersOf(currentProfile);
+  const nodes =
+    options.only === true
+      ? { endpoints: connection.endpoints, members: [] }
+      : await discoverNodes({ ...clientOptions, members }, signal);
+  // Last, because `profile rotate` may have kept a new secret meanwhile, which the old one must not replace.
+  await new DepositoClient(clientOptions).account({ signal });
+  const name = options.name ?? currentName ?? profiles.environmentProfile ?? "default";
+  const previous = currentProfile ?? profiles.find(name);
+  const savedToken = currentProfile !== undefined || previous?.clientId === clientId ? previous?.adminToken : undefined;
+  const profile: Profile = {
+    ...nodes,
+    clientId,
+    secret,
+    ca,
+    adminToken: options.operator === true ? adminToken : savedToken,
+  };
+  // A profile that the environment names is used here only.
+  const renamed = profiles.save(name, profile, profiles.environmentProfile === undefined);
+  if (renamed !== undefined) output.note(texts.previousProfileRenamed(renamed.clientId, renamed.name));
+  output.result(
+    { profile: name, clientId, endpoints: profile.endpoints },
+    texts.loggedIn(clientId, profile.endpoints, name),
+  );
+  output.note(texts.secretSaved(profiles.file));
+  if (currentProfile === undefined && options.clientId === undefined)
+    output.note(texts.saveRecoveryHint(shellQuote(name)));
+}
+
+/** @throws {CommandError} `refused` for a token that is not the cluster's, which would take the place of the right one */
+async function checkToken(
+  { output, signal }: Session,
+  connection: ConnectionOptions,
+  adminToken: string,
+): Promise<void> {
+  try {
+    await new OperatorClient({ ...connection, adminToken }).cluster({ signal });
+  } catch (error) {
+    if (!(error instanceof DepositoProblem) || error.slug !== "unauthenticated") throw error;
+    throw new CommandError("refused", output.texts.wrongToken, output.texts.wrongTokenHint);
+  }
+}
+
+/** The client that was named, with its secret, or a new one. */
+async function obtainCredentials(
+  session: Session,
+  connection: ConnectionOptions,
+  { clientId, label }: LoginOptions,
+  adminToken: string | undefined,
+): Promise<{ readonly clientId: string; readonly secret: string }> {
+  if (clientId === undefined) return await register({ ...connection, label, adminToken }, session.output.texts);
+  return {
+    clientId,
+    secret:
+      (await findSavedSecret(session, connection, clientId)) ??
+      (await readSecret(session, "DEPOSITO_CLIENT_SECRET", session.output.texts.questions.secret)),
+  };
+}
+
+/** From the environment, or from the person. */
+async function readSecret({ output, signal }: Session, variable: string, question: string): Promise<string> {
+  const value = process.env[variable]?.trim(); // as other commands take it
+  if (value) return value;
+  const { texts } = output;
+  if (!process.stdin.isTTY)
+    throw new CommandError("usage", texts.cannotPrompt(variable), texts.cannotPromptHint(variable));
+  const { password } = await texts.prompts();
+  return await password({ message: question, mask: true }, { signal });
+}

@@ -1,0 +1,138 @@
+import type { Command } from "commander";
+import type { ClientEdit, ClientEntry, ClientRemoval } from "../../../client/index.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { parseByteSize, withCommonOptions } from "../../options/common-options.ts";
+import { canPrompt, confirm } from "../../output/confirm.ts";
+import { sizeText, timeText } from "../../output/format.ts";
+import type { Output } from "../../output/output.ts";
+import { recoveryCommand } from "../../profile/recovery-command.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+
+interface SetOptions extends CommonOptions {
+  readonly label?: string;
+  readonly quota?: number | null;
+  readonly disable?: boolean;
+  readonly enable?: boolean;
+}
+
+interface RemoveOptions extends CommonOptions {
+  readonly force?: boolean;
+}
+
+export function addClient(program: Command): void {
+  const client = program
+    .command("client")
+    .summary("list clients, limit, disable and remove them, and replace lost secrets")
+    .description("Shows who deposits here, and changes what a client may do. Needs the admin token.");
+  withCommonOptions(
+    client.command("ls").summary("list the clients").description("Lists every client with what its files have."),
+  ).action((options: CommonOptions) =>
+    inSession(options, async (session) => {
+      const clients = await Array.fromAsync(session.operator().clients({ signal: session.signal }));
+      await printClients(session.output, clients);
+    }),
+  );
+  withCommonOptions(
+    client
+      .command("new-secret <client>")
+      .summary("give a client that lost its secret a new one")
+      .description(
+        "Makes a new secret for a client; the old one ends at once. Prints the line with which the client logs in.",
+      ),
+  ).action((id: string, options: CommonOptions) =>
+    inSession(options, async (session) => {
+      const { clientId, secret } = await session.operator().replaceSecret(id, { signal: session.signal });
+      const line = recoveryCommand({ endpoints: session.endpoints, clientId, secret });
+      session.output.result({ clientId, secret, line }, line);
+    }),
+  );
+  withCommonOptions(
+    client
+      .command("set <client>")
+      .summary("change a client's label or quota, or disable it")
+      .description("Changes what is given, and leaves the rest. A client that is disabled is refused; its files stay.")
+      .option("--label <text>", "what operators call it; empty for none")
+      .option(
+        "--quota <size>",
+        "the most that its files may have together, such as 10GiB; none for no limit",
+        parseQuota,
+      )
+      .option("--disable", "refuse it")
+      .option("--enable", "let it in again"),
+    { "--label": "always", "--quota": "always", "--disable": { conflicts: ["--enable"] }, "--enable": "always" },
+  ).action((id: string, options: SetOptions) =>
+    inSession(options, async (session) => {
+      const { output, signal } = session;
+      await printClients(output, [await session.operator().editClient(id, editOf(options), { signal })]);
+    }),
+  );
+  withCommonOptions(
+    client
+      .command("remove <client>")
+      .summary("remove a client with all its files")
+      .description(
+        "Removes a client with all its files and its keys. It is refused from the first moment on.\n" +
+          "A command that was interrupted is repeated, and goes on where it ended.",
+      )
+      .option("-f, --force", "do not ask"),
+    { "--force": "always" },
+  ).action((id: string, options: RemoveOptions) => inSession(options, (session) => remove(session, id, options)));
+}
+
+async function remove(session: Session, id: string, { force = false }: RemoveOptions): Promise<void> {
+  const { output, signal } = session;
+  const operator = session.operator();
+  const client = await operator.client(id, { signal });
+  if (!force && !(await confirmRemoval(session, client))) return;
+  const progress = await output.openProgress(1, undefined);
+  const transfer = progress.start(id);
+  let remaining: ClientRemoval;
+  do {
+    remaining = await operator.removeClient(id, { signal });
+    transfer.update(client.files - remaining.files, client.files);
+  } while (!remaining.removed);
+  const { clientId, label, files, bytes } = client;
+  output.result({ clientId, label, files, bytes, removed: true }, `${output.texts.outcomes.removed}  ${clientId}`);
+}
+
+async function confirmRemoval(session: Session, client: ClientEntry): Promise<boolean> {
+  const { texts } = session.output;
+  const { clientId, label, files, bytes } = client;
+  const textArgs = [
+    label === null ? clientId : `${clientId} (${label})`,
+    files,
+    sizeText(bytes, texts.locale),
+  ] as const;
+  if (!canPrompt(session)) throw new CommandError("usage", texts.clientNeedsForce(...textArgs), texts.needsForceHint);
+  return await confirm(session, texts.confirmClientRemoval(...textArgs));
+}
+
+function editOf({ label, quota, disable, enable }: SetOptions): ClientEdit {
+  const edit: ClientEdit = {
+    ...(label === undefined ? {} : { label: label === "" ? null : label }),
+    ...(quota === undefined ? {} : { quotaBytes: quota }),
+    ...(disable === true || enable === true ? { disabled: disable === true } : {}),
+  };
+  if (Object.keys(edit).length > 0) return edit;
+  throw new CommandError("usage", "there is nothing to change", "give --label, --quota, --disable or --enable");
+}
+
+function parseQuota(text: string): number | null {
+  return text === "none" ? null : parseByteSize(text);
+}
+
+function printClients(output: Output, clients: readonly ClientEntry[]): Promise<void> {
+  const { locale, clientStates } = output.texts;
+  return output.list(
+    clients,
+    ({ clientId, label, files, bytes, versionBytes = 0, quotaBytes, lastUsedAt, disabled }) => ({
+      client: clientId,
+      label,
+      files,
+      used: sizeText(bytes + versionBytes, locale),
+      quota: quotaBytes === null ? null : sizeText(quotaBytes, locale),
+      lastUsed: lastUsedAt && timeText(lastUsedAt),
+      state: disabled ? output.styled("red", clientStates.disabled) : clientStates.active,
+    }),
+  );
+}

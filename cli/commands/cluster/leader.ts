@@ -1,0 +1,23 @@
+import type { Command } from "commander";
+import { withCommonOptions } from "../../options/common-options.ts";
+import { type CommonOptions, inSession } from "../../session.ts";
+
+export function addLeader(program: Command): void {
+  withCommonOptions(
+    program
+      .command("leader [node]")
+      .summary("say which node leads, or hand leadership over")
+      .description("Says which node leads. With a node, hands leadership over to it; that needs the admin token."),
+  ).action((node: string | undefined, options: CommonOptions) =>
+    inSession(options, async (session) => {
+      const { output, signal } = session;
+      const result =
+        node === undefined
+          ? await session.clusterView().cluster({ signal })
+          : await session.operator().moveLeadership(node, { signal });
+      const { leader, term } = result;
+      output.result({ leader, term }, leader ?? output.texts.noLeader);
+      if (leader === null) session.setExitReason("unavailable");
+    }),
+  );
+}

@@ -1,0 +1,48 @@
+import type { Command } from "commander";
+import type { ByteRange } from "../../../client/index.ts";
+import { retrieveFile } from "../../download/retrieve-file.ts";
+import { parseByteRange, versionOption, withCommonOptions } from "../../options/common-options.ts";
+import { oneFile } from "../../options/option-rules.ts";
+import { silentProgress } from "../../output/progress.ts";
+import { shellQuote } from "../../output/shell-quote.ts";
+import { withResolvedName } from "../../remote/resolve-name.ts";
+import { type CommonOptions, inSession } from "../../session.ts";
+
+interface CatOptions extends CommonOptions {
+  readonly range?: ByteRange;
+  readonly former?: number;
+}
+
+export function addCat(program: Command): void {
+  withCommonOptions(
+    program
+      .command("cat <name...>")
+      .summary("write files to standard output")
+      .description("Writes the bytes of files to standard output, one after the other.")
+      .option("--range <from-to>", "only these bytes, from 0, such as 0-99 or 100-", parseByteRange)
+      .option(...versionOption),
+    { "--range": "always", "--former": { only: oneFile } },
+  ).action((names: string[], options: CatOptions) =>
+    inSession(options, async (session) => {
+      for (const name of names) {
+        if (session.output.isStdoutClosed) return;
+        const transfer = silentProgress.start(name);
+        await session.attempt(name, async () => {
+          const write = (resolvedName: string) =>
+            retrieveFile(
+              session,
+              { name: resolvedName, path: undefined, version: options.former },
+              options.range,
+              transfer,
+            );
+          await withResolvedName(
+            session,
+            name,
+            write,
+            (folder) => `deposito get ${shellQuote(folder)} retrieves what is in it`,
+          );
+        });
+      }
+    }),
+  );
+}

@@ -1,0 +1,49 @@
+import type { Command } from "commander";
+import { integerParser, withCommonOptions } from "../../options/common-options.ts";
+import { toAlreadyExistsError } from "../../remote/already-exists.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import { moveOrCopy } from "./move-or-copy.ts";
+
+interface CpOptions extends CommonOptions {
+  readonly new?: boolean;
+  readonly replicas?: number;
+}
+
+export function addCp(program: Command): void {
+  withCommonOptions(
+    program
+      .command("cp <name> <to>")
+      .summary("copy a file or a folder in the cluster")
+      .description(
+        "Deposits the same bytes under another name, with their type, times and replica count; the nodes copy them, and none are sent.\n" +
+          "A name that ends with / is a folder, with everything in it.\n" +
+          "Where <to> is a folder, or ends with /, a file goes into it. A file that is there is replaced.",
+      )
+      .option("--new", "only where no file of the new name is there yet")
+      .option("-r, --replicas <count>", "how many replicas the copy has", integerParser(1)),
+    { "--new": "always", "--replicas": "always" },
+  ).action((name: string, to: string, options: CpOptions) =>
+    inSession(options, (session) =>
+      moveOrCopy(session, name, to, {
+        command: "cp",
+        verb: "copies",
+        applyToFile: (from, destination) => copyOne(session, from, destination, options),
+      }),
+    ),
+  );
+}
+
+async function copyOne(session: Session, name: string, to: string, { new: isNew, replicas }: CpOptions): Promise<void> {
+  const { output, signal } = session;
+  const overwrite = isNew === true ? false : undefined;
+  const result = await session
+    .client()
+    .copy(name, to, { overwrite, replicas, signal })
+    .catch((error: unknown) => {
+      throw isNew === true ? toAlreadyExistsError(error, to) : error;
+    });
+  const { outcomes } = output.texts;
+  const outcome = result.outcome === "unchanged" ? "unchanged" : "copied";
+  const replaced = result.outcome === "replaced" ? [`${outcomes.replaced}  ${to}`] : [];
+  output.result({ ...result, from: name }, [`${outcomes[outcome]}  ${name} → ${to}`, ...replaced]);
+}

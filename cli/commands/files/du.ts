@@ -1,0 +1,52 @@
+import type { Command } from "commander";
+import type { FolderUsage } from "../../../client/index.ts";
+import { withCommonOptions } from "../../options/common-options.ts";
+import { sizeText } from "../../output/format.ts";
+import { emptyPrefixError } from "../../remote/list-prefix.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+
+export function addDu(program: Command): void {
+  withCommonOptions(
+    program
+      .command("du [folder]")
+      .summary("show how much the files of each folder take")
+      .description(
+        "Adds up the files of each folder, and all of them in the last line: how many, their size, and what their replicas take.\n" +
+          "Without a folder also how much of its quota the client has used.",
+      ),
+  ).action((folder: string | undefined, options: CommonOptions) =>
+    inSession(options, (session) => du(session, folder ?? "")),
+  );
+}
+
+async function du(session: Session, typedFolder: string): Promise<void> {
+  const { output, signal } = session;
+  const prefix = /^(\.\/?)?$/.test(typedFolder) ? "" : typedFolder.endsWith("/") ? typedFolder : `${typedFolder}/`;
+  const { folders, ...totals } = await session.client().usage({ prefix, delimiter: "/", signal });
+  if (totals.files === 0 && prefix !== "") throw emptyPrefixError(session, prefix);
+  const account = prefix === "" ? await session.client().account({ signal }) : undefined;
+  const { quotaBytes, versionBytes } = account ?? {};
+  for (const folder of output.isJson ? folders : []) output.result(folder, "");
+  const { locale } = output.texts;
+  const lines = await tableOf(session, [...folders, { prefix, ...totals }]);
+  // Unfinished uploads count for the quota, too.
+  if (account !== undefined && typeof quotaBytes === "number") {
+    const used = output.texts.quotaUsed(
+      sizeText(account.bytes + (versionBytes ?? 0), locale),
+      sizeText(quotaBytes, locale),
+    );
+    lines.push(versionBytes ? `${used}, ${output.texts.usedByS3Versions(sizeText(versionBytes, locale))}` : used);
+  }
+  output.result({ prefix, ...totals, quotaBytes, versionBytes }, lines);
+}
+
+async function tableOf({ output }: Session, rows: readonly Omit<FolderUsage, "modifiedAt">[]): Promise<string[]> {
+  const { columns, fields, locale } = output.texts;
+  const cells = rows.map(({ prefix, files, bytes, replicaBytes }) => [
+    files,
+    sizeText(bytes, locale),
+    sizeText(replicaBytes, locale),
+    prefix === "" ? "." : prefix,
+  ]);
+  return [...(await output.table([columns.files, fields.size, columns.withReplicas, columns.folder], cells))];
+}

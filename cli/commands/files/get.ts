@@ -1,0 +1,201 @@
+import { stat } from "node:fs/promises";
+import { resolve } from "node:path";
+import type { Command } from "commander";
+import { checkName } from "../../../client/base/names.ts";
+import type { ByteRange } from "../../../client/index.ts";
+import { ReportedLinks } from "../../download/download-target.ts";
+import { DownloadWriter } from "../../download/download-writer.ts";
+import { ConflictCandidates, reportPathConflicts } from "../../download/path-conflicts.ts";
+import { type Destination, destinationFor, type Retrieved, retrieveFile } from "../../download/retrieve-file.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { fromSourceMetadata } from "../../fs/fs-attributes.ts";
+import {
+  copyLinksOption,
+  integerParser,
+  parseByteRange,
+  versionOption,
+  withCommonOptions,
+} from "../../options/common-options.ts";
+import { oneFile } from "../../options/option-rules.ts";
+import { canPrompt, confirm } from "../../output/confirm.ts";
+import { sizeText } from "../../output/format.ts";
+import { listPrefix, type PrefixSummary, scanPrefix } from "../../remote/list-prefix.ts";
+import { withResolvedName } from "../../remote/resolve-name.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import { concurrencyFor } from "../../transfer/adaptive-concurrency.ts";
+import { inParallel } from "../../transfer/in-parallel.ts";
+import { limitRate, type RateOptions } from "../../transfer/rate-limit.ts";
+
+interface GetOptions extends CommonOptions, RateOptions {
+  readonly force?: boolean;
+  readonly keep?: boolean;
+  readonly preserve?: boolean;
+  readonly copyLinks: boolean;
+  readonly output?: string;
+  readonly range?: ByteRange;
+  readonly former?: number;
+  readonly parallel?: number;
+}
+
+export function addGet(program: Command): void {
+  withCommonOptions(
+    program
+      .command("get <name...>")
+      .summary("retrieve files, or everything under a prefix")
+      .description(
+        "Retrieves files into this folder. A name that ends with / stands for everything under it.\n" +
+          "A single . stands for everything, as `put .` deposits it.\n" +
+          "A file appears under its name only when all its bytes are there and verified; one that is here already is not sent again.",
+      )
+      .option("-o, --output <path>", "another file, another folder, or - for standard output")
+      .option(
+        "-f, --force",
+        "replace files here that have other bytes without a question, as where there is no terminal",
+      )
+      .option("--keep", "leave such files as they are, and name them")
+      .option("--preserve", "also give the files the permissions that they had where they were deposited")
+      .option(...copyLinksOption)
+      .option(...limitRate)
+      .option("--range <from-to>", "only these bytes, from 0, such as 0-99 or 100-", parseByteRange)
+      .option(...versionOption)
+      .option("--parallel <count>", "so many files at a time, instead of as many as go well", integerParser(1, 64)),
+    {
+      "--output": "always",
+      "--force": "always",
+      "--keep": { conflicts: ["--force"] },
+      "--preserve": { conflicts: ["--range"] },
+      "--copy-links": "always",
+      "--limit-rate": "always",
+      "--range": "always",
+      "--former": { only: oneFile },
+      "--parallel": "always",
+    },
+  ).action((names: string[], options: GetOptions) => inSession(options, (session) => get(session, names, options)));
+}
+
+async function get(session: Session, names: readonly string[], options: GetOptions): Promise<void> {
+  refuseForStandardOutput(options);
+  const requestedNames: string[] = [];
+  const compared: Destination[] = [];
+  let count = 0;
+  let totalBytes: number | undefined = 0;
+  const resolveDestination = (file: string, name: string) =>
+    destinationFor(file, name, options.output, names.length > 1 || isFolder(name), options.copyLinks);
+  for (const typedName of names) {
+    await session.attempt(typedName, async () => {
+      const name = /^\.\/?$/.test(typedName) ? "" : typedName;
+      if (name !== "" || typedName === "") checkName(name); // what is no name would be looked for here
+      if (/^(\/|\*+)$/.test(name)) await refuseIfMissing(session, name);
+      const { names, files, bytes } = isFolder(name)
+        ? await scanFolder(session, name)
+        : { names: [name], files: 1, bytes: undefined };
+      for (const file of names) {
+        // One that can have no place here is named when its turn comes.
+        const destination = await resolveDestination(file, name).catch(() => undefined);
+        if (destination !== undefined) compared.push(destination);
+      }
+      requestedNames.push(name);
+      count += files;
+      totalBytes = bytes === undefined || totalBytes === undefined ? undefined : totalBytes + bytes;
+    });
+  }
+  const conflictingPaths = reportPathConflicts(session, compared);
+  const isSkipped = ({ name, path }: Destination) =>
+    path !== undefined && !name.endsWith("/") && conflictingPaths.has(resolve(path));
+  // Folders are listed again, a page at a time, because the names of a million files would not fit into memory.
+  async function* destinations(): AsyncGenerator<Destination> {
+    for (const name of requestedNames)
+      for await (const file of isFolder(name) ? listPrefix(session, name) : [{ name }]) {
+        checkName(file.name); // nothing is written outside the place that was named
+        const destination = await resolveDestination(file.name, name).catch((error: unknown) => {
+          session.fail(error);
+          return undefined;
+        });
+        if (destination !== undefined && !isSkipped(destination))
+          yield { ...destination, listed: "size" in file ? file : undefined };
+      }
+  }
+  const progress = await session.output.openProgress(count - compared.filter(isSkipped).length, totalBytes);
+  const writer = new DownloadWriter();
+  const concurrency = options.output === "-" ? 1 : (options.parallel ?? concurrencyFor(count, totalBytes));
+  const keepsExisting = options.keep === true || (options.force !== true && canPrompt(session));
+  const skipped: Destination[] = [];
+  const links = new ReportedLinks();
+  const download = async (destination: Destination) => {
+    const transfer = progress.start(destination.name);
+    const write = async () => {
+      const mayTruncate = destination.target === "named" && options.keep !== true;
+      if (options.range !== undefined && !mayTruncate) await refuseToTruncate(destination);
+      const retrieved = await withResolvedName(session, destination.name, (name) =>
+        retrieveFile(session, { ...destination, name, version: options.former }, options.range, transfer, writer),
+      );
+      if (retrieved.isSkipped === true) skipped.push(destination);
+      else printResult(session, destination, retrieved);
+    };
+    await session.attempt(destination.name, () => links.reportOnce(write));
+    transfer.end();
+  };
+  const attributesOf = options.preserve === true ? fromSourceMetadata : undefined;
+  await inParallel(
+    destinations(),
+    concurrency,
+    (destination) => download({ ...destination, keepsExisting, attributesOf }),
+    ({ listed }) => listed?.size ?? 0,
+  );
+  if (skipped.length === 0) return;
+  session.output.closeProgress();
+  if (options.keep === true) for (const { path } of skipped) session.fail(notOverwrittenError(path));
+  else if (await confirm(session, session.output.texts.confirmReplacing(skipped.map(({ path }) => path ?? ""))))
+    await inParallel(skipped, concurrency, (destination) => download({ ...destination, keepsExisting: false }));
+}
+
+/** These depend on the value of `--output`, which option rules do not see. @throws {CommandError} `usage` */
+function refuseForStandardOutput({ output, preserve, parallel = 1 }: GetOptions): void {
+  if (output !== "-") return;
+  if (preserve === true) throw new CommandError("usage", "--preserve cannot be used with --output -");
+  if (parallel > 1) throw new CommandError("usage", "--parallel cannot be used with --output -");
+}
+
+function notOverwrittenError(path: string | undefined): CommandError {
+  const hint = "deposito get --force replaces it, and --output names another place";
+  return new CommandError("conflict", `${path} is here with other bytes, and stays`, hint);
+}
+
+function isFolder(name: string): boolean {
+  return name === "" || name.endsWith("/");
+}
+
+async function scanFolder(session: Session, name: string): Promise<PrefixSummary & Pick<ConflictCandidates, "names">> {
+  const names = new ConflictCandidates();
+  const summary = await scanPrefix(session, name, (record) => {
+    checkName(record.name); // before the first is written
+    names.add(record.name);
+  });
+  return { ...summary, names: names.names };
+}
+
+/** Says what retrieves everything to a person who tries `/` or `*` for it. @throws {CommandError} `notFound` */
+async function refuseIfMissing(session: Session, name: string): Promise<void> {
+  const { records } = await session.client().page({ prefix: name, limit: 1, signal: session.signal });
+  const { texts } = session.output;
+  if (records.length === 0) throw new CommandError("notFound", texts.noFilesUnder(name), texts.everythingHint);
+}
+
+/** Refuses to replace a whole local file by a part, unless `--output` names it. @throws {CommandError} `conflict` */
+async function refuseToTruncate({ path }: Destination): Promise<void> {
+  const exists = path !== undefined && (await stat(path).catch(() => undefined))?.isFile() === true;
+  if (exists)
+    throw new CommandError(
+      "conflict",
+      `${path} is here already, and a part would take its place`,
+      "name another place with --output",
+    );
+}
+
+function printResult({ output }: Session, { name, path }: Destination, { size, sha256, isNew }: Retrieved): void {
+  if (path === undefined) return;
+  const { texts } = output;
+  const outcome = isNew ? "retrieved" : "unchanged";
+  const line = `${texts.outcomes[outcome]}  ${path}  ${sizeText(size, texts.locale)}`;
+  output.result({ name, path, size, sha256, outcome }, line);
+}

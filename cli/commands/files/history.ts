@@ -1,0 +1,89 @@
+import type { Command } from "commander";
+import type { FileVersion, HistoryEvent } from "../../../client/index.ts";
+import { withCommonOptions } from "../../options/common-options.ts";
+import { sizeText, timeWithSeconds } from "../../output/format.ts";
+import { lockText } from "../../output/lock-text.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { Texts } from "../../texts/texts.ts";
+
+interface HistoryOptions extends CommonOptions {
+  readonly deleted?: boolean;
+}
+
+type Entry = FileVersion | HistoryEvent;
+
+/** A table is made of so many lines at once. */
+const rowsPerTable = 1000;
+
+export function addHistory(program: Command): void {
+  withCommonOptions(
+    program
+      .command("history <name>")
+      .summary("show what a file was before")
+      .description(
+        "Lists the versions of a file, its moves and its deletions, the newest first; --json has only the versions.\n" +
+          "A name that ends with / stands for the versions in that folder.\n" +
+          "They are kept where a rule says so (deposito rule). deposito revert brings one back.",
+      )
+      .option("--deleted", "of a folder: only files that were deleted"),
+    { "--deleted": "always" },
+  ).action((name: string, options: HistoryOptions) =>
+    inSession(options, (session) => history(session, name, options.deleted === true)),
+  );
+}
+
+async function history(session: Session, name: string, deleted: boolean): Promise<void> {
+  const { output, signal } = session;
+  const { versions } = session.client();
+  const isFolder = deleted || name.endsWith("/");
+  const prefix = name === "/" ? "" : name;
+  const found = isFolder ? versions.list({ prefix, deleted, signal }) : versions.entries(name, { signal });
+  let pending: Entry[] = [];
+  const flush = async () => {
+    if (!output.isJson) output.result(pending, await tableOf(session, pending, isFolder));
+    pending = [];
+  };
+  for await (const entry of found) {
+    if (output.isStdoutClosed) return;
+    if (!output.isJson) pending.push(entry);
+    else if (!("type" in entry)) output.result(entry, "");
+    if (pending.length === rowsPerTable) await flush();
+  }
+  if (pending.length > 0) await flush();
+}
+
+function tableOf({ output }: Session, entries: readonly Entry[], isFolder: boolean): Promise<readonly string[]> {
+  const { texts } = output;
+  const cells = entries.map((entry) => [
+    ...("type" in entry ? eventCells(entry, texts) : versionCells(entry, texts)),
+    ...(isFolder ? [entry.name] : []),
+  ]);
+  const { since, until, keptUntil, file } = texts.columns;
+  const { version, size } = texts.fields;
+  return output.table([version, since, size, until, keptUntil, ...(isFolder ? [file] : [])], cells);
+}
+
+function versionCells(entry: FileVersion, texts: Texts): readonly (string | number)[] {
+  const { version, since, size, ended, endedAt, keptUntil } = entry;
+  const names = { replaced: texts.outcomes.replaced, deleted: texts.outcomes.removed };
+  const formatTime = (time: string | null) => (time === null ? "-" : timeWithSeconds(time));
+  const until = ended === null ? texts.now : `${names[ended]} ${formatTime(endedAt)}`;
+  return [
+    version,
+    formatTime(since),
+    sizeText(size, texts.locale),
+    until,
+    lockText(entry, texts) ?? formatTime(keptUntil),
+  ];
+}
+
+/** A deletion shows no version, because it cannot be read or reverted to. */
+function eventCells(
+  { type, name, version, at, since = at, to }: HistoryEvent,
+  texts: Texts,
+): readonly (string | number)[] {
+  const time = timeWithSeconds(at);
+  if (type === "deleted") return ["-", time, texts.outcomes.removed, "-", "-"];
+  const moved = to === undefined ? `${texts.outcomes.moved} ${time}` : texts.movedTo(time, to);
+  return [version, timeWithSeconds(since), "-", to === name ? texts.restoredLater(time) : moved, "-"];
+}

@@ -1,0 +1,61 @@
+import type { Command } from "commander";
+import { withCommonOptions } from "../../options/common-options.ts";
+import { sizeText, timeText } from "../../output/format.ts";
+import { emptyPrefixError } from "../../remote/list-prefix.ts";
+import { presentReplicas } from "../../remote/replica-status.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+
+interface LsOptions extends CommonOptions {
+  readonly recursive?: boolean;
+  readonly names?: boolean;
+}
+
+export function addLs(program: Command): void {
+  withCommonOptions(
+    program
+      .command("ls [prefix]")
+      .summary("list files")
+      .description(
+        "Lists what begins with the prefix: when it was changed, its size, its replicas (2/3: one is missing; lost: no node has one), its name.\n" +
+          "What lies deeper is told as one folder, such as photos/.",
+      )
+      .option("-r, --recursive", "every file, however deep")
+      .option("--names", "only the names, one per line"),
+    { "--recursive": "always", "--names": "always" },
+  ).action((prefix: string | undefined, options: LsOptions) =>
+    inSession(options, (session) => ls(session, prefix ?? "", options)),
+  );
+}
+
+async function ls(session: Session, prefix: string, { recursive, names }: LsOptions): Promise<void> {
+  const { output, signal } = session;
+  const { locale, fileStates } = output.texts;
+  const countWidth = Math.max("2/3".length, fileStates.lost.length);
+  const indent = "2026-03-01 12:00".length + sizeWidth + countWidth + 6;
+  const delimiter = recursive === true ? undefined : "/";
+  let isEmpty = true;
+  for await (const entry of session.client().list({ prefix, delimiter, signal })) {
+    if (output.isStdoutClosed) return;
+    isEmpty = false;
+    const name = "prefix" in entry ? entry.prefix : entry.name;
+    if (names === true || "prefix" in entry) {
+      output.result(entry, names === true ? name : `${" ".repeat(indent)}${output.styled("blue", name)}`);
+      continue;
+    }
+    const present = presentReplicas(entry);
+    const isShort = present < entry.replicas;
+    const isLost = entry.state === "lost";
+    const count = isLost ? fileStates.lost : isShort ? `${present}/${entry.replicas}` : String(present);
+    const size = sizeText(entry.size, locale).padStart(sizeWidth);
+    const padding = " ".repeat(Math.max(0, countWidth - count.length));
+    const styledCount = isShort ? output.styled(isLost ? "red" : "yellow", count) : count;
+    output.result(
+      entry,
+      `${timeText(entry.modifiedAt ?? entry.updatedAt)}  ${size}  ${padding}${styledCount}  ${name}`,
+    );
+  }
+  if (isEmpty && prefix !== "") throw emptyPrefixError(session, prefix);
+}
+
+/** As wide as the widest of its kind, so that lines can be written as they come. */
+const sizeWidth = "1,023.9 GiB".length;

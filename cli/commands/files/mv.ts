@@ -1,0 +1,57 @@
+import type { Command } from "commander";
+import type { Together } from "../../../client/index.ts";
+import { withCommonOptions } from "../../options/common-options.ts";
+import { toAlreadyExistsError } from "../../remote/already-exists.ts";
+import { isPreconditionFailure } from "../../remote/resolve-name.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import { moveOrCopy } from "./move-or-copy.ts";
+
+interface MvOptions extends CommonOptions {
+  readonly new?: boolean;
+}
+
+export function addMv(program: Command): void {
+  withCommonOptions(
+    program
+      .command("mv <name> <to>")
+      .summary("give a file or a folder another name")
+      .description(
+        "Gives a file another name. A name that ends with / is a folder, with everything in it.\n" +
+          "Where <to> is a folder, or ends with /, a file goes into it. A file that is there is replaced.\n" +
+          "No bytes are copied, except in a bucket with S3 versioning: there the version stays with its old name.",
+      )
+      .option("--new", "only where no file of the new name is there yet"),
+    { "--new": "always" },
+  ).action((name: string, to: string, options: MvOptions) =>
+    inSession(options, (session) =>
+      moveOrCopy(session, name, to, {
+        command: "mv",
+        verb: "moves",
+        applyToFile: (from, destination, isInFolder) =>
+          moveOne(session, isInFolder ? session.batch() : session.client(), from, destination, options),
+      }),
+    ),
+  );
+}
+
+async function moveOne(
+  session: Session,
+  client: Pick<Together, "move">,
+  name: string,
+  to: string,
+  options: MvOptions,
+): Promise<void> {
+  const { output, signal } = session;
+  const { outcomes } = output.texts;
+  const move = (overwrite: boolean | undefined) => client.move(name, to, { overwrite, signal });
+  let replaced = false;
+  // The response does not say whether a file was replaced, so the first request forbids it.
+  const { version } = await move(false).catch((error: unknown) => {
+    if (options.new === true) throw toAlreadyExistsError(error, to);
+    if (!isPreconditionFailure(error)) throw error;
+    replaced = true;
+    return move(undefined);
+  });
+  const lines = [`${outcomes.moved}  ${name} → ${to}`, ...(replaced ? [`${outcomes.replaced}  ${to}`] : [])];
+  output.result({ name, outcome: "moved", to, version, replaced }, lines);
+}

@@ -1,0 +1,205 @@
+import { devNull } from "node:os";
+import { Readable } from "node:stream";
+import { setTimeout as delay } from "node:timers/promises";
+import { type Command, InvalidArgumentError } from "commander";
+import { orAborted } from "../../../client/base/abortable.ts";
+import type { DepositAnswerJson } from "../../../client/index.ts";
+import { KeepAliveStream } from "../../../client/upload/keep-alive-stream.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { findLocalFiles, type LocalFile, openReadStream, searchOptionsFor } from "../../fs/local-files.ts";
+import { stableInput } from "../../fs/stable-file.ts";
+import {
+  copyLinksOption,
+  integerParser,
+  parseEntityTag,
+  parseHeaderValue,
+  type WaitOptions,
+  withCommonOptions,
+  withWait,
+} from "../../options/common-options.ts";
+import { sizeText } from "../../output/format.ts";
+import type { TransferProgress } from "../../output/progress.ts";
+import { shellQuote } from "../../output/shell-quote.ts";
+import { type Remedy, replicasText, reportRemedies, requireAllReplicas } from "../../remote/replica-status.ts";
+import { unlessNotFound } from "../../remote/resolve-name.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import { concurrencyFor } from "../../transfer/adaptive-concurrency.ts";
+import { inParallel } from "../../transfer/in-parallel.ts";
+import { limitRate, type RateOptions } from "../../transfer/rate-limit.ts";
+import { depositFile, depositSource } from "../../upload/deposit-file.ts";
+import type { DepositSettings } from "../../upload/deposit-unchanged.ts";
+import { type FileWithRecord, withRecords } from "../../upload/remote-records.ts";
+import { streamShellOutput } from "../../upload/shell-output.ts";
+
+interface PutOptions extends CommonOptions, RateOptions, WaitOptions {
+  readonly name?: string;
+  readonly prefix?: string;
+  readonly replicas?: number;
+  readonly type?: string;
+  readonly description?: string;
+  readonly new?: boolean;
+  readonly ifMatch?: string;
+  readonly copyLinks: boolean;
+  readonly parallel?: number;
+  readonly fromCommand?: string;
+}
+
+export function addPut(program: Command): void {
+  withCommonOptions(
+    withWait(
+      program
+        .command("put [path...]")
+        .summary("deposit files, folders, or standard input")
+        .description(
+          "Deposits files under their own names, folders with everything in them, patterns, or standard input (-).\n" +
+            "Links in a folder are followed as far as they stay in it.\n" +
+            "What is there already, byte for byte, is not sent again, but its age is renewed; an interrupted command can be repeated.",
+        )
+        .option("-r, --replicas <count>", "how many replicas to keep", integerParser(1))
+        .option("-n, --name <name>", "the name in the cluster, for one file or standard input")
+        .option("--prefix <text>", "comes before every name, such as photos/")
+        .option("--type <media-type>", "instead of what the name's ending says", parseHeaderValue)
+        .option("--description <text>", "what it is, in a line of text", parseSingleLine),
+      "end only when every replica is there",
+    )
+      .option("--new", "only if there is no such file yet")
+      .option("--if-match <etag>", "replace only the file with this entity tag", parseEntityTag)
+      .option(...copyLinksOption)
+      .option("--from-command <command>", "deposit what it writes, under --name, if it ends well")
+      .option(...limitRate)
+      .option("--parallel <count>", "so many files at a time, instead of as many as go well", integerParser(1, 64)),
+    {
+      "--replicas": "always",
+      "--name": "always",
+      "--prefix": "always",
+      "--type": "always",
+      "--description": "always",
+      "--new": { conflicts: ["--if-match"] },
+      "--if-match": "always",
+      "--copy-links": "always",
+      "--from-command": "always",
+      "--limit-rate": "always",
+      "--parallel": "always",
+    },
+  ).action((paths: string[], options: PutOptions) => inSession(options, (session) => put(session, paths, options)));
+}
+
+function parseSingleLine(text: string): string {
+  if (!/\p{Cc}/u.test(text)) return text;
+  throw new InvalidArgumentError("It must be one line of text.");
+}
+
+async function put(session: Session, paths: readonly string[], options: PutOptions): Promise<void> {
+  const settings: DepositSettings = {
+    replicas: options.replicas,
+    contentType: options.type,
+    description: options.description,
+    waitMs: options.wait === true ? 1000 * options.waitLimit : 0,
+    ifMatch: options.ifMatch,
+    ifNoneMatch: options.new === true ? "*" : undefined,
+  };
+  const files = isFromCommand(paths, options)
+    ? [{ path: "-", name: `${options.prefix ?? ""}${options.name}`, sizeBytes: undefined }]
+    : await findLocalFiles(paths, options, searchOptionsFor(session, options));
+  if (files.length === 0 && session.exitCode === 0) session.output.note(session.output.texts.noFiles(paths.join(", ")));
+  const totalBytes = totalSize(files);
+  const progress = await session.output.openProgress(files.length, totalBytes);
+  const parallel = options.parallel ?? concurrencyFor(files.length, totalBytes);
+  const remedies = new Set<Remedy>();
+  await inParallel(
+    withRecords(session, files),
+    parallel,
+    async (entry) => {
+      const transfer = progress.start(entry.file.name);
+      await session.attempt(entry.file.path, async () => {
+        const result =
+          entry.file.sizeBytes === undefined
+            ? await depositStream(session, entry, settings, transfer, options.fromCommand)
+            : await depositFile(session, entry, settings, transfer);
+        if (result.remedy !== undefined && lacksReplicaMajority(result)) remedies.add(result.remedy);
+        printResult(session, result, options);
+      });
+      transfer.end();
+    },
+    ({ file }) => file.sizeBytes ?? 0,
+  );
+  reportRemedies(session, remedies);
+}
+
+/** @throws {CommandError} `usage` where it is not clear what to deposit */
+function isFromCommand(paths: readonly string[], { fromCommand, name }: PutOptions): boolean {
+  const hint = "deposito put photos/, or deposito put --from-command 'pg_dump shop' --name shop.sql";
+  if (fromCommand === undefined && paths.length === 0)
+    throw new CommandError("usage", "what is to be deposited?", hint);
+  if (fromCommand === undefined) return false;
+  if (paths.length > 0) throw new CommandError("usage", "--from-command stands in the place of paths", hint);
+  if (name === undefined) throw new CommandError("usage", "what the command writes has no name", hint);
+  return true;
+}
+
+/**
+ * Whether a file whose bytes were not sent has fewer replicas than a new deposit would: then its original is still needed.
+ * Those of a new count have only just begun to be made.
+ */
+function lacksReplicaMajority({ outcome, replicas, placement }: DepositAnswerJson): boolean {
+  const existing = placement.filter(({ state }) => state === "present" || state === "away").length;
+  return outcome !== "replicas-changed" && existing <= Math.floor(replicas / 2);
+}
+
+function totalSize(files: readonly LocalFile[]): number | undefined {
+  return files.reduce<number | undefined>(
+    (sum, { sizeBytes }) => (sum === undefined || sizeBytes === undefined ? undefined : sum + sizeBytes),
+    0,
+  );
+}
+
+/** Deposits a stream, which can be read once and may pause for long, such as a pipe from `sort`. */
+async function depositStream(
+  session: Session,
+  { file: { path, name } }: FileWithRecord,
+  settings: DepositSettings,
+  transfer: TransferProgress,
+  command: string | undefined,
+): Promise<DepositAnswerJson> {
+  const stream =
+    command === undefined ? openReadStream(path) : Readable.from(streamShellOutput(command, session.signal));
+  let isEmpty = true;
+  const chunks = async function* (): AsyncGenerator<Uint8Array> {
+    for await (const chunk of stream === process.stdin ? stableInput(stream, process.stdin.fd) : stream) {
+      isEmpty &&= chunk.byteLength === 0;
+      yield chunk;
+    }
+    await delay(signalGraceMs, undefined, { signal: session.signal }); // else it was cut off
+  };
+  try {
+    const source = new KeepAliveStream(chunks());
+    await orAborted(source.prefill(), session.signal);
+    if (isEmpty && path !== devNull && command === undefined) await refuseToEmpty(session, name);
+    return await depositSource(session, { name, source }, settings, transfer);
+  } finally {
+    stream.destroy(); // an open pipe would keep this command alive
+  }
+}
+
+/** One Ctrl-C or shutdown ends a whole pipeline, and the end of the stream may be seen before this command's own signal. */
+const signalGraceMs = 100;
+
+/** A pipe does not tell that the program before it failed (`pg_dump shop | deposito put -`). @throws {CommandError} `conflict` */
+async function refuseToEmpty(session: Session, name: string): Promise<void> {
+  const { texts } = session.output;
+  const record = await unlessNotFound(session.client().stat(name, { signal: session.signal }));
+  if (record === undefined || record.size === 0) return;
+  const size = sizeText(record.size, texts.locale);
+  throw new CommandError("conflict", texts.emptyInput(name, size), texts.emptyInputHint(shellQuote(name)));
+}
+
+function printResult(session: Session, result: DepositAnswerJson, options: PutOptions): void {
+  const { output } = session;
+  const { texts } = output;
+  const { name, size, outcome } = result;
+  output.result(
+    result,
+    `${texts.outcomes[outcome]}  ${name}  ${sizeText(size, texts.locale)}  ${replicasText(result, texts)}`,
+  );
+  requireAllReplicas(session, result, options);
+}

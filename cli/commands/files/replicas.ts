@@ -1,0 +1,145 @@
+import type { Command } from "commander";
+import type { EditPlanJson, FileRecordJson } from "../../../client/index.ts";
+import { integerParser, type WaitOptions, withCommonOptions, withWait } from "../../options/common-options.ts";
+import { sizeText } from "../../output/format.ts";
+import type { TransferProgress } from "../../output/progress.ts";
+import { shellQuote } from "../../output/shell-quote.ts";
+import { listPrefix, scanPrefix } from "../../remote/list-prefix.ts";
+import { replicasText, requireAllReplicas, waitForReplicas } from "../../remote/replica-status.ts";
+import { withResolvedName } from "../../remote/resolve-name.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import { AdaptiveConcurrency, batchConcurrency } from "../../transfer/adaptive-concurrency.ts";
+import { inParallel } from "../../transfer/in-parallel.ts";
+
+interface ReplicasOptions extends CommonOptions, WaitOptions {
+  readonly dryRun?: boolean;
+}
+
+export function addReplicas(program: Command): void {
+  withCommonOptions(
+    withWait(
+      program
+        .command("replicas")
+        .argument("<name>", "of the file, or of a folder, with / at its end")
+        .argument("<count>", "how many to keep from now on", integerParser(1))
+        .summary("change how many replicas of a file are kept")
+        .description(
+          "Changes how many replicas of a file are kept, or of each file in a folder.\n" +
+            "New ones are made before any is given up.",
+        ),
+      "end only when every replica is there",
+    ).option("--dry-run", "only say what would be copied and freed, and where"),
+    { "--dry-run": "always" },
+  ).action((name: string, count: number, options: ReplicasOptions) =>
+    inSession(options, (session) => {
+      const isFolder = name.endsWith("/");
+      if (options.dryRun === true) return (isFolder ? planFolder : plan)(session, name, count);
+      return (isFolder ? changeFolder : change)(session, name, count, options);
+    }),
+  );
+}
+
+const folderHint = (folder: string): string => {
+  return `deposito replicas ${shellQuote(folder)} COUNT changes that of each file in it`;
+};
+
+/** Changes the count of each file in a folder, and says before what comes of it. */
+async function changeFolder(session: Session, folder: string, count: number, options: ReplicasOptions): Promise<void> {
+  const client = session.batch();
+  const { output } = session;
+  const size = (byteCount: number) => sizeText(byteCount, output.texts.locale);
+  const changed = { files: 0, bytesToCopy: 0, bytesToFree: 0 };
+  const { files, bytes } = await scanPrefix(session, folder, (record) => {
+    changed.files += record.replicas === count ? 0 : 1;
+    changed.bytesToCopy += record.size * Math.max(0, count - record.replicas);
+    changed.bytesToFree += record.size * Math.max(0, record.replicas - count);
+  });
+  if (changed.files > 0)
+    output.note(output.texts.replicaChangeSummary(changed.files, size(changed.bytesToCopy), size(changed.bytesToFree)));
+  const progress = await session.output.openProgress(files, bytes);
+  await inParallel(listPrefix(session, folder), batchConcurrency, async ({ name }) => {
+    const transfer = progress.start(name);
+    await session.attempt(name, async () => {
+      printResult(
+        session,
+        await waitIfRequested(session, await client.edit(name, { replicas: count }), options, transfer),
+        options,
+      );
+    });
+    transfer.end();
+  });
+}
+
+/** What all these changes would copy and free together. */
+async function planFolder(session: Session, folder: string, count: number): Promise<void> {
+  const { output, signal } = session;
+  const copyTo = new Map<string, EditPlanJson["copyTo"][number]>();
+  const freeOn = new Map<string, EditPlanJson["freeOn"][number]>();
+  let [bytesToCopy, bytesToFree] = [0, 0];
+  await scanPrefix(session, folder);
+  await inParallel(listPrefix(session, folder), new AdaptiveConcurrency(), async ({ name }) => {
+    await session.attempt(name, async () => {
+      const planned = await session.client().planEdit(name, { replicas: count }, { signal });
+      for (const target of planned.copyTo) copyTo.set(target.node, target);
+      for (const target of planned.freeOn) freeOn.set(target.node, target);
+      bytesToCopy += planned.bytesToCopy;
+      bytesToFree += planned.bytesToFree;
+    });
+  });
+  const nodes = { copyTo: [...copyTo.values()], freeOn: [...freeOn.values()] };
+  const result = { replicas: count, bytesToCopy, bytesToFree, ...nodes };
+  output.result({ name: folder, ...result }, describePlan(session, result));
+}
+
+async function waitIfRequested(
+  session: Session,
+  record: FileRecordJson,
+  options: ReplicasOptions,
+  transfer: TransferProgress,
+) {
+  return options.wait === true ? await waitForReplicas(session, record, transfer, 1000 * options.waitLimit) : record;
+}
+
+function printResult(session: Session, record: FileRecordJson, options: ReplicasOptions): void {
+  const { output } = session;
+  const nodes = record.placement.map(({ node }) => node).join(", ");
+  output.result(record, `${record.name}  ${replicasText(record, output.texts)}  ${nodes}`);
+  requireAllReplicas(session, record, options);
+}
+
+async function change(session: Session, name: string, count: number, options: ReplicasOptions): Promise<void> {
+  const { output, signal } = session;
+  const record = await withResolvedName(
+    session,
+    name,
+    (resolvedName) => session.client().edit(resolvedName, { replicas: count }, { signal }),
+    folderHint,
+  );
+  const progress = options.wait === true ? await output.openProgress(1, record.size) : undefined;
+  printResult(
+    session,
+    progress === undefined ? record : await waitIfRequested(session, record, options, progress.start(name)),
+    options,
+  );
+}
+
+async function plan(session: Session, name: string, count: number): Promise<void> {
+  const { output, signal } = session;
+  const result = await withResolvedName(
+    session,
+    name,
+    (resolvedName) => session.client().planEdit(resolvedName, { replicas: count }, { signal }),
+    folderHint,
+  );
+  output.result({ name, ...result }, describePlan(session, result));
+}
+
+function describePlan({ output }: Session, { copyTo, freeOn, bytesToCopy, bytesToFree }: EditPlanJson): string[] {
+  const { texts } = output;
+  const size = (bytes: number) => sizeText(bytes, texts.locale);
+  const ids = (nodes: EditPlanJson["copyTo"]) => nodes.map(({ node }) => node).join(", ");
+  const lines: string[] = [];
+  if (copyTo.length > 0) lines.push(texts.wouldCopy(size(bytesToCopy), ids(copyTo)));
+  if (freeOn.length > 0) lines.push(texts.wouldFree(size(bytesToFree), ids(freeOn)));
+  return lines.length === 0 ? [texts.wouldChangeNothing] : lines;
+}

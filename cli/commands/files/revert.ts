@@ -1,0 +1,242 @@
+import { type Command, InvalidArgumentError } from "commander";
+import {
+  DepositoProblem,
+  type FileVersion,
+  type FolderRevertResult,
+  type HistoryEvent,
+} from "../../../client/index.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { integerParser, toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
+import { durationParser } from "../../options/duration.ts";
+import { isFolderName, oneFile } from "../../options/option-rules.ts";
+import { canPrompt, confirm } from "../../output/confirm.ts";
+import { sizeText, timeText } from "../../output/format.ts";
+import { shellQuote } from "../../output/shell-quote.ts";
+import { emptyPrefixError, hasAny } from "../../remote/list-prefix.ts";
+import { unlessNotFound } from "../../remote/resolve-name.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { Texts } from "../../texts/texts.ts";
+
+interface RevertOptions extends CommonOptions {
+  readonly to?: number;
+  readonly asOf?: Date;
+  readonly dryRun?: boolean;
+  readonly force?: boolean;
+}
+
+const kinds = ["reverted", "deleted", "unchanged", "lost", "busy"] as const;
+
+/** Of each kind, so that the question fits on a screen. */
+const maxNamesInPrompt = 5;
+
+interface ReportOptions {
+  readonly texts: Texts;
+  readonly to: Date;
+  readonly isPlan: boolean;
+  /** The history is complete only since this time, which is later than `to`. */
+  readonly gap: string | undefined;
+  readonly maxNames: number;
+}
+
+export function addRevert(program: Command): void {
+  withCommonOptions(
+    program
+      .command("revert <name>")
+      .summary("bring back what a file or a folder was")
+      .description(
+        "Gives a file the content again that it had before, also where it was deleted or moved: the last one, or that of --to.\n" +
+          "With --as-of, a file or each file of a folder is again what it was at that time, and later files are deleted.\n" +
+          "What is there now is not lost: deposito history shows it, and brings it back in the same way.",
+      )
+      .option("--to <version>", "of the file, as deposito history lists them", integerParser(1))
+      .option("--as-of <time>", "2026-12-20T18:00, or how long ago, such as 2h", parseTime)
+      .option("--dry-run", "only say what would come of it")
+      .option("-f, --force", "do not ask on a terminal before files are deleted"),
+    {
+      "--to": { conflicts: ["--as-of"], only: oneFile },
+      "--as-of": "always",
+      "--dry-run": "always",
+      "--force": "always",
+    },
+  ).action((name: string, options: RevertOptions) =>
+    inSession(options, (session) =>
+      options.asOf === undefined
+        ? revertToVersion(session, name, options)
+        : revertToTime(session, name, options.asOf, options),
+    ),
+  );
+}
+
+async function revertToVersion(session: Session, name: string, { to, dryRun }: RevertOptions): Promise<void> {
+  const { output, signal } = session;
+  if (isFolderName(name))
+    throw new CommandError("usage", `${name} is a folder`, `deposito revert ${shellQuote(name)} --as-of 2h`);
+  if (dryRun === true) return await planVersion(session, name, to);
+  const version = to ?? (await findVersion(session, name, to)).wanted.version;
+  const record = await session.client().versions.revert(name, version, { signal });
+  const { outcomes, locale } = output.texts;
+  output.result({ ...record, outcome: "reverted" }, `${outcomes.reverted}  ${name}  ${sizeText(record.size, locale)}`);
+}
+
+async function planVersion(session: Session, name: string, to: number | undefined): Promise<void> {
+  const { texts } = session.output;
+  const { wanted, current } = await findVersion(session, name, to);
+  const replaces = current === wanted ? undefined : current;
+  const described = ({ version, size }: Content) => `${version} (${sizeText(size, texts.locale)})`;
+  session.output.result(
+    { ...wanted, dryRun: true, replaces: replaces?.version ?? null },
+    current === wanted
+      ? texts.wouldChangeNothing
+      : texts.wouldRevert(name, described(wanted), replaces && described(replaces)),
+  );
+}
+
+/** What a name has or had. */
+type Content = Omit<FileVersion, "ended"> & { readonly ended: FileVersion["ended"] | "moved" };
+
+/** Version `to`, or else what the name had last. @throws {CommandError} `notFound` */
+async function findVersion(
+  session: Session,
+  name: string,
+  to: number | undefined,
+): Promise<{ readonly wanted: Content; readonly current: FileVersion | undefined }> {
+  let current: FileVersion | undefined;
+  for await (const entry of session.client().versions.entries(name, { signal: session.signal })) {
+    if (!("type" in entry)) {
+      if (entry.ended === null) current = entry;
+      if (to === undefined ? entry.ended !== null : entry.version === to) return { wanted: entry, current };
+    } else if (entry.type === "moved" && (to === undefined || entry.version === to)) {
+      const wanted = await movedContent(session, entry);
+      // A revert or a move has brought it back already.
+      if (wanted.sha256 !== current?.sha256) return { wanted, current };
+      if (to !== undefined) return { wanted: current, current };
+    }
+  }
+  throw to === undefined
+    ? new CommandError("notFound", `${name} has no former version`, await noVersionHint(session, name))
+    : new CommandError("notFound", `${name} has no version ${to}`, `deposito history ${shellQuote(name)} lists them`);
+}
+
+/** Suggests a rule only where none keeps versions: in place of a longer one it would delete versions permanently. */
+async function noVersionHint(session: Session, name: string): Promise<string> {
+  const { output, signal } = session;
+  const { texts } = output;
+  const rules = await session
+    .client()
+    .rules.list({ signal })
+    .catch((error: unknown) => {
+      // A key may not read rules.
+      if (!(error instanceof DepositoProblem)) throw error;
+      return undefined;
+    });
+  if (rules === undefined) return texts.seeRulesHint;
+  const matchingRules = rules
+    .filter(({ folder, keepVersionsDays }) => keepVersionsDays !== undefined && name.startsWith(folder))
+    .toSorted((one, other) => other.folder.length - one.folder.length);
+  const { folder = "", keepVersionsDays = 0 } = matchingRules[0] ?? {};
+  if (keepVersionsDays > 0) return texts.versionsAreKeptHint(shellQuote(name));
+  // `rule set` would add a slash to the prefix of an S3 lifecycle rule, and so change another rule.
+  return folder === toFolderPrefix(folder) ? texts.keepVersionsHint(shellQuote(folder || "/")) : texts.seeRulesHint;
+}
+
+/** @throws {CommandError} `notFound`: an older version in its place would not be what the user expects */
+async function movedContent(session: Session, { name, version, at, since = at }: HistoryEvent): Promise<Content> {
+  const { output, signal } = session;
+  const found = await unlessNotFound(session.client().get(name, { version, signal }));
+  if (found === undefined)
+    throw new CommandError(
+      "notFound",
+      output.texts.movedVersionUnavailable(name, version),
+      output.texts.revertToVersionHint(shellQuote(name)),
+    );
+  await found.stream.cancel();
+  const { size, sha256, contentType } = found;
+  return { name, version, size, sha256, contentType, since, ended: "moved", endedAt: at, keptUntil: null };
+}
+
+async function revertToTime(session: Session, name: string, to: Date, options: RevertOptions): Promise<void> {
+  const { output, signal } = session;
+  const { texts } = output;
+  const { versions } = session.client();
+  const { hasFile, ...target } = await resolveTarget(session, name);
+  const { prefix } = target;
+  const fields = { prefix, to: to.toISOString(), dryRun: options.dryRun === true };
+  const { plannedAt, ...plan } = await versions
+    .revertFolder({ ...target, to, dryRun: true, signal })
+    .catch((error: unknown) => {
+      if (target.exact !== true || !(error instanceof DepositoProblem) || error.slug !== "invalid-body") throw error;
+      throw new CommandError("failed", texts.fileRevertUnsupported, texts.revertToVersionHint(shellQuote(name)));
+    });
+  // Of a single file, a version that is found or still current leaves no doubt.
+  const isComplete = target.exact === true && (hasFile === true || plan.reverted + plan.lost > 0);
+  const gapOf = ({ completeSince }: FolderRevertResult) =>
+    !isComplete && completeSince !== undefined && to.getTime() < Date.parse(completeSince) ? completeSince : undefined;
+  const report = (result: FolderRevertResult, extraFields: object = {}) => {
+    const gap = gapOf(result);
+    const lines = formatResult(result, { texts, to, isPlan: fields.dryRun, gap, maxNames: Number.POSITIVE_INFINITY });
+    output.result({ ...fields, ...result, incomplete: gap !== undefined, ...extraFields }, lines);
+    if (result.busy > 0) session.setExitReason("conflict");
+    if (result.lost > 0 || gap !== undefined) session.setExitReason("notFound");
+  };
+  if (prefix !== "" && kinds.every((kind) => plan[kind] === 0)) throw emptyPrefixError(session, prefix);
+  if (fields.dryRun) return report(plan);
+  if (plan.deleted > 0 && options.force !== true && canPrompt(session)) {
+    const planned = formatResult(plan, { texts, to, isPlan: true, gap: gapOf(plan), maxNames: maxNamesInPrompt });
+    if (!(await confirm(session, [...planned, texts.confirmRevert].join("\n")))) return;
+  }
+  // By the node's clock, which stamps the changes: a time from a clock that is slightly ahead would undo nothing.
+  const undoTo = new Date((plannedAt === undefined ? Date.now() : Date.parse(plannedAt)) - 1).toISOString();
+  // Printed first, so that an interrupted revert can be undone too.
+  if (plan.reverted + plan.deleted > 0) output.note(texts.undoRevert(shellQuote(prefix || "/"), undoTo));
+  report(await versions.revertFolder({ ...target, to, signal }), { undoTo });
+}
+
+/** A name without `/` at its end is the folder if there is one, and else the file. Deleted ones count. */
+async function resolveTarget(
+  session: Session,
+  name: string,
+): Promise<{ readonly prefix: string; readonly exact?: true; readonly hasFile?: boolean }> {
+  const { output, signal } = session;
+  const prefix = /^\.?\/?$/.test(name) ? "" : name.replace(/\/?$/, "/");
+  const client = session.client();
+  if (isFolderName(name) || !(await hasAny(client.versions.entries(name, { signal })))) return { prefix };
+  const isFolder =
+    (await client.page({ prefix, limit: 1, signal })).records.length > 0 ||
+    (await hasAny(client.versions.list({ prefix, signal })));
+  if (!isFolder)
+    return { prefix: name, exact: true, hasFile: (await unlessNotFound(client.stat(name, { signal }))) !== undefined };
+  output.note(output.texts.revertsFolderOnly(shellQuote(name)));
+  return { prefix };
+}
+
+/** Each sum with its files, `maxNames` at most. */
+function formatResult(
+  result: FolderRevertResult,
+  { texts, to, isPlan, gap, maxNames }: ReportOptions,
+): readonly string[] {
+  const labels = isPlan ? { ...texts.reverts, ...texts.plannedReverts } : texts.reverts;
+  const lines = kinds
+    .filter((kind) => result[kind] > 0)
+    .flatMap((kind) => {
+      const names = kind === "unchanged" ? [] : result[`${kind}Names`];
+      const shown = names.length > maxNames ? [...names.slice(0, maxNames), "…"] : names;
+      // A file that gets its name back counts twice: under that name, and under the later one.
+      const sum = kind === "deleted" && result.reverted > 0 ? labels.laterNames : labels[kind];
+      return [sum(result[kind]), ...shown.map((name) => `  ${name}`)];
+    });
+  const head = labels.head(timeText(to.toISOString()));
+  return [head, ...lines, ...(gap === undefined ? [] : [texts.historyIncomplete(timeText(gap))])];
+}
+
+/** A time where this program runs, or a duration before now. */
+function parseTime(text: string): Date {
+  const isDuration = /^\d+[smhd]$/.test(text);
+  const time = isDuration
+    ? new Date(Date.now() - 1000 * durationParser(36_500)(text))
+    : new Date(/^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00` : text.replace(" ", "T"));
+  // `Date` reads a duration without its unit, such as 2, as a month of 2001.
+  if (Number.isNaN(time.getTime()) || /^\d+$/.test(text))
+    throw new InvalidArgumentError("Write it as 2026-12-20T18:00, or as 2h or 3d ago.");
+  if (time.getTime() > Date.now()) throw new InvalidArgumentError("It is in the future.");
+  return time;
+}

@@ -1,0 +1,56 @@
+import type { Command } from "commander";
+import type { FileRecordJson } from "../../../client/index.ts";
+import { withCommonOptions } from "../../options/common-options.ts";
+import { sizeText, timeText } from "../../output/format.ts";
+import { stateText } from "../../remote/replica-status.ts";
+import { withResolvedName } from "../../remote/resolve-name.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+
+export function addStat(program: Command): void {
+  withCommonOptions(
+    program
+      .command("stat <name...>")
+      .summary("show what is known of files, and where each replica is")
+      .description(
+        "Shows size, sha256, media type and version of files, how safe they are, and each of their replicas with the state it is in.",
+      ),
+  ).action((names: string[], options: CommonOptions) =>
+    inSession(options, async (session) => {
+      for (const name of names) {
+        await session.attempt(name, async () => {
+          const record = await withResolvedName(session, name, (resolvedName) =>
+            session.client().stat(resolvedName, { signal: session.signal }),
+          );
+          session.output.result(record, await describe(session, record));
+        });
+      }
+    }),
+  );
+}
+
+async function describe({ output }: Session, record: FileRecordJson): Promise<readonly string[]> {
+  const { texts } = output;
+  const { fields, columns } = texts;
+  const isRepairing = record.remedy === undefined || record.remedy === "wait";
+  const replicaStates = isRepairing ? texts.replicaStates : { ...texts.replicaStates, ...texts.unrepairableStates };
+  const rows = [
+    [fields.size, `${sizeText(record.size, texts.locale)} (${record.size.toLocaleString(texts.locale)} B)`],
+    ["sha256", record.sha256],
+    [fields.type, record.contentType],
+    [fields.version, String(record.version)],
+    [fields.created, timeText(record.createdAt)],
+    [fields.updated, timeText(record.updatedAt)],
+    [fields.replicas, String(record.replicas)],
+    [fields.state, output.styled(record.state === "safe" ? "green" : "red", stateText(record, texts))],
+  ] as const;
+  const width = Math.max(...rows.map(([label]) => label.length));
+  const lines = rows.map(([label, value]) => `  ${output.styled("dim", label.padEnd(width))}  ${value}`);
+  const placement = record.placement.map(({ node, state, verifiedAt }) => [
+    node,
+    output.styled(state === "present" ? "green" : "yellow", replicaStates[state]),
+    verifiedAt === undefined ? texts.notVerifiedYet : timeText(verifiedAt),
+  ]);
+  const table = await output.table([columns.node, columns.replica, columns.verified], placement);
+  const description = record.description === undefined ? [] : [`  ${record.description}`];
+  return [output.styled("bold", record.name), ...description, ...lines, "", ...table.map((line) => `  ${line}`)];
+}

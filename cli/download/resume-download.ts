@@ -1,0 +1,108 @@
+import { createHash, type Hash } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { rm } from "node:fs/promises";
+import { addAbortSignal, Readable } from "node:stream";
+import { DepositoProblem, DigestMismatch, type Progress, type Retrieval } from "../../client/index.ts";
+import { chunkBytes } from "../fs/local-files.ts";
+import type { PartialFile } from "../fs/partial-files.ts";
+import { sizeText } from "../output/format.ts";
+import type { TransferProgress } from "../output/progress.ts";
+import type { Session } from "../session.ts";
+import type { DownloadWriter, WriteOptions } from "./download-writer.ts";
+
+/** What is known of a whole file that is being retrieved. */
+export function writeOptionsFor(
+  { output }: Session,
+  { name, size, sha256 }: Pick<Retrieval, "name" | "size" | "sha256">,
+): WriteOptions {
+  const { texts } = output;
+  const text = (bytes: number) => sizeText(bytes, texts.locale);
+  return {
+    sha256,
+    onPartialKept: (keptBytes) => output.note(texts.partialDownloadKept(name, text(keptBytes), text(size))),
+  };
+}
+
+interface ResumeTarget {
+  readonly name: string;
+  readonly path: string;
+  readonly attributesOf: (file: Retrieval) => WriteOptions["attributes"];
+  /** Of the file that is there. */
+  readonly sha256: string | undefined;
+}
+
+/**
+ * Retrieves what is missing of a file whose beginning an interrupted command has left. Undefined if that is of no use: the file
+ * was replaced since, or is here already (`sha256`), or the beginning is damaged. It is gone then.
+ */
+export async function resumeDownload(
+  session: Session,
+  { name, path, attributesOf, sha256 = "" }: ResumeTarget,
+  part: PartialFile,
+  transfer: TransferProgress,
+  writer: DownloadWriter,
+): Promise<Retrieval | undefined> {
+  const start = part.sizeBytes - 1; // one byte is asked for again, since all may be here
+  const isResumable = start > 0 && !part.matchesDigest(sha256) && part.matchesDigest(await fetchDigest(session, name));
+  if (isResumable) transfer.phase(session.output.texts.progress.reading);
+  const hash = isResumable ? await hashPrefix(part, start, session.signal) : undefined;
+  // Asked for only now, because a node does not wait for long until its bytes are read.
+  const retrieval = hash && (await requestRemainder(session, name, part, start, transfer));
+  if (hash === undefined || retrieval === undefined) {
+    await rm(part.path, { force: true });
+    return undefined;
+  }
+  try {
+    const remainder = Readable.from(session.rate.throttle(verifyRemainder(retrieval, hash), session.signal));
+    await writer.write(path, remainder, {
+      ...writeOptionsFor(session, retrieval),
+      attributes: attributesOf(retrieval),
+      resume: { part, start },
+    });
+    return retrieval;
+  } catch (error) {
+    if (error instanceof DigestMismatch) return undefined;
+    throw error;
+  }
+}
+
+async function fetchDigest(session: Session, name: string): Promise<string> {
+  return (await session.client().stat(name, { signal: session.signal })).sha256;
+}
+
+/** What was hashed of the bytes before `end`. */
+async function hashPrefix({ path }: PartialFile, end: number, signal: AbortSignal): Promise<Hash> {
+  const hash = createHash("sha256");
+  const bytes = createReadStream(path, { end: end - 1, highWaterMark: chunkBytes });
+  for await (const chunk of addAbortSignal(signal, bytes)) hash.update(chunk as Buffer);
+  return hash;
+}
+
+async function requestRemainder(
+  session: Session,
+  name: string,
+  part: PartialFile,
+  start: number,
+  transfer: TransferProgress,
+): Promise<Retrieval | undefined> {
+  const { signal } = session;
+  const onProgress = ({ bytes, total = 0 }: Progress) => transfer.update(start + bytes, start + total);
+  try {
+    const retrieval = await session.client().get(name, { range: { start }, signal, onProgress });
+    if (part.matchesDigest(retrieval.sha256)) return retrieval;
+    await retrieval.stream.cancel();
+  } catch (error) {
+    if (!(error instanceof DepositoProblem && error.slug === "range-not-satisfiable")) throw error;
+  }
+  return undefined;
+}
+
+/** The rest of a file behind what was hashed already. */
+async function* verifyRemainder({ name, stream, sha256 }: Retrieval, hash: Hash): AsyncGenerator<Uint8Array> {
+  for await (const chunk of stream) {
+    hash.update(chunk);
+    yield chunk;
+  }
+  const actual = hash.digest("hex");
+  if (actual !== sha256) throw new DigestMismatch(`${name} was damaged on its way here`, { expected: sha256, actual });
+}

@@ -1,0 +1,88 @@
+import { DepositoProblem, DigestMismatch, NodesUnreachable } from "../../client/index.ts";
+import type { Texts } from "../texts/texts.ts";
+import { CommandError } from "./command-error.ts";
+import { describeError, isSystemError } from "./describe-error.ts";
+import type { ExitReason } from "./exit-codes.ts";
+
+/** A failure as it is printed. */
+export interface Failure {
+  /** How the command ends because of it. */
+  readonly exitReason: ExitReason;
+  /** One line, or several. */
+  readonly message: string | readonly string[];
+  readonly hint?: string | undefined;
+  /** The kind of problem, where a node refused. */
+  readonly slug?: string | undefined;
+  readonly status?: number | undefined;
+  readonly requestId?: string | undefined;
+  readonly endpoint?: string | undefined;
+}
+
+/** The failure for a thrown error; `subject` is the file or node that it is about. */
+export function toFailure(error: unknown, texts: Texts, subject?: string): Failure {
+  const withSubject = (message: string) => (subject ? `${subject}: ${message}` : message);
+  if (error instanceof CommandError) return { exitReason: error.exitReason, message: error.lines, hint: error.hint };
+  if (error instanceof DepositoProblem) {
+    const { slug, status, requestId, endpoint, title, detail } = error;
+    const message = withSubject(detail === "" ? title : detail);
+    return { exitReason: exitReasonOf(error), message, hint: hintOf(error, texts), slug, status, requestId, endpoint };
+  }
+  if (error instanceof NodesUnreachable) {
+    const tried = error.attempts
+      .map(({ endpoint, reason }) => `${endpoint} (${texts.reasons[reason] ?? reason})`)
+      .join(", ");
+    return {
+      exitReason: "unavailable",
+      message: withSubject(texts.noResponse(tried)),
+      hint: texts.hints["unreachable"],
+    };
+  }
+  if (error instanceof DigestMismatch)
+    return { exitReason: "different", message: error.message, hint: texts.hints["digest-mismatch"] };
+  return localFailure(error, texts, withSubject);
+}
+
+/** Locks and quotas have no slugs of their own, so only the detail tells them from other refusals. */
+function hintOf({ slug, detail }: DepositoProblem, texts: Texts): string | undefined {
+  // No credentials lift a lock.
+  if (slug === "forbidden" && /^this version is (locked|under legal hold)|^\d+ locked version/.test(detail))
+    return undefined;
+  if (slug === "not-enough-space" && detail.includes("the client may store")) return texts.overQuotaHint;
+  // A key for a folder is not told which of the two is full.
+  if (slug === "not-enough-space" && detail.includes("the client's quota")) return texts.noSpaceOrQuotaHint;
+  return texts.hints[slug];
+}
+
+function exitReasonOf({ slug, status }: DepositoProblem): ExitReason {
+  if (slug === "digest-mismatch") return "different";
+  if (slug === "unexpected-answer") return status >= 502 && status <= 504 ? "unavailable" : "failed"; // not a node's own
+  switch (status) {
+    case 401:
+    case 403:
+      return "refused";
+    case 404:
+      return "notFound";
+    case 409:
+    case 412:
+      return "conflict";
+    case 410:
+      return "unsafe";
+    case 408:
+    case 429:
+    case 503:
+    case 507:
+      return "unavailable";
+    default:
+      return "failed";
+  }
+}
+
+/** What the operating system refused, or a bug of this program. */
+function localFailure(error: unknown, texts: Texts, withSubject: (text: string) => string): Failure {
+  if (error instanceof Error && (error.name === "AbortError" || error.name === "ExitPromptError"))
+    return { exitReason: "interrupted", message: texts.interrupted };
+  if (isSystemError(error) && error.code === "ENOENT")
+    return { exitReason: "notFound", message: texts.localPathNotFound(error.path ?? error.message) };
+  const [first = "", ...more] = describeError(error);
+  return { exitReason: "failed", message: [withSubject(first), ...more] };
+}

@@ -1,0 +1,103 @@
+import { isIPv6 } from "node:net";
+import type { ClientOptions } from "../../client/index.ts";
+import { DepositoClient } from "../../client/index.ts";
+import { loadCaCertificates, trustCaCertificates } from "../profile/certificate-authority.ts";
+import { discoverNodes, shortRetry } from "../profile/node-discovery.ts";
+import { parseEndpoints } from "../profile/parse-endpoints.ts";
+import { register } from "../profile/register.ts";
+import { findSavedSecret } from "../profile/saved-secret.ts";
+import { Session } from "../session.ts";
+import { changeReplicaCount, depositOne, listAll, retrieveOne } from "./actions.ts";
+
+const clientIdPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
+/** Typed where an identifier is proposed. */
+const newClient = "-";
+
+/** Asks for the server and the client, and then repeatedly for an action, until the user quits. */
+export async function runClientMenu(outer: Session): Promise<void> {
+  const session = await connect(outer);
+  const { menu, prompts } = session.output.texts;
+  const { select } = await prompts();
+  for (;;) {
+    const action = await select({
+      message: menu.action,
+      choices: [
+        { name: menu.deposit, value: depositOne },
+        { name: menu.retrieve, value: retrieveOne },
+        { name: menu.change, value: changeReplicaCount },
+        { name: menu.list, value: listAll },
+        { name: menu.quit, value: undefined },
+      ],
+    });
+    if (action === undefined) return;
+    try {
+      await action(session).finally(() => session.output.closeProgress());
+    } catch (error) {
+      session.warn(error);
+    }
+  }
+}
+
+/** Asks until a server is reached that knows the client. */
+async function connect(outer: Session): Promise<Session> {
+  for (;;) {
+    try {
+      return await promptLogin(outer);
+    } catch (error) {
+      outer.warn(error);
+    }
+  }
+}
+
+/** The client is kept in a profile, so that its identifier is enough to come back. */
+async function promptLogin({ output, profiles, signal }: Session): Promise<Session> {
+  const { menu, prompts, questions } = output.texts;
+  const { input, password } = await prompts();
+  const currentProfile = profiles.current === undefined ? undefined : profiles.find(profiles.current);
+  const defaultUrl = new URL(currentProfile?.endpoints[0] ?? "http://127.0.0.1:4001");
+  const isSecure = defaultUrl.protocol === "https:";
+  const host = await input({ message: menu.host, default: `${isSecure ? "https://" : ""}${defaultUrl.hostname}` });
+  const port = await input({ message: menu.port, default: defaultUrl.port || (isSecure ? "443" : "80") });
+  const endpoints = parseEndpoints(`${isIPv6(host) ? `[${host}]` : host}:${port}`);
+  const connection = { endpoints, retry: shortRetry };
+  const isCurrentCluster = endpoints.some((endpoint) => currentProfile?.endpoints.includes(endpoint));
+  const ca =
+    loadCaCertificates(undefined, process.env, output.texts) ?? (isCurrentCluster ? currentProfile?.ca : undefined);
+  trustCaCertificates(ca);
+  const defaultClientId = (isCurrentCluster ? currentProfile?.clientId : undefined) ?? "";
+  const typed = await input({
+    message: defaultClientId === "" ? menu.clientId : menu.clientIdWithDefault,
+    default: defaultClientId,
+    validate: (text) => text === "" || text === newClient || clientIdPattern.test(text) || menu.invalidClientId,
+  });
+  const clientId = typed === newClient ? "" : typed;
+  const clientOptions: ClientOptions =
+    clientId === ""
+      ? {
+          ...connection,
+          ...(await register(
+            { ...connection, adminToken: process.env["DEPOSITO_ADMIN_TOKEN"]?.trim() || undefined },
+            output.texts,
+          )),
+        }
+      : {
+          ...connection,
+          clientId,
+          secret:
+            (await findSavedSecret({ profiles, signal }, connection, clientId)) ??
+            (await password({ message: questions.secret, mask: true })),
+        };
+  const profile = `client-${clientOptions.clientId.slice(0, 8)}`;
+  const nodes = await discoverNodes({ ...clientOptions, members: [] }, signal);
+  await new DepositoClient(clientOptions).account({ signal }); // last, as `deposito login` does it
+  const { secret } = clientOptions;
+  const previous = profiles.find(profile);
+  const adminToken = previous?.clientId === clientOptions.clientId ? previous.adminToken : undefined;
+  profiles.save(profile, { ...nodes, clientId: clientOptions.clientId, secret, ca, adminToken }, false);
+  output.result(
+    clientOptions.clientId,
+    clientId === "" ? menu.newClient(clientOptions.clientId) : menu.knownClient(clientId),
+  );
+  if (clientId === "") output.note(output.texts.saveRecoveryHint(profile));
+  return new Session({ profile }, process.env, signal);
+}

@@ -1,0 +1,12 @@
+import { DepositoError, hasCode } from "../../node/base/errors.ts";
+import { describeError } from "../errors/describe-error.ts";
+import { exitCodes } from "../errors/exit-codes.ts";
+import { sanitize } from "../output/terminal-text.ts";
+import { forceExit } from "../process/force-exit.ts";
+
+/** Ends the process; one line on standard error says why, and what can be done. */
+export function exitWithError(error: unknown): never {
+  const [first, ...more] = error instanceof DepositoError ? [error.message] : describeError(error);
+  process.stderr.write(`${sanitize([`deposito: ${first}`, ...more], process.stderr)}\n`);
+  forceExit(hasCode(error, "not-a-member") ? exitCodes.removed.code : exitCodes.failed.code);
+}

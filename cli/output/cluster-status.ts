@@ -1,0 +1,95 @@
+import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
+import type { ClusterNodeJson, ClusterStatusJson } from "../../client/index.ts";
+import { formatAddress } from "../../node/base/addresses.ts";
+import { sizeText } from "./format.ts";
+import type { Output } from "./output.ts";
+
+/** The state of a cluster in lines: what matters most first, then one for each node. */
+export async function describeCluster(status: ClusterStatusJson, output: Output): Promise<readonly string[]> {
+  const { texts } = output;
+  const { cluster, leader, term, nodes } = status;
+  const lines = [
+    output.styled(
+      "bold",
+      leader === null ? texts.cluster.leaderless(cluster) : texts.cluster.withLeader(cluster, leader, term),
+    ),
+    quorumText(nodes, output),
+    replicasText(status, output),
+  ];
+  if (status.trouble !== null) lines.push(output.styled("red", status.trouble));
+  const outdated = outdatedNodes(status);
+  if (outdated.length > 0) lines.push(output.styled("yellow", texts.cluster.upgradePending(outdated.join(", "))));
+  const certificateLine = certificateText(nodes, output);
+  if (certificateLine !== undefined) lines.push(certificateLine);
+  const { columns } = texts;
+  const head = [columns.node, columns.role, columns.zone, columns.state, columns.lag];
+  const more = [columns.replicas, columns.used, columns.free, columns.address];
+  const table = await output.table(
+    [...head, ...more],
+    nodes.map((node) => nodeRow(node, leader, output)),
+  );
+  return [...lines, "", ...table];
+}
+
+function quorumText(nodes: readonly ClusterNodeJson[], output: Output): string {
+  const { cluster } = output.texts;
+  const voters = nodes.filter(({ membership }) => membership === "voter");
+  const up = voters.filter(({ state }) => state === "up").length;
+  const needed = Math.floor(voters.length / 2) + 1;
+  if (up < needed) return output.styled("red", cluster.noQuorum(up, voters.length, needed));
+  const text = cluster.quorum(up, voters.length, up - needed);
+  return up === needed && voters.length > 1 ? output.styled("yellow", text) : text;
+}
+
+function replicasText({ replicas, files, formerVersions }: ClusterStatusJson, output: Output): string {
+  const { cluster, locale } = output.texts;
+  const text = cluster.replicas(files.total, replicas.present, replicas.wanted);
+  const parts = [files.short === 0 ? text : `${text}, ${output.styled("yellow", cluster.short(files.short))}`];
+  if (files.atRisk > 0) parts.push(output.styled("red", cluster.atRisk(files.atRisk)));
+  const unreachable = files.unreadable - files.lost;
+  if (unreachable > 0) parts.push(output.styled("red", cluster.unreadable(unreachable)));
+  if (files.lost > 0) parts.push(output.styled("red", cluster.lost(files.lost)));
+  if (!files.isExact) parts.push(output.styled("yellow", cluster.counting));
+  // The replicas include theirs.
+  if (formerVersions !== undefined && formerVersions.count > 0)
+    parts.push(cluster.noncurrentVersions(formerVersions.count, sizeText(formerVersions.bytes, locale)));
+  return parts.join(", ");
+}
+
+const expiryWarningMs = 14 * 86_400_000;
+
+/** When the first certificate of the nodes ends. */
+function certificateText(nodes: readonly ClusterNodeJson[], output: Output): string | undefined {
+  const expiries = nodes.flatMap(({ id, certificateEnds }) => (certificateEnds ? [{ id, ends: certificateEnds }] : []));
+  const [first] = expiries.sort((one, other) => Date.parse(one.ends) - Date.parse(other.ends));
+  if (first === undefined) return undefined;
+  const remainingMs = Date.parse(first.ends) - Date.now();
+  const text = output.texts.cluster.certificate(first.ends.slice(0, 10), first.id);
+  return remainingMs > expiryWarningMs ? text : output.styled(remainingMs > 0 ? "yellow" : "red", text);
+}
+
+function nodeRow(node: ClusterNodeJson, leader: string | null, output: Output): (string | number)[] {
+  const { conditions, roles, locale } = output.texts;
+  const { id, role, membership, zone, condition, progress, replicas, bytes, freeBytes, api } = node;
+  const roleText =
+    id === leader
+      ? roles.leader
+      : membership === "voter"
+        ? roles.voter
+        : role === "storage"
+          ? roles.storage
+          : roles.learner;
+  const size = (count: number | null) => (count === null ? "-" : sizeText(count, locale));
+  const colour = condition === "up" ? "green" : condition === "draining" || condition === "leaving" ? "yellow" : "red";
+  return [
+    id,
+    roleText,
+    zone,
+    output.styled(colour, conditions[condition]),
+    id === leader ? 0 : (progress?.lag ?? "-"),
+    replicas.present,
+    size(bytes),
+    size(freeBytes),
+    formatAddress(api),
+  ];
+}

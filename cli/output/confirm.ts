@@ -1,0 +1,12 @@
+import type { Session } from "../session.ts";
+
+/** Whether a person can answer a question. */
+export function canPrompt({ output }: Session): boolean {
+  return process.stdin.isTTY && !output.isJson;
+}
+
+/** Asks a question whose default answer is no. */
+export async function confirm({ output, signal }: Session, message: string): Promise<boolean> {
+  const prompts = await output.texts.prompts();
+  return await prompts.confirm({ message, default: false }, { signal });
+}

@@ -1,0 +1,139 @@
+import { fstatSync, writeFileSync } from "node:fs";
+import type { styleText } from "node:util";
+import { exitCodes } from "../errors/exit-codes.ts";
+import type { Failure } from "../errors/failure.ts";
+import type { Texts } from "../texts/texts.ts";
+import { type ProgressDisplay, ProgressLog, silentProgress } from "./progress.ts";
+import { type TableRow, tableLines } from "./table.ts";
+import { sanitize, styled } from "./terminal-text.ts";
+
+type Style = Parameters<typeof styleText>[0];
+type ColumnName = keyof Texts["columns"];
+/** A line of a table; a dash stands for what is not there. */
+export type Cells = { readonly [Name in ColumnName]?: string | number | null | undefined };
+
+/**
+ * The output of a command: results on standard output, for people or, with `--json`, one object a line; everything else
+ * on standard error. Colours appear on a terminal only, and never where `NO_COLOR` is set.
+ */
+export class Output {
+  readonly texts: Texts;
+  readonly isJson: boolean;
+  readonly isQuiet: boolean;
+  #progress: ProgressDisplay | undefined;
+  #isStdoutClosed = false;
+  /** Results of this turn, while progress is shown: thousands come in a second, and each alone would have it drawn anew. */
+  #pendingResults: string[] = [];
+
+  constructor(options: { readonly texts: Texts; readonly isJson: boolean; readonly isQuiet: boolean }) {
+    this.texts = options.texts;
+    this.isJson = options.isJson;
+    this.isQuiet = options.isQuiet;
+    // The reader may stop reading (`deposito put photos | head`); the command goes on all the same.
+    process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+      this.#isStdoutClosed = true;
+      if (error.code === "EPIPE" || error.code === "EIO") return; // EIO: the terminal is closed
+      this.failure({ exitReason: "failed", message: error.message });
+      process.exit(exitCodes.failed.code);
+    });
+    process.stderr.on("error", () => undefined); // there is nowhere left to report it
+  }
+
+  /** Standard output is closed: a command that only prints can end. */
+  get isStdoutClosed(): boolean {
+    return this.#isStdoutClosed;
+  }
+
+  /** One result: as `json` for programs, or in words, one line or several. */
+  result(json: unknown, text: string | readonly string[]): void {
+    const lines = this.isJson ? JSON.stringify(json) : text;
+    if (this.#progress === undefined) return this.#print(process.stdout, lines);
+    if (this.#pendingResults.length === 0) process.nextTick(() => this.#flushResults());
+    this.#pendingResults.push(sanitize(lines, process.stdout));
+  }
+
+  /** A remark for people, left out of the output for programs. */
+  note(text: string): void {
+    if (this.isJson || this.isQuiet) return;
+    this.#print(process.stderr, this.styled("dim", text, process.stderr));
+  }
+
+  /** `error:` what failed, `hint:` what to do, `request-id:` what to look for in the nodes' logs. */
+  failure({ message, hint, requestId, ...fields }: Failure): void {
+    if (this.isJson) {
+      const { exitReason: error, slug, status, endpoint } = fields;
+      const json = { error, slug, status, message: [message].flat().join("\n"), hint, requestId, endpoint };
+      return this.#print(process.stderr, JSON.stringify(json));
+    }
+    const { labels } = this.texts;
+    const [first, ...more] = [message].flat();
+    const lines = [`${this.styled(["red", "bold"], labels.error, process.stderr)} ${first}`, ...more];
+    if (hint !== undefined) lines.push(`${this.styled("bold", labels.hint, process.stderr)} ${hint}`);
+    if (requestId !== undefined) lines.push(this.styled("dim", `request-id: ${requestId}`, process.stderr));
+    this.#print(process.stderr, lines);
+  }
+
+  /** Shows how the transfers of so many files go: a bar on a terminal, a line now and then elsewhere, nothing for programs. */
+  async openProgress(files: number, totalBytes: number | undefined): Promise<ProgressDisplay> {
+    const options = { files, totalBytes, texts: this.texts };
+    if (this.isJson || this.isQuiet) this.#progress = silentProgress;
+    else if (process.stderr.isTTY) this.#progress = new (await import("./progress-bar.ts")).ProgressBar(options);
+    else this.#progress = new ProgressLog(options);
+    return this.#progress;
+  }
+
+  /** Progress is over; what comes now is written as usual. */
+  closeProgress(): void {
+    this.#flushResults();
+    this.#progress?.close();
+    this.#progress = undefined;
+  }
+
+  styled(style: Style, text: string, stream: NodeJS.WriteStream = process.stdout): string {
+    return styled(style, text, stream);
+  }
+
+  /** Results of one kind: each as `json` for programs, or a line in a table whose cells are named by their column. */
+  async list<Item>(items: readonly Item[], cellsOf: (item: Item) => Cells): Promise<void> {
+    if (this.isJson) for (const item of items) this.result(item, "");
+    if (this.isJson || items.length === 0) return;
+    const rows = items.map(cellsOf);
+    const names = Object.keys(rows[0] ?? {}) as ColumnName[];
+    const head = names.map((name) => this.texts.columns[name]);
+    const cells = rows.map((row) => names.map((name) => row[name] ?? "-"));
+    this.result(items, await this.table(head, cells));
+  }
+
+  /** The lines of a table with a dim head. */
+  table(head: readonly string[], rows: readonly TableRow[]): Promise<readonly string[]> {
+    const titles = head.map((text) => this.styled("dim", text));
+    return tableLines(titles, rows);
+  }
+
+  #print(stream: NodeJS.WriteStream, lines: string | readonly string[]): void {
+    this.#flushResults(); // they came before
+    this.#write(stream, sanitize(lines, stream));
+  }
+
+  #flushResults(): void {
+    if (this.#pendingResults.length > 0) this.#write(process.stdout, this.#pendingResults.splice(0).join("\n"));
+  }
+
+  /** Lines must not end up in the middle of a progress bar. */
+  #write(stream: NodeJS.WriteStream, text: string): void {
+    const write = () => writeFully(stream, `${text}\n`);
+    if (this.#progress === undefined) write();
+    else this.#progress.interject(write);
+  }
+}
+
+/** Of a text for which a disk has only half the room, `process.stdout` loses the rest without a word. */
+function writeFully(stream: NodeJS.WriteStream, text: string): void {
+  const { stdout } = process;
+  if (stream !== stdout || !fstatSync(stdout.fd).isFile()) return void stream.write(text);
+  try {
+    writeFileSync(stdout.fd, text);
+  } catch (error) {
+    stdout.emit("error", error);
+  }
+}

@@ -1,0 +1,133 @@
+import { hasNodeHeaders } from "../../client/connection/response-checks.ts";
+import { type ClusterNodeJson, DepositoClient } from "../../client/index.ts";
+import { apiUrl } from "./api-url.ts";
+import type { Profile, Profiles } from "./profiles.ts";
+import type { UnreachableNodes } from "./unreachable-nodes.ts";
+
+interface KnownClient {
+  readonly endpoints: readonly string[];
+  readonly clientId: string;
+  readonly secret: string;
+}
+
+const probeTimeoutMs = 2000;
+/** For an address that was just typed, and is probably wrong if nothing answers. */
+export const shortRetry = { limitMs: 2000 };
+
+/** Where a cluster can be reached. */
+export interface KnownNodes {
+  readonly endpoints: readonly string[];
+  /** Those that the cluster itself named, and not a person: they are forgotten when their nodes are removed. */
+  readonly members: readonly string[];
+}
+
+/** The endpoints that are known but for removed nodes, and those of the cluster's other nodes that answer here: they take over when one dies. */
+export async function discoverNodes(
+  known: KnownClient & KnownNodes,
+  signal: AbortSignal,
+  client = new DepositoClient(known),
+): Promise<KnownNodes> {
+  const { endpoints, members } = known;
+  const { nodes } = await client.cluster({ signal });
+  const advertised = advertisedUrls(nodes, endpoints);
+  const isCertain = (endpoint: string) =>
+    endpoints.includes(endpoint) && (!members.includes(endpoint) || advertised.includes(endpoint));
+  const all = [...new Set([...endpoints, ...advertised])];
+  const reachable = await Promise.all(
+    all.map(async (endpoint) => isCertain(endpoint) || (await isReachable(known, endpoint, signal))),
+  );
+  const kept = all.filter((_, index) => reachable[index]);
+  return { endpoints: kept, members: kept.filter((endpoint) => advertised.includes(endpoint)) };
+}
+
+/** The members of a profile; those of a former release do not say which they are, but that a person named the first. */
+export function membersOf({ endpoints, members = endpoints.slice(1) }: Profile): readonly string[] {
+  return members;
+}
+
+/** Brings a profile up to date after one of its nodes did not answer, if that one was removed from the cluster. */
+export async function pruneRemovedNodes(
+  profiles: Profiles,
+  name: string,
+  client: DepositoClient,
+  signal: AbortSignal,
+): Promise<void> {
+  const profile = profiles.find(name);
+  if (profile?.clientId === undefined || profile.secret === undefined) return;
+  const { endpoints, clientId, secret } = profile;
+  const members = membersOf(profile);
+  const { nodes } = await client.cluster({ signal });
+  const advertised = advertisedUrls(nodes, endpoints);
+  // While a node is down, an address that does not answer may be that node's, by a name that the cluster does not use.
+  if (members.every((member) => advertised.includes(member)) || nodes.some(({ state }) => state === "down")) return;
+  profiles.updateNodes(name, profile, await discoverNodes({ endpoints, members, clientId, secret }, signal, client));
+}
+
+/**
+ * Adds the nodes that joined the cluster to a profile that already reaches nodes at the addresses which the cluster reports. A profile
+ * made with `--only`, or through a proxy or a forwarded port, does not, and stays as it is.
+ */
+export async function addJoinedNodes(
+  profiles: Profiles,
+  name: string,
+  {
+    client,
+    unreachableNodes,
+  }: { readonly client: Pick<DepositoClient, "cluster">; readonly unreachableNodes: UnreachableNodes },
+  signal: AbortSignal,
+): Promise<void> {
+  const profile = profiles.find(name);
+  if (profile?.clientId === undefined || profile.secret === undefined) return;
+  const { endpoints, clientId, secret } = profile;
+  const members = membersOf(profile);
+  if (members.length === 0) return;
+  const { nodes } = await client.cluster({ signal: withProbeTimeout(signal) });
+  if (!advertisedUrls(nodes, endpoints).some((url) => members.includes(url))) return;
+  const activeNodes = nodes.filter(({ state, membership }) => state === "up" && membership !== "leaving");
+  const unknown = [...new Set(advertisedUrls(activeNodes, endpoints))].filter(
+    (url) => !endpoints.includes(url) && !unreachableNodes.has(url),
+  );
+  const reachable = await Promise.all(unknown.map((url) => isReachable({ endpoints, clientId, secret }, url, signal)));
+  // So that a node behind a firewall does not delay every command.
+  for (const url of unknown.filter((_, index) => !reachable[index])) unreachableNodes.add(url);
+  const added = unknown.filter((_, index) => reachable[index]);
+  if (added.length > 0)
+    profiles.updateNodes(name, profile, { endpoints: [...endpoints, ...added], members: [...members, ...added] });
+}
+
+/**
+ * The addresses of the nodes by the cluster. Credentials that were given to a node by TLS are not sent to others in the clear, and a
+ * loopback address of a remote cluster would lead to a program on this machine.
+ */
+function advertisedUrls(nodes: readonly ClusterNodeJson[], endpoints: readonly string[]): readonly string[] {
+  const isSecure = endpoints.some((endpoint) => endpoint.startsWith("https:"));
+  const advertised = nodes.map((node) => node.url ?? apiUrl(node));
+  const isLocal = endpoints.some(isOnThisMachine);
+  return advertised.filter((url) => (!isSecure || url.startsWith("https:")) && (isLocal || !isOnThisMachine(url)));
+}
+
+function isOnThisMachine(url: string): boolean {
+  return /^(localhost|127(\.\d+){3}|\[::1\])$/.test(new URL(url).hostname);
+}
+
+function withProbeTimeout(signal: AbortSignal): AbortSignal {
+  return AbortSignal.any([signal, AbortSignal.timeout(probeTimeoutMs)]);
+}
+
+async function isReachable(known: KnownClient, endpoint: string, signal: AbortSignal): Promise<boolean> {
+  const client = new DepositoClient({ ...known, endpoints: [endpoint], retry: { limitMs: 0 } });
+  try {
+    const limited = withProbeTimeout(signal);
+    // Without a certificate to prove it, the address may be that of another program here, which must not get the secret.
+    if (endpoint.startsWith("http:") && !known.endpoints.includes(endpoint)) {
+      const response = await fetch(`${endpoint}/livez`, { signal: limited, redirect: "error" });
+      await response.body?.cancel();
+      if (!hasNodeHeaders(response)) return false;
+    }
+    await client.account({ signal: limited });
+    return true;
+  } catch {
+    signal.throwIfAborted();
+    return false;
+  }
+}

@@ -1,0 +1,17 @@
+import { DepositoClient, DepositoProblem, type RegisteredClient } from "../../client/index.ts";
+import { CommandError } from "../errors/command-error.ts";
+import type { Texts } from "../texts/texts.ts";
+
+type Registration = Parameters<typeof DepositoClient.register>[0];
+
+/** Registers a new client. @throws {CommandError} `refused`, with the next step, where only operators may do that */
+export async function register(options: Registration, texts: Texts): Promise<RegisteredClient> {
+  try {
+    return await DepositoClient.register(options);
+  } catch (error) {
+    if (!(error instanceof DepositoProblem) || error.slug !== "unauthenticated") throw error;
+    if (options.adminToken !== undefined)
+      throw new CommandError("refused", texts.wrongToken, texts.wrongVariableHint("DEPOSITO_ADMIN_TOKEN"));
+    throw new CommandError("refused", texts.registrationClosed, texts.registrationClosedHint);
+  }
+}

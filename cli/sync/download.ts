@@ -1,0 +1,100 @@
+import { rm, rmdir } from "node:fs/promises";
+import { dirname, join, posix } from "node:path";
+import { checkName } from "../../client/base/names.ts";
+import { requireWritable, type TargetFolder } from "../download/download-target.ts";
+import { applyFsAttributes, DownloadWriter } from "../download/download-writer.ts";
+import { retrieveFile } from "../download/retrieve-file.ts";
+import { type FsAttributes, fromSourceMetadata } from "../fs/fs-attributes.ts";
+import { invalidLocalNameError, localPath } from "../fs/local-path.ts";
+import { sizeText } from "../output/format.ts";
+import type { Session } from "../session.ts";
+import { hasSameBytes, isCopyOf } from "./compare-files.ts";
+import type { Direction } from "./direction.ts";
+import type { FileSelection, RemoteFile, SyncPair } from "./list-files.ts";
+import { crossesSymlink } from "./symlinks.ts";
+import type { SyncRoots } from "./sync-roots.ts";
+
+/** From the cluster into a folder here. */
+export function downloadDirection(
+  session: Session,
+  { folder }: SyncRoots,
+  { copyLinks, skipLinks, isExcluded }: FileSelection,
+): Direction {
+  const { output } = session;
+  const { texts } = output;
+  const writer = new DownloadWriter();
+  const target: TargetFolder = { folder, links: skipLinks ? "none" : copyLinks ? "all" : "inside", isExcluded };
+  const pathOf = ({ relativePath, local }: SyncPair) => local?.path ?? join(folder, relativePath);
+  const writablePath = (pair: SyncPair, { name }: RemoteFile) => {
+    requireLocalName(name, pair.relativePath);
+    requireWritable(target, pathOf(pair));
+    return pathOf(pair);
+  };
+  return {
+    isSource: ({ remote }) => remote !== undefined,
+    nameOf: pathOf,
+    sizeOf: ({ remote }) => remote?.size ?? 0,
+    requiredWork: ({ local, remote }, precisionMs) => {
+      if (local === undefined || remote === undefined || local.sizeBytes !== remote.size) return "bytes";
+      const { modifiedMs, mode = local.mode } = remoteAttributes(remote);
+      if (!isCopyOf(local, { modifiedMs, storedMs: Date.parse(remote.updatedAt) }, precisionMs)) return "bytes";
+      writer.markWritten(local.path);
+      // Disks without permissions differ in them for ever, which is no reason to read the file.
+      return mode === local.mode ? "nothing" : "update";
+    },
+    apply: async (pair, work, transfer) => {
+      const { local, remote } = pair;
+      if (remote === undefined) return "same";
+      const path = writablePath(pair, remote);
+      const attributes = remoteAttributes(remote);
+      if (work === "update") {
+        await applyFsAttributes(path, { ...attributes, modifiedMs: undefined });
+        return "same";
+      }
+      // An empty folder is no file, and may be in the way of one.
+      if (local === undefined) await rmdir(path).catch(() => undefined);
+      const destination = { name: remote.name, path, target, attributesOf: () => attributes, listed: remote };
+      const { size, sha256, isNew } = await retrieveFile(session, destination, undefined, transfer, writer);
+      if (!isNew) return "same";
+      const line = `${texts.outcomes.retrieved}  ${path}  ${sizeText(size, texts.locale)}`;
+      output.result({ name: remote.name, path, size, sha256, outcome: "retrieved" }, line);
+      return "copied";
+    },
+    predict: async (pair, work) => {
+      if (pair.remote !== undefined) writablePath(pair, pair.remote);
+      return work === "update" || (await hasSameBytes(pair, session.signal)) ? "same" : "copied";
+    },
+    // What a link to a folder leads to is also elsewhere.
+    isRemovable: ({ relativePath }) => !crossesSymlink(folder, dirname(relativePath)),
+    remove: async (pair) => {
+      const path = pathOf(pair);
+      // Where a disk takes `A` for `a`, this is a file that has just been retrieved.
+      if (writer.has(path)) return "kept";
+      await rm(path);
+      output.result({ path, outcome: "removed" }, `${texts.outcomes.removed}  ${path}`);
+      await removeEmptyFolders(folder, dirname(pair.relativePath));
+      return "removed";
+    },
+  };
+}
+
+/** Removes the folder at `relativePath` and those above it, as far as they are empty. */
+async function removeEmptyFolders(folder: string, relativePath: string): Promise<void> {
+  try {
+    for (let parent = relativePath; parent !== "."; parent = dirname(parent)) await rmdir(join(folder, parent));
+  } catch {
+    // It holds something else, and so do those above it.
+  }
+}
+
+function remoteAttributes(file: RemoteFile): FsAttributes {
+  return fromSourceMetadata({ ...file, sourceModifiedAt: file.sourceModifiedAt ?? file.modifiedAt ?? file.updatedAt });
+}
+
+/** @throws {CommandError} for a name that no file here can have, or that would be another one's in the next round */
+function requireLocalName(name: string, relativePath: string): void {
+  checkName(name);
+  localPath(name, relativePath);
+  if (posix.normalize(relativePath) !== relativePath || relativePath.startsWith("/") || relativePath.endsWith("/"))
+    throw invalidLocalNameError(name);
+}

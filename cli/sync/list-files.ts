@@ -1,0 +1,64 @@
+import { stat } from "node:fs/promises";
+import type { FileRecordJson } from "../../client/index.ts";
+import type { ReportedLinks } from "../download/download-target.ts";
+import { CommandError } from "../errors/command-error.ts";
+import { searchOptionsFor } from "../fs/local-files.ts";
+import { type IsExcluded, requireStat, type TreeFile, walkFolder } from "../fs/walk-folder.ts";
+import { listPrefix } from "../remote/list-prefix.ts";
+import type { Session } from "../session.ts";
+import type { Pair } from "./pairs.ts";
+import type { SyncRoots } from "./sync-roots.ts";
+
+/** A file of the cluster; where its replicas are does not matter, and would take most of the memory. */
+export interface RemoteFile extends Omit<FileRecordJson, "placement"> {
+  /** Its name behind the prefix. */
+  readonly relativePath: string;
+}
+
+export type SyncPair = Pair<TreeFile, RemoteFile>;
+
+export interface FileSelection {
+  readonly isExcluded: IsExcluded;
+  readonly copyLinks: boolean;
+  readonly skipLinks: boolean;
+  readonly dryRun: boolean;
+}
+
+/**
+ * What lies in the folder here; what cannot be read is reported. A folder that is written to need not be there yet.
+ * @throws {CommandError} `usage`: it is a file
+ */
+export async function listLocalFiles(
+  session: Session,
+  { folder, isUpload }: SyncRoots,
+  selection: FileSelection,
+  links: ReportedLinks,
+): Promise<TreeFile[]> {
+  const exists = isUpload || (await stat(folder).catch(() => undefined)) !== undefined;
+  if (!exists) return [];
+  if (!(await requireStat(folder)).isDirectory())
+    throw new CommandError("usage", `${folder} is a file`, "deposito put and deposito get are for single files");
+  const search = { ...searchOptionsFor(session, selection), ...selection, signal: session.signal };
+  return await Array.fromAsync(
+    walkFolder(folder, {
+      ...search,
+      onSkipped: (error) => session.fail(error),
+      onLinkSkipped: (path) => links.add(path),
+    }),
+  );
+}
+
+/** What begins with the prefix in the cluster, but for the empty files with which S3 programs mark folders. */
+export async function listRemoteFiles(
+  session: Session,
+  { prefix }: SyncRoots,
+  selection: FileSelection,
+): Promise<RemoteFile[]> {
+  const files: RemoteFile[] = [];
+  for await (const { placement: _, ...record } of listPrefix(session, prefix)) {
+    const relativePath = record.name.slice(prefix.length);
+    const isFolderMarker = record.size === 0 && (relativePath === "" || relativePath.endsWith("/"));
+    if (!isFolderMarker && !selection.isExcluded(relativePath)) files.push({ ...record, relativePath });
+  }
+  return files;
+}

@@ -1,0 +1,95 @@
+import { statSync } from "node:fs";
+import type { DepositAnswerJson } from "../../client/index.ts";
+import { CommandError } from "../errors/command-error.ts";
+import { attributesFromStats, toSourceMetadata } from "../fs/fs-attributes.ts";
+import { chunkBytes } from "../fs/local-files.ts";
+import { readStableFile, type StableFile } from "../fs/stable-file.ts";
+import type { TransferProgress } from "../output/progress.ts";
+import { waitForReplicas } from "../remote/replica-status.ts";
+import { isPreconditionFailure } from "../remote/resolve-name.ts";
+import type { Session } from "../session.ts";
+import { type DepositSettings, depositIfUnchanged, findMatchingDeposit } from "./deposit-unchanged.ts";
+import type { FileWithRecord } from "./remote-records.ts";
+
+/**
+ * Deposits one file of this machine, with its time and permissions; one that the cluster has already, byte for byte, is not sent again.
+ */
+export async function depositFile(
+  session: Session,
+  entry: FileWithRecord,
+  settings: DepositSettings,
+  transfer: TransferProgress,
+): Promise<DepositAnswerJson> {
+  const { path, name, sizeBytes: listedBytes = 0 } = entry.file;
+  if (listedBytes > chunkBytes) transfer.phase(session.output.texts.progress.reading);
+  // As they are now: the file may have been changed since it was found.
+  const existing =
+    entry.record &&
+    (await depositIfUnchanged(session, entry, {
+      ...settings,
+      ...toSourceMetadata(attributesFromStats(statSync(path))),
+    }));
+  if (existing !== undefined) {
+    transfer.update(existing.size);
+    return await waitForReplicas(session, existing, transfer, settings.waitMs ?? 0);
+  }
+  const snapshot = await readStableFile(path, session.signal);
+  try {
+    return await depositSource(
+      session,
+      { name, ...snapshot },
+      { ...settings, ...toSourceMetadata(snapshot.attributes) },
+      transfer,
+    );
+  } catch (error) {
+    const done = isPreconditionFailure(error) ? await findMatchingDeposit(session, entry, settings) : undefined;
+    if (done === undefined) throw error;
+    return await waitForReplicas(session, done, transfer, settings.waitMs ?? 0);
+  }
+}
+
+/** Deposits bytes from wherever they come. */
+export async function depositSource(
+  session: Session,
+  {
+    name,
+    source,
+    sizeBytes,
+    sha256,
+    identity,
+  }: Pick<StableFile, "source" | "sha256" | "identity"> & {
+    readonly name: string;
+    readonly sizeBytes?: number;
+  },
+  { waitMs = 0, ...others }: DepositSettings,
+  transfer: TransferProgress,
+): Promise<DepositAnswerJson> {
+  const { texts } = session.output;
+  // The cluster takes such names for S3's sake, but no file on this machine could have one.
+  if (/\/(\/|$)/.test(name))
+    throw new CommandError(
+      "failed",
+      `${name} cannot be a file's name: it ends with /, or has two in a row`,
+      "--prefix photos/ deposits files under their own names in a folder",
+    );
+  const { pausedUploads } = session;
+  const result = await session.batch().put(name, session.rate.source(source, session.signal), {
+    ...others,
+    size: sizeBytes,
+    sha256,
+    signal: session.signal,
+    paused: pausedUploads.take(name, identity),
+    onBegun: identity === undefined ? undefined : (upload) => pausedUploads.save(name, { ...upload, identity }),
+    onPaused: (upload) => {
+      pausedUploads.save(name, upload);
+      session.output.note(texts.uploadPaused(name));
+    },
+    onProgress: ({ bytes, total }) => {
+      transfer.update(bytes, total);
+      if (bytes === total) transfer.phase(texts.progress.syncing);
+    },
+  });
+  if (identity !== undefined) pausedUploads.take(name);
+  if (sizeBytes !== undefined) transfer.update(sizeBytes);
+  return await waitForReplicas(session, result, transfer, waitMs);
+}

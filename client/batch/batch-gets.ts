@@ -1,0 +1,112 @@
+import { sha256Of } from "../base/sha256.ts";
+import type { Connection, OpenResponse } from "../connection/connection.ts";
+import { NodesUnreachable } from "../errors.ts";
+import { sha256Keyword } from "../tar/digests.ts";
+import { TarReader } from "../tar/read.ts";
+import { inBatches, type Many, runBatches } from "./in-batches.ts";
+import { type FailedFile, isUnknownRoute, orFailed } from "./results.ts";
+
+/** As a record has it. */
+export interface FileToGet {
+  readonly name: string;
+  readonly size: number;
+}
+
+/** All bytes of a file, verified. */
+export interface DownloadedFile {
+  readonly name: string;
+  readonly bytes: Uint8Array;
+  readonly sha256: string;
+}
+
+export type GetResult = DownloadedFile | FailedFile;
+
+const batchLimits = { maxItems: 1000, maxBytes: 4 * 1024 * 1024 };
+const concurrentBatches = 2;
+const fallbackConcurrency = 8;
+
+/** Retrieves many small files together. One that does not come, or comes damaged, is asked for by itself, which tells why. */
+export async function* getMany(
+  connection: Connection,
+  files: Many<FileToGet>,
+  signal: AbortSignal | undefined,
+  getOne: (name: string) => Promise<DownloadedFile>,
+): AsyncGenerator<GetResult, void, undefined> {
+  const gets = new BatchGets(connection, signal);
+  const batches = inBatches(files, { ...batchLimits, bytesOf: ({ size }) => size });
+  yield* runBatches(batches, { concurrency: concurrentBatches }, async (batch) => {
+    const names = batch.map(({ name }) => name);
+    const fetched = names.length < 2 ? new Map() : await orFailed("", signal, () => gets.getBatch(names));
+    if ("error" in fetched) return names.map((name) => ({ name, error: fetched.error }));
+    const found = new Map<string, GetResult>(fetched);
+    const missing = names.filter((name) => !found.has(name));
+    for (let index = 0; index < missing.length; index += fallbackConcurrency)
+      await Promise.all(
+        missing
+          .slice(index, index + fallbackConcurrency)
+          .map(async (name) => found.set(name, await orFailed(name, signal, () => getOne(name)))),
+      );
+    return names.flatMap((name) => found.get(name) ?? []);
+  });
+}
+
+/** Requests for many files each, as long as the nodes know them. */
+export class BatchGets {
+  readonly #connection: Connection;
+  readonly #signal: AbortSignal | undefined;
+  #supportsBatch = true;
+
+  constructor(connection: Connection, signal: AbortSignal | undefined) {
+    this.#connection = connection;
+    this.#signal = signal;
+  }
+
+  /** Those that come together, by their names. @throws {NodesUnreachable} where no node has answered */
+  async getBatch(names: readonly string[]): Promise<ReadonlyMap<string, DownloadedFile>> {
+    if (!this.#supportsBatch) return new Map();
+    let hasResponded = false;
+    const onResponse = () => {
+      hasResponded = true;
+    };
+    try {
+      const files = await fetchArchive(this.#connection, names, this.#signal, onResponse);
+      return new Map(files.map((file) => [file.name, file]));
+    } catch (error) {
+      this.#signal?.throwIfAborted();
+      if (error instanceof NodesUnreachable && !hasResponded) throw error;
+      if (isUnknownRoute(error)) this.#supportsBatch = false;
+      return new Map();
+    }
+  }
+}
+
+function fetchArchive(
+  connection: Connection,
+  names: readonly string[],
+  signal: AbortSignal | undefined,
+  onResponse: () => void,
+): Promise<readonly DownloadedFile[]> {
+  const path = "/v1/archive/selection?checked=true";
+  return connection.request({ method: "POST", path, json: { names }, signal }, async (open) => {
+    onResponse();
+    const reader = new TarReader(readChunks(open));
+    const files: DownloadedFile[] = [];
+    for (let entry = await reader.next(); entry !== undefined; entry = await reader.next()) {
+      if (entry.sizeBytes > batchLimits.maxBytes) continue; // it was small when it was listed
+      const bytes = await reader.readAll();
+      const sha256 = sha256Of(bytes);
+      if (entry.records.get(sha256Keyword) === sha256) files.push({ name: entry.name, bytes, sha256 });
+    }
+    return files;
+  });
+}
+
+async function* readChunks({ response, onActivity }: OpenResponse): AsyncGenerator<Uint8Array> {
+  const reader = response.body?.getReader();
+  for (;;) {
+    const { value } = (await reader?.read()) ?? {};
+    if (value === undefined) return;
+    onActivity();
+    yield value;
+  }
+}

@@ -1,0 +1,133 @@
+import { sleep } from "../base/abortable.ts";
+import { BodyReader } from "../connection/body-reader.ts";
+import type { Connection, OpenResponse } from "../connection/connection.ts";
+import { IdleTimer } from "../connection/idle-timer.ts";
+import { hasShape, type Shape } from "../connection/response-checks.ts";
+import { NodesUnreachable, unexpectedResponse } from "../errors.ts";
+import type {
+  EmptyingJson,
+  FileProgress,
+  Leadership,
+  NodeMembershipJson,
+  NodeStateJson,
+  RepairProgress,
+} from "../wire.ts";
+
+/**
+ * A change in the group, as one node sees it. After `connected` comes the present state, then each change; after
+ * `disconnected` another node begins in the same way. `file` is for clients, about their own files; `repair` and
+ * `emptying` are for operators.
+ */
+export type ClusterEvent =
+  | { readonly type: "connected"; readonly endpoint: string }
+  | { readonly type: "disconnected"; readonly endpoint: string }
+  | ({ readonly type: "leader" } & Leadership)
+  | ({ readonly type: "node" } & NodeStateJson)
+  | ({ readonly type: "member" } & NodeMembershipJson)
+  | ({ readonly type: "file" } & FileProgress)
+  | ({ readonly type: "repair" } & RepairProgress)
+  | ({ readonly type: "emptying" } & EmptyingJson);
+
+/** Nodes send something every 15 s at least. */
+const idleTimeoutMs = 40_000;
+/** After a stream that ended sooner, the next one is delayed. */
+const reconnectDelayMs = 1000;
+
+/** Follows one node after the other, until the signal aborts or the caller stops iterating. */
+export async function* followCluster(connection: Connection, signal?: AbortSignal): AsyncGenerator<ClusterEvent> {
+  const isAborted = () => signal?.aborted === true;
+  let wasConnected = false;
+  while (!isAborted()) {
+    try {
+      const request = { method: "GET", path: "/v1/cluster/events", signal };
+      const { response, endpoint } = await connection.open(request, requireEvents);
+      const openedAtMs = performance.now();
+      wasConnected = true;
+      const body = new BodyReader(response, () => new IdleTimer({ limitMs: idleTimeoutMs }), signal);
+      try {
+        yield { type: "connected", endpoint };
+        yield* readEvents(body);
+      } finally {
+        body.cancel(); // also where no more than the first event is wanted
+      }
+      connection.switchFrom(endpoint);
+      if (isAborted()) return;
+      yield { type: "disconnected", endpoint };
+      if (performance.now() - openedAtMs < reconnectDelayMs) await sleep(reconnectDelayMs, signal);
+    } catch (error) {
+      if (isAborted()) return;
+      // Once connected, it goes on until the cluster is back.
+      if (!wasConnected || !(error instanceof NodesUnreachable)) throw error;
+    }
+  }
+}
+
+function requireEvents({ response, endpoint }: OpenResponse): void {
+  if (response.headers.get("content-type")?.startsWith("text/event-stream") !== true)
+    throw unexpectedResponse(response, endpoint, "and no events");
+}
+
+/** The events until the connection ends or breaks. */
+async function* readEvents(body: BodyReader): AsyncGenerator<ClusterEvent> {
+  const parser = new EventStreamParser();
+  const decoder = new TextDecoder();
+  for (;;) {
+    const chunk = await body.next().catch(() => undefined); // broken or silent: another node is asked
+    if (chunk === undefined) return;
+    for (const sent of parser.push(decoder.decode(chunk, { stream: true }))) {
+      const event = parseEvent(sent);
+      if (event !== undefined) yield event;
+    }
+  }
+}
+
+const shapes: { readonly [Type in ClusterEvent["type"]]?: Shape<Extract<ClusterEvent, { type: Type }>> } = {
+  leader: { term: "number" },
+  node: { id: "string", state: "string" },
+  member: { id: "string", membership: "string" },
+  file: { name: "string", version: "number" },
+  repair: { missing: "number" },
+  emptying: { id: "string", condition: "string" },
+};
+
+/** Undefined for what only newer nodes send, or none. */
+function parseEvent({ event, data }: ServerSentEvent): ClusterEvent | undefined {
+  const [, shape] = Object.entries(shapes).find(([type]) => type === event) ?? [];
+  if (shape === undefined) return undefined;
+  try {
+    const value: unknown = JSON.parse(data);
+    return hasShape<object>(value, shape) ? ({ type: event, ...value } as ClusterEvent) : undefined;
+  } catch {
+    return undefined; // no JSON
+  }
+}
+
+/** One event of a `text/event-stream` (WHATWG HTML §9.2), as far as nodes use it. */
+export interface ServerSentEvent {
+  readonly event: string;
+  readonly data: string;
+}
+
+/** The events in a text that comes in pieces; a piece may end anywhere. */
+export class EventStreamParser {
+  #rest = "";
+
+  /** Answers the events that are complete with this piece. */
+  push(chunk: string): ServerSentEvent[] {
+    const blocks = (this.#rest + chunk).split("\n\n");
+    this.#rest = blocks.pop() ?? "";
+    return blocks.map(readBlock).filter((event) => event !== undefined);
+  }
+}
+
+/** Undefined for a block without data, such as a comment that keeps the connection alive. */
+function readBlock(block: string): ServerSentEvent | undefined {
+  const fields = new Map(
+    block.split("\n").map((line): [string, string] => {
+      const colon = line.indexOf(":");
+      return [line.slice(0, colon), line.slice(colon + 1).trimStart()];
+    }),
+  );
+  const data = fields.get("data");
+  return data === undefined ? undefined : { event: fields.get("event") ?? "message", data };
+}

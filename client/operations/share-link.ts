@@ -1,0 +1,45 @@
+import { hmac } from "@noble/hashes/hmac.js";
+import { sha256 } from "@noble/hashes/sha2.js";
+import { hexOf } from "../base/sha256.ts";
+
+export interface SharedFile {
+  /** The URL of a node's S3 door. */
+  readonly s3: string;
+  readonly clientId: string;
+  readonly secret: string;
+  readonly name: string;
+  /** At most 604,800: a week. */
+  readonly seconds: number;
+  readonly now: Date;
+}
+
+const bytesOf = (text: string) => new TextEncoder().encode(text);
+const sign = (key: Uint8Array, text: string) => hmac(sha256, key, bytesOf(text));
+
+/** A link that opens one file for a while without credentials: a presigned GET of S3, made without asking a node. */
+export function shareLink({ s3, clientId, secret, name, seconds, now }: SharedFile): string {
+  const signedAt = now.toISOString().replace(/[-:]|\.\d{3}/g, "");
+  const date = signedAt.slice(0, 8);
+  const scope = `${date}/us-east-1/s3/aws4_request`;
+  const url = new URL(s3);
+  const path = `/all-files/${name.split("/").map(escaped).join("/")}`;
+  const parameters = {
+    "X-Amz-Algorithm": "AWS4-HMAC-SHA256",
+    "X-Amz-Credential": `${clientId}/${scope}`,
+    "X-Amz-Date": signedAt,
+    "X-Amz-Expires": String(seconds),
+    "X-Amz-SignedHeaders": "host",
+  };
+  const query = Object.entries(parameters)
+    .map(([key, value]) => `${key}=${escaped(value)}`)
+    .join("&");
+  const request = ["GET", path, query, `host:${url.host}`, "", "host", "UNSIGNED-PAYLOAD"].join("\n");
+  const text = ["AWS4-HMAC-SHA256", signedAt, scope, hexOf(sha256(bytesOf(request)))].join("\n");
+  const key = [date, "us-east-1", "s3", "aws4_request"].reduce(sign, bytesOf(`AWS4${secret}`));
+  return `${url.origin}${path}?${query}&X-Amz-Signature=${hexOf(sign(key, text))}`;
+}
+
+/** Percent-encodes all but letters, digits and `-._~`, as signatures require. */
+function escaped(text: string): string {
+  return encodeURIComponent(text).replace(/[!'()*]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`);
+}

@@ -1,0 +1,35 @@
+import type { FolderUsage, UsagePage } from "../wire.ts";
+
+/** What files take together, and by folder where a delimiter was given. */
+export interface Usage extends Omit<UsagePage, "next"> {}
+
+/** The sums of all pages. A folder may go on in the next page. */
+export async function sumUsagePages(read: (after: string | undefined) => Promise<UsagePage>): Promise<Usage> {
+  const sum = { files: 0, bytes: 0, replicaBytes: 0 };
+  const folders = new Map<string, FolderUsage>();
+  for (let after: string | null | undefined; after !== null; ) {
+    const page = await read(after);
+    add(sum, page);
+    for (const folder of page.folders) {
+      const existing = folders.get(folder.prefix);
+      if (existing === undefined) folders.set(folder.prefix, { ...folder });
+      else add(existing, folder).modifiedAt = later(existing.modifiedAt, folder.modifiedAt);
+    }
+    after = page.next;
+  }
+  return { ...sum, folders: [...folders.values()] };
+}
+
+type Sums = Pick<UsagePage, "files" | "bytes" | "replicaBytes">;
+
+function add<Sum extends Sums>(sum: Sum, { files, bytes, replicaBytes }: Sums): Sum {
+  sum.files += files;
+  sum.bytes += bytes;
+  sum.replicaBytes += replicaBytes;
+  return sum;
+}
+
+/** Both are in UTC, and equally long. */
+function later(one: string, other: string): string {
+  return one > other ? one : other;
+}

@@ -1,0 +1,188 @@
+import { encodeName } from "../base/names.ts";
+import { inBatches } from "../batch/in-batches.ts";
+import { isUnknownRoute } from "../batch/results.ts";
+import type { Abortable, Connection } from "../connection/connection.ts";
+import { folderReverted, purged, record, versionPage } from "../connection/response-checks.ts";
+import { DepositoProblem } from "../errors.ts";
+import type { FileVersion, FolderReverted, HistoryEvent, Purged, VersionPage } from "../versions-wire.ts";
+import type { FileRecordJson } from "../wire.ts";
+import { withHealth } from "./legacy-records.ts";
+
+export interface FolderRevertOptions extends Abortable {
+  /** Files whose names begin with it; all if left out. */
+  readonly prefix?: string | undefined;
+  /** Only the file whose whole name is `prefix`. Older nodes refuse it. */
+  readonly exact?: boolean | undefined;
+  readonly to: Date;
+  /** Only tell what would come of it. */
+  readonly dryRun?: boolean | undefined;
+  /** Called with the sums so far, after each part. */
+  readonly onProgress?: ((sums: FolderRevertSums) => void) | undefined;
+}
+export type FolderRevertSums = Pick<FolderReverted, "reverted" | "deleted" | "unchanged" | "lost" | "busy">;
+
+export interface FolderRevertResult extends FolderRevertSums, Pick<FolderReverted, "plannedAt" | "completeSince"> {
+  /** The files that each sum counts. Older nodes name none. */
+  readonly revertedNames: readonly string[];
+  readonly deletedNames: readonly string[];
+  readonly lostNames: readonly string[];
+  readonly busyNames: readonly string[];
+}
+
+export type PurgeSums = Omit<Purged, "next">;
+
+const nameLists = ["revertedNames", "deletedNames", "lostNames", "busyNames"] as const;
+const purgeConcurrency = 16;
+
+/** What files were before they were replaced or removed, as far as the rule of their folder keeps it. */
+export class Versions {
+  readonly #connection: Connection;
+
+  /** @internal */
+  constructor(connection: Connection) {
+    this.#connection = connection;
+  }
+
+  /** What a file is and was, the newest first. */
+  history(name: string, options: Abortable = {}): AsyncGenerator<FileVersion> {
+    return this.#versions(pathOf(name), {}, options);
+  }
+
+  /** The same with the deletions and moves of the name between the versions; only those have a `type`. */
+  async *entries(name: string, options: Abortable = {}): AsyncGenerator<FileVersion | HistoryEvent> {
+    const positionOf = (entry: FileVersion | HistoryEvent) =>
+      "ended" in entry && entry.ended === null ? Number.MAX_SAFE_INTEGER : entry.version;
+    for await (const { versions, events = [] } of this.#pages(pathOf(name), {}, options))
+      yield* [...versions, ...events].toSorted((one, other) => positionOf(other) - positionOf(one));
+  }
+
+  /** Former versions in name order, the newest of each first; with `deleted`, only the last one of each file that is gone. */
+  list({
+    prefix = "",
+    deleted = false,
+    ...options
+  }: Abortable & {
+    readonly prefix?: string | undefined;
+    readonly deleted?: boolean | undefined;
+  } = {}): AsyncGenerator<FileVersion> {
+    return this.#versions("/v1/versions", { prefix, deleted: String(deleted) }, options);
+  }
+
+  /** Gives a file a content again that it had; what it has now becomes a former version. */
+  async revert(name: string, version: number, options: Abortable = {}): Promise<FileRecordJson> {
+    const request = { method: "POST", path: pathOf(name), json: { version }, isChange: true, ...options };
+    return withHealth(await this.#connection.requestJson(request, record));
+  }
+
+  /** Gives all files of a folder the content again that they had at a time. After an interruption, the same call goes on. */
+  async revertFolder(options: FolderRevertOptions): Promise<FolderRevertResult> {
+    const { prefix = "", exact, to, dryRun, onProgress, signal } = options;
+    let times: Pick<FolderReverted, "plannedAt" | "completeSince"> = {};
+    const names: Record<(typeof nameLists)[number], string[]> = {
+      revertedNames: [],
+      deletedNames: [],
+      lostNames: [],
+      busyNames: [],
+    };
+    const sums = { reverted: 0, deleted: 0, unchanged: 0, lost: 0, busy: 0 };
+    const path = `/v1/reverts${dryRun === true ? "?dryRun=true" : ""}`;
+    for (let after: string | null | undefined; after !== null; ) {
+      const json = { prefix, exact: exact || undefined, to: to.toISOString(), after };
+      const isChange = dryRun !== true;
+      const part = await this.#connection.requestJson({ method: "POST", path, json, isChange, signal }, folderReverted);
+      for (const kind of Object.keys(sums) as (keyof FolderRevertSums)[]) sums[kind] += part[kind];
+      onProgress?.({ ...sums });
+      for (const list of nameLists) names[list].push(...(part[list] ?? []));
+      const { plannedAt, completeSince } = part;
+      times = { ...(plannedAt !== undefined && { plannedAt }), ...(completeSince !== undefined && { completeSince }) };
+      after = part.next;
+    }
+    return { ...sums, ...names, ...times };
+  }
+
+  /** Deletes former versions of a file for good: one, or all; the file stays. */
+  async remove(name: string, { version, signal }: Abortable & { readonly version?: number } = {}): Promise<void> {
+    const query = version === undefined ? "" : `?version=${version}`;
+    const path = `${pathOf(name)}${query}`;
+    await this.#connection.requestNoContent({ method: "DELETE", path, isChange: true, signal });
+  }
+
+  /** Deletes the histories of all names that begin with `prefix` for good. Current files stay, and so do locked versions. */
+  async purge({ prefix, signal }: Abortable & { readonly prefix: string }): Promise<PurgeSums> {
+    const sums = { versions: 0, bytes: 0, locked: 0 };
+    try {
+      for (let after: string | null | undefined; after !== null; ) {
+        const request = { method: "POST", path: "/v1/purges", json: { prefix, after }, isChange: true, signal };
+        const part: Purged = await this.#connection.requestJson(request, purged);
+        addTo(sums, part);
+        after = part.next;
+      }
+    } catch (error) {
+      if (!isUnknownRoute(error)) throw error;
+      sums.locked = 0; // they are counted again
+      const histories = groupByName(this.list({ prefix, signal }));
+      for await (const batch of inBatches(histories, { maxItems: purgeConcurrency, maxBytes: 0, bytesOf: () => 0 }))
+        for (const part of await Promise.all(batch.map((history) => this.#purgeName(history, signal))))
+          addTo(sums, part);
+    }
+    return sums;
+  }
+
+  async #purgeName([name, versions]: NameVersions, signal: AbortSignal | undefined): Promise<PurgeSums> {
+    const remaining = await this.remove(name, { signal }).then(
+      () => [],
+      (error: unknown) => {
+        const slug = error instanceof DepositoProblem ? error.slug : undefined;
+        if (slug === "file-not-found") return [];
+        if (slug !== "forbidden" || !versions.some(isLocked)) throw error;
+        return versions.filter(isLocked);
+      },
+    );
+    const sizeOf = (batch: readonly FileVersion[]) => batch.reduce((sum, { size }) => sum + size, 0);
+    return {
+      versions: versions.length - remaining.length,
+      bytes: sizeOf(versions) - sizeOf(remaining),
+      locked: remaining.length,
+    };
+  }
+
+  async *#versions(path: string, query: Record<string, string>, options: Abortable): AsyncGenerator<FileVersion> {
+    for await (const { versions } of this.#pages(path, query, options)) yield* versions;
+  }
+
+  async *#pages(path: string, query: Record<string, string>, options: Abortable): AsyncGenerator<VersionPage> {
+    for (let after: string | null = ""; after !== null; ) {
+      const parameters = new URLSearchParams({ ...query, limit: "1000", ...(after === "" ? {} : { after }) });
+      const page = await this.#connection.requestJson(
+        { method: "GET", path: `${path}?${parameters.toString()}`, ...options },
+        versionPage,
+      );
+      yield page;
+      after = page.next;
+    }
+  }
+}
+
+type NameVersions = readonly [name: string, versions: FileVersion[]];
+
+async function* groupByName(versions: AsyncIterable<FileVersion>): AsyncGenerator<NameVersions> {
+  let group: NameVersions | undefined;
+  for await (const version of versions) {
+    if (group !== undefined && group[0] !== version.name) yield group;
+    if (group?.[0] !== version.name) group = [version.name, []];
+    group[1].push(version);
+  }
+  if (group !== undefined) yield group;
+}
+
+function isLocked({ lockedUntil }: FileVersion): boolean {
+  return lockedUntil === null || (lockedUntil !== undefined && Date.parse(lockedUntil) > Date.now());
+}
+
+function addTo(sums: PurgeSums, part: PurgeSums): void {
+  for (const kind of ["versions", "bytes", "locked"] as const) sums[kind] += part[kind];
+}
+
+function pathOf(name: string): string {
+  return `/v1/versions/${encodeName(name)}`;
+}

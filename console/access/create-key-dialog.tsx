@@ -1,0 +1,93 @@
+import type { DepositoClient, MadeKey, NewKey } from "../../client/index.ts";
+import { CopyButton } from "../components/copy-button.tsx";
+import { Confirm, Dialog } from "../components/dialog.tsx";
+import { fieldValue } from "../components/form-fields.ts";
+import { text } from "../text/text.ts";
+
+const dayMs = 86_400_000;
+
+interface CreateKeyDialogProps {
+  readonly client: DepositoClient;
+  readonly onClose: () => void;
+  readonly onCreated: (created: MadeKey) => void;
+}
+
+export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogProps) {
+  const { access: strings } = text.value;
+  return (
+    <Confirm
+      title={strings.create}
+      detail={strings.createDetail}
+      action={strings.create}
+      onClose={onClose}
+      onConfirm={async (form) => onCreated(await client.addKey(readKeyForm(form)))}
+    >
+      <label>
+        <span>{strings.label}</span>
+        <input name="label" maxLength={200} />
+      </label>
+      <label>
+        <span>{strings.can}</span>
+        <select name="can">
+          {Object.entries(strings.rights).map(([right, optionLabel]) => (
+            <option key={right} value={right}>
+              {optionLabel}
+            </option>
+          ))}
+        </select>
+      </label>
+      <label>
+        <span>{strings.folder}</span>
+        <input name="folder" spellcheck={false} autocapitalize="none" aria-describedby="folder-help" />
+      </label>
+      <p id="folder-help" class="dim">
+        {strings.folderHelp}
+      </p>
+      <label>
+        <span>{strings.expires}</span>
+        <select name="days">
+          {Object.entries(strings.expiryOptions).map(([days, optionLabel]) => (
+            <option key={days} value={days} selected={days === ""}>
+              {optionLabel}
+            </option>
+          ))}
+        </select>
+      </label>
+    </Confirm>
+  );
+}
+
+function readKeyForm(form: HTMLFormElement): NewKey {
+  const [label, folder, days] = [fieldValue(form, "label"), fieldValue(form, "folder"), fieldValue(form, "days")];
+  return {
+    label: label === "" ? null : label,
+    can: fieldValue(form, "can") as NewKey["can"],
+    folder: folder === "" || folder.endsWith("/") ? folder : `${folder}/`,
+    endsAt: days === "" ? null : new Date(Date.now() + Number(days) * dayMs).toISOString(),
+  };
+}
+
+/** Id and secret of a new key, until the person says that they are kept. */
+export function NewSecretDialog({ created, onClose }: { readonly created: MadeKey; readonly onClose: () => void }) {
+  const { access: strings } = text.value;
+  return (
+    <Dialog title={strings.created} onClose={onClose}>
+      <p>{strings.createdHelp}</p>
+      <dl class="shown-once">
+        <dt>{strings.keyId}</dt>
+        <dd>
+          <code>{created.keyId}</code> <CopyButton value={created.keyId} label={strings.keyId} />
+        </dd>
+        <dt>{strings.secret}</dt>
+        <dd>
+          <code>{created.secret}</code> <CopyButton value={created.secret} label={strings.secret} />
+        </dd>
+      </dl>
+      <div class="dialog-actions">
+        <button type="button" class="button primary" onClick={onClose}>
+          {strings.secretSaved}
+        </button>
+      </div>
+    </Dialog>
+  );
+}

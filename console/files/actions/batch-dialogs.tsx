@@ -1,0 +1,160 @@
+import { useState } from "preact/hooks";
+import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { useQuery } from "../../components/async-hooks.ts";
+import { Confirm } from "../../components/dialog.tsx";
+import { fieldValue } from "../../components/form-fields.ts";
+import { bytes } from "../../format.ts";
+import { maxReplicas } from "../../state/cluster.ts";
+import { runBatch, type Target } from "../../state/files/batch.ts";
+import type { Entry } from "../../state/files/entries.ts";
+import { undoDays } from "../../state/files/undo-days.ts";
+import { folder } from "../../state/route.ts";
+import { client } from "../../state/session.ts";
+import { text } from "../../text/text.ts";
+import type { SelectionTotals } from "./selection-tray.tsx";
+
+// The questions before something happens to all that was chosen.
+
+interface BatchDialogProps {
+  readonly entries: readonly Entry[];
+  readonly sum: Pick<SelectionTotals, "files" | "size">;
+  readonly onClose: () => void;
+}
+
+interface RemoveProps extends Omit<BatchDialogProps, "entries"> {
+  readonly entries: readonly (Entry | Target)[];
+  /** Of a single file. */
+  readonly title?: string;
+  readonly onRemove?: () => void;
+}
+
+export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: RemoveProps) {
+  const { selection, file } = text.value;
+  // A key may not ask for the rules, and older nodes have none.
+  const { key, data: rules } = useQuery("rules", async (signal) => client.peek()?.rules.list({ signal }));
+  const days = undoDays(entries, rules);
+  const detail = days === undefined ? selection.maybeKept : days === 0 ? selection.notKept : selection.kept(days);
+  return (
+    <Confirm
+      title={title ?? selection.deleteTitle(sum.files, bytes(sum.size))}
+      detail={key === undefined ? "" : detail}
+      action={file.delete}
+      isDestructive
+      onClose={onClose}
+      onConfirm={async () => {
+        void runBatch(entries, { type: "remove", canUndo: days !== undefined && days > 0 }, sum.files);
+        onRemove?.();
+      }}
+    />
+  );
+}
+
+export function ConfirmReplicaCount({ entries, sum, onClose }: BatchDialogProps & { readonly sum: SelectionTotals }) {
+  const [replicas, setReplicas] = useState(Math.min(2, maxReplicas.value));
+  const { selection, file, files } = text.value;
+  const extraBytes = sum.size * replicas - sum.stored;
+  return (
+    <Confirm
+      title={selection.keepTitle(sum.files, bytes(sum.size))}
+      detail={
+        extraBytes === 0
+          ? file.plan.none
+          : (extraBytes > 0 ? selection.takes : selection.frees)(bytes(Math.abs(extraBytes)))
+      }
+      action={file.apply(replicas)}
+      onClose={onClose}
+      onConfirm={async () => void runBatch(entries, { type: "keep", replicas }, sum.files)}
+    >
+      <label>
+        <span>{file.wanted}</span>
+        <select value={replicas} onChange={({ currentTarget }) => setReplicas(Number(currentTarget.value))}>
+          {Array.from({ length: maxReplicas.value }, (_, index) => (
+            <option key={index} value={index + 1}>
+              {files.count(index + 1)}
+            </option>
+          ))}
+        </select>
+      </label>
+    </Confirm>
+  );
+}
+
+/** Asks for the folder that everything goes to; folders that are there are offered while it is typed. */
+export function ConfirmMove({ entries, sum, onClose }: BatchDialogProps) {
+  const from = folder.value ?? "";
+  const [typed, setTyped] = useState(from);
+  const parent = typed.slice(0, typed.lastIndexOf("/") + 1);
+  const { data: suggestions = [] } = useQuery(parent, async (signal) => {
+    const page = await client.peek()?.page({ prefix: parent, delimiter: "/", limit: 1000, signal });
+    return page?.prefixes ?? [];
+  });
+  const { selection } = text.value;
+  const to = typed === "" || typed.endsWith("/") ? typed : `${typed}/`;
+  const isInside = entries.some(({ type, name }) => type === "folder" && to.startsWith(name));
+  return (
+    <Confirm
+      title={selection.moveTitle(sum.files, bytes(sum.size))}
+      detail={isInside ? selection.intoItself : selection.moveDetail}
+      action={selection.move}
+      isReady={to !== from && !isInside}
+      onClose={onClose}
+      onConfirm={async () => void runBatch(entries, { type: "move", from, to }, sum.files)}
+    >
+      <label>
+        <span>{selection.toFolder}</span>
+        <input
+          name="folder"
+          list="known-folders"
+          value={typed}
+          spellcheck={false}
+          autocapitalize="none"
+          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+        />
+      </label>
+      <datalist id="known-folders">
+        {suggestions.map((name) => (
+          <option key={name} value={name} />
+        ))}
+      </datalist>
+    </Confirm>
+  );
+}
+
+export function ConfirmRename({ entries: [entry], onClose }: BatchDialogProps) {
+  const { selection } = text.value;
+  const from = folder.value ?? "";
+  if (entry === undefined) return null;
+  const suffix = entry.type === "folder" ? "/" : "";
+  const baseName = entry.name.slice(from.length, suffix === "" ? undefined : -1);
+  return (
+    <Confirm
+      title={selection.renameTitle(escapeUnprintable(baseName))}
+      detail={selection.renameDetail}
+      action={selection.rename}
+      onClose={onClose}
+      onConfirm={async (form) => {
+        const name = fieldValue(form, "name");
+        if (name !== "" && name !== baseName)
+          void runBatch([entry], { type: "move", from: entry.name, to: `${from}${name}${suffix}` }, 1);
+      }}
+    >
+      <label>
+        <span>{selection.newName}</span>
+        <input
+          name="name"
+          required
+          value={baseName}
+          spellcheck={false}
+          autocapitalize="none"
+          onFocus={({ currentTarget }) => currentTarget.setSelectionRange(0, extensionStart(baseName))}
+        />
+      </label>
+    </Confirm>
+  );
+}
+
+/** Where the ending of a name begins, which mostly stays. */
+function extensionStart(name: string): number {
+  const dot = name.lastIndexOf(".");
+  return dot > name.lastIndexOf("/") + 1 ? dot : name.length;
+}

@@ -1,0 +1,192 @@
+import { signal } from "@preact/signals";
+import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { DepositoProblem } from "../../../client/index.ts";
+import { ErrorMessage } from "../../components/error-message.tsx";
+import { percent } from "../../format.ts";
+import { canStop, type Deposit, type DepositStage } from "../../state/transfers/deposit-stage.ts";
+import { deposits, dismissFinished, finished, retry, stop } from "../../state/transfers/deposits.ts";
+import type { Text } from "../../text/en.ts";
+import { text } from "../../text/text.ts";
+
+/** Those that need a decision come first; there may be thousands of others. */
+const maxShown = 50;
+const stageOrder: readonly DepositStage["type"][] = [
+  "exists",
+  "failed",
+  "cut-off",
+  "comparing",
+  "sending",
+  "settling",
+  "replicating",
+  "waiting",
+  "done",
+  "kept",
+  "stopped",
+];
+
+const listId = "deposit-lines";
+/** In a lower window, as with large letters, the lines would hide the page. */
+const minExpandedHeightPx = 500;
+/** What the user wants; otherwise the lines are there while they help. */
+const isCollapsedByUser = signal<boolean | undefined>(undefined);
+
+/** The deposits of this page, with their progress. */
+export function DepositTray() {
+  const all = deposits.value;
+  const { deposits: strings } = text.value;
+  if (all.length === 0) return null;
+  const finishedCount = finished.value.length;
+  const conflicts = all.filter(({ stage }) => stage.type === "exists");
+  const failures = all.filter(({ stage }) => stage.type === "failed");
+  const undecided = conflicts.length + failures.length;
+  const stoppable = all.filter(canStop);
+  const isCollapsed = isCollapsedByUser.value ?? (finishedCount === all.length || innerHeight < minExpandedHeightPx);
+  return (
+    <section class="tray deposits" aria-labelledby="deposits-title">
+      <header>
+        <h2 id="deposits-title">
+          <span role="status">
+            {finishedCount === all.length ? summarize(all, text.value) : strings.progress(finishedCount, all.length)}
+          </span>
+          {undecided > 0 && <em> {strings.undecided(undecided)}</em>}
+        </h2>
+        {conflicts.length > 1 && (
+          <button type="button" class="button quiet" onClick={() => retry(conflicts)}>
+            {strings.replaceAll(conflicts.length)}
+          </button>
+        )}
+        {conflicts.length > 1 && (
+          <button type="button" class="button quiet" onClick={() => stop(conflicts)}>
+            {strings.skipAll(conflicts.length)}
+          </button>
+        )}
+        {failures.length > 1 && (
+          <button type="button" class="button quiet" onClick={() => retry(failures)}>
+            {strings.retryAll}
+          </button>
+        )}
+        {stoppable.length > 1 && (
+          <button type="button" class="button quiet" onClick={() => stop(stoppable)}>
+            {strings.stopAll}
+          </button>
+        )}
+        {finishedCount > 0 && (
+          <button type="button" class="button quiet" onClick={dismissFinished}>
+            {strings.dismiss}
+          </button>
+        )}
+        <button
+          type="button"
+          class="button quiet"
+          aria-expanded={!isCollapsed}
+          aria-controls={listId}
+          onClick={() => {
+            isCollapsedByUser.value = !isCollapsed;
+          }}
+        >
+          {isCollapsed ? strings.expand : strings.collapse}
+        </button>
+      </header>
+      <progress max={all.length} value={finishedCount} aria-labelledby="deposits-title" />
+      {/* Scrolled with the keys, too. */}
+      <ul id={listId} aria-labelledby="deposits-title" tabIndex={0} hidden={isCollapsed}>
+        {all
+          .toSorted((one, other) => stageOrder.indexOf(one.stage.type) - stageOrder.indexOf(other.stage.type))
+          .slice(0, maxShown)
+          .map((deposit) => (
+            <DepositRow key={deposit.id} deposit={deposit} />
+          ))}
+        {all.length > maxShown && <li class="dim">{strings.others(all.length - maxShown)}</li>}
+      </ul>
+    </section>
+  );
+}
+
+/** What became of them, without what did not happen. */
+function summarize(all: readonly Deposit[], { deposits: strings }: Text): string {
+  const kept = all.filter(({ stage }) => stage.type === "kept").length;
+  const stopped = all.filter(({ stage }) => stage.type === "stopped").length;
+  const done = all.length - kept - stopped;
+  const parts = [
+    ...(done > 0 ? [strings.allDone(done)] : []),
+    ...(kept > 0 ? [strings.allKept(kept)] : []),
+    ...(stopped > 0 ? [strings.allStopped(stopped)] : []),
+  ];
+  return parts.join(", ");
+}
+
+function DepositRow({ deposit }: { readonly deposit: Deposit }) {
+  const { name, stage, file } = deposit;
+  const displayName = escapeUnprintable(name);
+  const { deposits: strings } = text.value;
+  const isInFlight = canStop(deposit) && stage.type !== "exists" && stage.type !== "failed";
+  return (
+    <li class={stage.type}>
+      <span class="deposit-name">{displayName}</span>
+      <span class="deposit-stage">{describeStage(stage, file.size, text.value)}</span>
+      {stage.type === "sending" && <progress max={file.size || 1} value={stage.sentBytes} aria-label={displayName} />}
+      {stage.type === "exists" && (
+        <>
+          <RowButton label={strings.replace} displayName={displayName} onClick={() => retry([deposit])} />
+          <RowButton label={strings.skip} displayName={displayName} onClick={() => stop([deposit])} />
+        </>
+      )}
+      {stage.type === "failed" && (
+        <>
+          <RowButton label={strings.retry} displayName={displayName} onClick={() => retry([deposit])} />
+          <RowButton label={strings.giveUp} displayName={displayName} onClick={() => stop([deposit])} />
+          <ErrorMessage error={stage.error} />
+        </>
+      )}
+      {isInFlight && <RowButton label={strings.stop} displayName={displayName} onClick={() => stop([deposit])} />}
+    </li>
+  );
+}
+
+interface RowButtonProps {
+  readonly label: string;
+  readonly displayName: string;
+  readonly onClick: () => void;
+}
+
+/** A button that says to a screen reader which file it is for. */
+function RowButton({ label, displayName, onClick }: RowButtonProps) {
+  return (
+    <button type="button" class="button quiet" aria-label={`${label}: ${displayName}`} onClick={onClick}>
+      {label}
+    </button>
+  );
+}
+
+function describeStage(stage: DepositStage, sizeBytes: number, { deposits: strings }: Text): string {
+  switch (stage.type) {
+    case "waiting":
+      return strings.waiting;
+    case "sending": {
+      const percentSent = percent(stage.sentBytes / (sizeBytes || 1));
+      if (stage.retryError === undefined) return strings.sending(percentSent, stage.bytesPerSecond);
+      return strings.interrupted(
+        percentSent,
+        stage.retryError instanceof DepositoProblem ? stage.retryError.title : strings.noResponse,
+      );
+    }
+    case "cut-off":
+      return strings.cutOff;
+    case "comparing":
+      return strings.comparing;
+    case "settling":
+      return strings.settling;
+    case "replicating":
+      return strings.replicating(stage.present, stage.wanted);
+    case "done":
+      return stage.outcome === "unchanged" ? strings.unchanged : strings.done;
+    case "exists":
+      return stage.isNewer ? strings.existsNewer : strings.exists;
+    case "kept":
+      return strings.kept;
+    case "failed":
+      return "";
+    case "stopped":
+      return strings.stopped;
+  }
+}

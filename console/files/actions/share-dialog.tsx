@@ -1,0 +1,57 @@
+import { useState } from "preact/hooks";
+import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { useQuery } from "../../components/async-hooks.ts";
+import { CopyButton } from "../../components/copy-button.tsx";
+import { Dialog } from "../../components/dialog.tsx";
+import { ErrorMessage } from "../../components/error-message.tsx";
+import { dateTime } from "../../format.ts";
+import { client } from "../../state/session.ts";
+import { text } from "../../text/text.ts";
+
+const hourSeconds = 3600;
+const durations = { hour: hourSeconds, day: 24 * hourSeconds, week: 7 * 24 * hourSeconds };
+type Duration = keyof typeof durations;
+
+/** Makes an address with which anyone can retrieve a file, and says how long it holds. */
+export function ShareDialog({ name, onClose }: { readonly name: string; readonly onClose: () => void }) {
+  const [duration, setDuration] = useState<Duration>("week");
+  const { data, error } = useQuery(duration, async (signal) => {
+    const seconds = durations[duration];
+    const expiresAt = Date.now() + 1000 * seconds;
+    const url = await client.peek()?.share(name, { seconds, signal });
+    return url === undefined ? undefined : { url, expiresAt };
+  });
+  const { share: strings, close } = text.value;
+  return (
+    <Dialog title={strings.title(escapeUnprintable(name.slice(name.lastIndexOf("/") + 1)))} onClose={onClose}>
+      <div class="fields">
+        <label>
+          <span>{strings.validFor}</span>
+          <select value={duration} onChange={({ currentTarget }) => setDuration(currentTarget.value as Duration)}>
+            {Object.keys(durations).map((option) => (
+              <option key={option} value={option}>
+                {strings.durations[option as Duration]}
+              </option>
+            ))}
+          </select>
+        </label>
+        <ErrorMessage error={error} />
+        {data !== undefined && error === undefined && (
+          <>
+            <label>
+              <span>{strings.address}</span>
+              <input class="mono" readOnly value={data.url} onFocus={({ currentTarget }) => currentTarget.select()} />
+            </label>
+            <p>{strings.until(dateTime(data.expiresAt))}</p>
+          </>
+        )}
+        <div class="dialog-actions">
+          <button type="button" class="button" onClick={onClose}>
+            {close}
+          </button>
+          {data !== undefined && <CopyButton value={data.url} label={strings.address} isPrimary />}
+        </div>
+      </div>
+    </Dialog>
+  );
+}

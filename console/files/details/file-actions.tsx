@@ -1,0 +1,56 @@
+import { useState } from "preact/hooks";
+import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import type { FileRecordJson } from "../../../client/index.ts";
+import { ErrorMessage } from "../../components/error-message.tsx";
+import { isViewing } from "../../state/files/viewer.ts";
+import { filesLink, navigate } from "../../state/route.ts";
+import { downloads } from "../../state/transfers/downloads.ts";
+import { text } from "../../text/text.ts";
+import { ConfirmRemove } from "../actions/batch-dialogs.tsx";
+import { DownloadButton } from "../actions/download-button.tsx";
+import { ShareDialog } from "../actions/share-dialog.tsx";
+import { previewKindOf } from "./preview-kind.ts";
+
+/** Saves a file on this machine, shows it, shares it by a link, or deletes it in the cluster. */
+export function FileActions({ record }: { readonly record: FileRecordJson }) {
+  const { name, size, contentType } = record;
+  /** The file as it was when the question was shown, so that a newer one is not deleted. */
+  const [toDelete, setToDelete] = useState<FileRecordJson>();
+  const [isSharing, setSharing] = useState(false);
+  const { file: strings } = text.value;
+  const failed = downloads.value.get(name);
+  return (
+    <div class="details-actions">
+      <DownloadButton name={name} isPrimary />
+      {size > 0 && previewKindOf(contentType) !== undefined && (
+        <button
+          type="button"
+          class="button"
+          data-key="v"
+          onClick={() => {
+            isViewing.value = true;
+          }}
+        >
+          {strings.view}
+        </button>
+      )}
+      <button type="button" class="button" onClick={() => setSharing(true)}>
+        {strings.share}
+      </button>
+      <button type="button" class="button" onClick={() => setToDelete(record)}>
+        {strings.delete}
+      </button>
+      {failed !== undefined && "error" in failed && <ErrorMessage error={failed.error} />}
+      {isSharing && <ShareDialog name={name} onClose={() => setSharing(false)} />}
+      {toDelete !== undefined && (
+        <ConfirmRemove
+          entries={[toDelete]}
+          sum={{ files: 1, size }}
+          title={strings.deleteTitle(escapeUnprintable(name))}
+          onClose={() => setToDelete(undefined)}
+          onRemove={() => navigate(filesLink(name.slice(0, name.lastIndexOf("/") + 1)))}
+        />
+      )}
+    </div>
+  );
+}

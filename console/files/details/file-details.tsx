@@ -1,0 +1,134 @@
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { DepositoProblem, type FileRecordJson } from "../../../client/index.ts";
+import { CopyButton } from "../../components/copy-button.tsx";
+import { ErrorMessage } from "../../components/error-message.tsx";
+import { placementOf, ReplicaMark, replicaStateLabels } from "../../components/replica-map.tsx";
+import { Time } from "../../components/time.tsx";
+import { ago, bytes, dateTime } from "../../format.ts";
+import { filesLink } from "../../state/route.ts";
+import { text } from "../../text/text.ts";
+import { consumeKeyboardOpen } from "../list/keyboard.ts";
+import { FileActions } from "./file-actions.tsx";
+import { Preview } from "./preview.tsx";
+import { ReplicaCountEditor } from "./replica-count-editor.tsx";
+import { useRecord } from "./use-record.ts";
+import { VersionHistory } from "./version-history.tsx";
+
+/** Everything about one file, with its actions. */
+export function FileDetails({ name }: { readonly name: string }) {
+  const { record, error } = useRecord(name);
+  const { file: strings, close, loading } = text.value;
+  const folder = name.slice(0, name.lastIndexOf("/") + 1);
+  const element = useRef<HTMLElement>(null);
+  useLayoutEffect(() => {
+    const details = element.current;
+    // Opened with the keyboard: in a long list its actions would be hundreds of stops away.
+    if (consumeKeyboardOpen(name)) details?.focus();
+    return () => {
+      if (details?.contains(document.activeElement) === true) focusInList(name);
+    };
+  }, [name]);
+  const isGone = error instanceof DepositoProblem && error.slug === "file-not-found";
+  return (
+    <aside ref={element} class="details" tabIndex={-1} aria-label={escapeUnprintable(name)}>
+      <header>
+        <h2>{escapeUnprintable(name.slice(folder.length))}</h2>
+        <a class="button quiet" data-key="Escape" href={filesLink(folder)} aria-label={close}>
+          <span aria-hidden="true">✕</span>
+        </a>
+      </header>
+      {isGone ? <p>{strings.missing}</p> : <ErrorMessage error={error} />}
+      {record === undefined && error === undefined && <p class="loading">{loading}</p>}
+      {record !== undefined && !isGone && <RecordDetails record={record} />}
+    </aside>
+  );
+}
+
+/** Puts the focus back on the file in the list, for people who use the keyboard. */
+function focusInList(name: string): void {
+  const links = [...document.querySelectorAll<HTMLElement>("a.name")];
+  const link = links.find((element) => element.getAttribute("href") === filesLink(name));
+  (link ?? document.getElementById("content"))?.focus();
+}
+
+function RecordDetails({ record }: { readonly record: FileRecordJson }) {
+  const { file: strings, fileStates } = text.value;
+  return (
+    <>
+      <FileActions record={record} />
+      <Preview key={record.etag} record={record} />
+      <section>
+        <h3>{strings.placement}</h3>
+        {record.remedy !== undefined && (
+          <p class={`file-state ${record.state}`}>
+            <strong>{fileStates[record.state]}:</strong> {strings.remedies[record.remedy]}
+          </p>
+        )}
+        <ReplicaCountEditor key={record.replicas} record={record} />
+        <Placement record={record} />
+      </section>
+      <VersionHistory record={record} />
+      <section>
+        <h3>{strings.details}</h3>
+        {record.description !== undefined && <p>{escapeUnprintable(record.description)}</p>}
+        <dl class="facts">
+          <div>
+            <dt>{strings.size}</dt>
+            <dd>{bytes(record.size)}</dd>
+          </div>
+          <div>
+            <dt>{strings.type}</dt>
+            <dd>{record.contentType}</dd>
+          </div>
+          <div>
+            <dt>{strings.changed}</dt>
+            <dd>
+              <Time at={record.modifiedAt ?? record.updatedAt} />
+            </dd>
+          </div>
+          <div>
+            <dt>{strings.created}</dt>
+            <dd>
+              <Time at={record.createdAt} />
+            </dd>
+          </div>
+          <div>
+            <dt>{strings.version}</dt>
+            <dd>{record.version}</dd>
+          </div>
+          <div class="digest">
+            <dt>
+              sha256 <CopyButton value={record.sha256} label="sha256" />
+            </dt>
+            <dd>
+              <code>{record.sha256}</code>
+            </dd>
+          </div>
+        </dl>
+      </section>
+    </>
+  );
+}
+
+/** Each replica of a file: where it is, how it is, and when its bytes were last read as a whole. */
+export function Placement({ record }: { readonly record: FileRecordJson }) {
+  const { file: strings } = text.value;
+  const states = replicaStateLabels(record, text.value);
+  return (
+    <ul class="placement">
+      {placementOf(record).map(({ node, state, verifiedAt }) => (
+        <li key={node} data-node={node} data-state={state}>
+          <ReplicaMark state={state} />
+          <strong>{node}</strong>
+          <span>{states[state]}</span>
+          {state === "present" && (
+            <span class="dim" title={verifiedAt === undefined ? undefined : dateTime(verifiedAt)}>
+              {verifiedAt === undefined ? strings.notVerified : strings.verified(ago(verifiedAt))}
+            </span>
+          )}
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,0 +1,73 @@
+import { useState } from "preact/hooks";
+import type { EditPlanJson, FileRecordJson } from "../../../client/index.ts";
+import { useAction, useQuery } from "../../components/async-hooks.ts";
+import { ErrorMessage } from "../../components/error-message.tsx";
+import { count, list } from "../../format.ts";
+import { maxReplicas } from "../../state/cluster.ts";
+import { applyChange } from "../../state/files/listing.ts";
+import { client } from "../../state/session.ts";
+import type { Text } from "../../text/en.ts";
+import { text } from "../../text/text.ts";
+
+/** Changes the replica count, after showing what that would copy and free. */
+export function ReplicaCountEditor({ record }: { readonly record: FileRecordJson }) {
+  const { name, replicas, version } = record;
+  const [wanted, setWanted] = useState(replicas);
+  const { error, run } = useAction();
+  // What the count would bring about, asked of the node whenever another one is considered.
+  const query = useQuery(String(wanted), async (signal) =>
+    wanted === replicas ? undefined : await client.peek()?.planEdit(name, { replicas: wanted }, { signal }),
+  );
+  const { data, error: planError } = query.key === String(wanted) ? query : {};
+  const plan = planError === undefined ? data : undefined; // after an error the answer is that for another count
+  const { file: strings } = text.value;
+  const apply = async () => {
+    const changed = await client.value?.edit(name, { replicas: wanted }, { ifMatch: `"v${version}"` });
+    if (changed !== undefined) applyChange(name, changed);
+  };
+  return (
+    <div class="count-editor">
+      <div class="stepper" role="group" aria-label={strings.wanted}>
+        <button
+          type="button"
+          class="button"
+          aria-label={strings.fewer}
+          disabled={wanted <= 1}
+          onClick={() => setWanted(wanted - 1)}
+        >
+          <span aria-hidden="true">−</span>
+        </button>
+        <output>{count(wanted)}</output>
+        <button
+          type="button"
+          class="button"
+          aria-label={strings.more}
+          disabled={wanted >= maxReplicas.value}
+          onClick={() => setWanted(wanted + 1)}
+        >
+          <span aria-hidden="true">+</span>
+        </button>
+      </div>
+      {wanted !== replicas && (
+        <>
+          {plan !== undefined && <p class="plan">{describePlan(plan, text.value).join(" ")}</p>}
+          <ErrorMessage error={error ?? planError} />
+          <button type="button" class="button primary" disabled={plan === undefined} onClick={() => void run(apply)}>
+            {strings.apply(wanted)}
+          </button>
+        </>
+      )}
+    </div>
+  );
+}
+
+function describePlan({ bytesToCopy, bytesToFree, copyTo, freeOn }: EditPlanJson, { file }: Text): readonly string[] {
+  const { plan: strings } = file;
+  const nodesOf = (targets: EditPlanJson["copyTo"]) => list(targets.map(({ node }) => node));
+  const sentences = [
+    ...(copyTo.length > 0 ? [strings.copy(bytesToCopy, nodesOf(copyTo))] : []),
+    ...copyTo.flatMap(({ node, roomAfter }) => (roomAfter === null ? [] : [strings.freeAfter(node, roomAfter)])),
+    ...(freeOn.length > 0 ? [strings.free(bytesToFree, nodesOf(freeOn))] : []),
+  ];
+  return sentences.length === 0 ? [strings.none] : sentences;
+}

@@ -1,0 +1,63 @@
+import { useEffect, useRef } from "preact/hooks";
+import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { ErrorMessage } from "../../components/error-message.tsx";
+import { isViewing, viewerPosition, viewNext } from "../../state/files/viewer.ts";
+import { text } from "../../text/text.ts";
+import { DownloadButton } from "../actions/download-button.tsx";
+import { Preview } from "./preview.tsx";
+import { useRecord } from "./use-record.ts";
+
+/** A file as large as the window; the arrows go on to the next one. */
+export function Viewer({ name }: { readonly name: string }) {
+  const element = useRef<HTMLDialogElement>(null);
+  const { record, error } = useRecord(name);
+  const { viewer: strings, close } = text.value;
+  const { index, total } = viewerPosition.value;
+  useEffect(() => {
+    const dialog = element.current;
+    dialog?.showModal();
+    return () => dialog?.close();
+  }, []);
+  const onKey = (event: KeyboardEvent) => {
+    // A player has its own use for them.
+    if (event.target instanceof HTMLMediaElement) return;
+    if (event.key === "ArrowRight") viewNext(1);
+    if (event.key === "ArrowLeft") viewNext(-1);
+  };
+  const closeViewer = () => {
+    isViewing.value = false;
+  };
+  return (
+    <dialog ref={element} class="viewer" aria-labelledby="viewer-title" onKeyDown={onKey} onClose={closeViewer}>
+      {/* At either end a button stays, with the focus: else the keys would go to a document that is framed. */}
+      <header>
+        <h2 id="viewer-title">{escapeUnprintable(name.slice(name.lastIndexOf("/") + 1))}</h2>
+        {index >= 0 && <span class="dim">{strings.position(index + 1, total)}</span>}
+        <button
+          type="button"
+          class="button"
+          aria-disabled={index <= 0}
+          aria-label={strings.previous}
+          onClick={() => viewNext(-1)}
+        >
+          <span aria-hidden="true">←</span>
+        </button>
+        <button
+          type="button"
+          class="button"
+          aria-disabled={index === -1 || index === total - 1}
+          aria-label={strings.next}
+          onClick={() => viewNext(1)}
+        >
+          <span aria-hidden="true">→</span>
+        </button>
+        <DownloadButton name={name} isPrimary />
+        <button type="button" class="button close" aria-label={close} onClick={closeViewer}>
+          <span aria-hidden="true">✕</span>
+        </button>
+      </header>
+      <ErrorMessage error={error} />
+      {record?.name === name && <Preview key={record.etag} record={record} isFullSize />}
+    </dialog>
+  );
+}

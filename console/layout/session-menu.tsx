@@ -1,0 +1,88 @@
+import { useEffect, useState } from "preact/hooks";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { Confirm } from "../components/dialog.tsx";
+import { account, client, operator, refreshAccount, session, signOut } from "../state/session.ts";
+import { isHelpOpen } from "../state/shortcuts.ts";
+import { isSending } from "../state/transfers/deposits.ts";
+import { text } from "../text/text.ts";
+import { Preferences } from "./preferences.tsx";
+import { ClientForm, OperatorForm } from "./sign-in.tsx";
+
+const menuId = "session-menu";
+
+/** Who is signed in, and what belongs to the person rather than to the cluster. */
+export function SessionMenu() {
+  const strings = text.value.session;
+  const [isConfirmingSignOut, setConfirmingSignOut] = useState(false);
+  useEffect(() => {
+    if (client.value !== undefined && account.value === undefined) void refreshAccount().catch(() => undefined);
+  }, [client.value]);
+  const label = escapeUnprintable(account.value?.label ?? strings.anonymous);
+  const identities = [
+    ...(client.value === undefined ? [] : [label]),
+    ...(operator.value === undefined ? [] : [strings.operator]),
+  ];
+  return (
+    <div class="session">
+      <button type="button" class="button quiet" popovertarget={menuId}>
+        {identities.join(" + ")}
+      </button>
+      <div id={menuId} class="menu" popover="auto">
+        {client.value !== undefined && (
+          <section>
+            <h2>{label}</h2>
+            <p class="mono dim">{session.value.client?.clientId}</p>
+            {account.value !== undefined && <p>{strings.files(account.value.files, account.value.bytes)}</p>}
+          </section>
+        )}
+        {operator.value !== undefined && (
+          <section>
+            <h2>{strings.operator}</h2>
+          </section>
+        )}
+        {client.value === undefined && (
+          <details>
+            <summary>{strings.addClient}</summary>
+            <ClientForm />
+          </details>
+        )}
+        {operator.value === undefined && (
+          <details>
+            <summary>{strings.addOperator}</summary>
+            <OperatorForm />
+          </details>
+        )}
+        <Preferences />
+        <div class="menu-actions">
+          <button
+            type="button"
+            class="button"
+            popovertarget={menuId}
+            onClick={() => {
+              isHelpOpen.value = true;
+            }}
+          >
+            {text.value.shortcuts.title}
+          </button>
+          <button
+            type="button"
+            class="button"
+            onClick={() => (isSending.value ? setConfirmingSignOut(true) : signOut())}
+          >
+            {strings.signOut}
+          </button>
+        </div>
+      </div>
+      {isConfirmingSignOut && (
+        <Confirm
+          title={strings.signOutTitle}
+          detail={strings.signOutDetail}
+          action={strings.signOut}
+          isDestructive
+          onClose={() => setConfirmingSignOut(false)}
+          onConfirm={async () => signOut()}
+        />
+      )}
+    </div>
+  );
+}

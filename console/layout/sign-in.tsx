@@ -1,0 +1,166 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { DepositoClient, DepositoProblem, type RegisteredClient } from "../../client/index.ts";
+import { useAction } from "../components/async-hooks.ts";
+import { CopyButton } from "../components/copy-button.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { fieldValue } from "../components/form-fields.ts";
+import { endpoints, hasExpired, session, signInClient, signInOperator } from "../state/session.ts";
+import { text } from "../text/text.ts";
+import { Logo } from "./logo.tsx";
+import { Preferences } from "./preferences.tsx";
+
+/** The page before a client or an operator has signed in. */
+export function SignIn() {
+  const [registered, setRegistered] = useState<RegisteredClient>();
+  const { signIn: strings, session, appTitle } = text.value;
+  return (
+    <main class="sign-in">
+      <div class="sign-in-head">
+        <p class="brand">
+          <Logo />
+          <span>{appTitle}</span>
+        </p>
+        <h1>{strings.title}</h1>
+        {hasExpired.value && (
+          <p class="problem" role="alert">
+            {session.expired}
+          </p>
+        )}
+      </div>
+      {registered !== undefined ? (
+        <NewClient client={registered} />
+      ) : (
+        <div class="doors">
+          <section>
+            <h2>{strings.client}</h2>
+            <p class="dim">{strings.clientHelp}</p>
+            <ClientForm />
+            <RegisterForm onRegistered={setRegistered} />
+          </section>
+          <section>
+            <h2>{strings.operator}</h2>
+            <p class="dim">{strings.operatorHelp}</p>
+            <OperatorForm />
+          </section>
+        </div>
+      )}
+      <footer>
+        <p class="dim">{strings.storage}</p>
+        <Preferences />
+      </footer>
+    </main>
+  );
+}
+
+/** Registers a new client; if registration is not open, only for a signed-in operator. */
+export function RegisterForm({ onRegistered }: { readonly onRegistered: (client: RegisteredClient) => void }) {
+  // One at a time: a second client would take the place of the first, whose secret may be written down already.
+  const { isBusy, error, submit } = useAction();
+  const strings = text.value.signIn;
+  const register = async (form: HTMLFormElement) => {
+    const label = fieldValue(form, "label");
+    const { adminToken } = session.value;
+    const options = { endpoints: endpoints.value, adminToken, label: label === "" ? undefined : label };
+    onRegistered(await DepositoClient.register(options));
+  };
+  const isClosed = error instanceof DepositoProblem && (error.status === 401 || error.status === 403);
+  return (
+    <details class="register">
+      <summary>{strings.registerHelp}</summary>
+      <form class="fields" onSubmit={submit(register)}>
+        <label>
+          <span>{strings.label}</span>
+          <input name="label" maxLength={200} aria-describedby="label-help" />
+        </label>
+        <p id="label-help" class="dim">
+          {strings.labelHelp}
+        </p>
+        <ErrorMessage error={error} message={isClosed ? strings.closedRegistration : undefined} />
+        <button type="submit" class="button" disabled={isBusy}>
+          {strings.register}
+        </button>
+      </form>
+    </details>
+  );
+}
+
+/** Shows id and secret until the person says that they are kept. */
+export function NewClient({ client }: { readonly client: RegisteredClient }) {
+  const { error, run } = useAction();
+  const strings = text.value.signIn;
+  const { clientId, secret } = client;
+  return (
+    <section class="new-client">
+      <h2>{strings.registered}</h2>
+      <p>{strings.registeredHelp}</p>
+      <dl>
+        <dt>{strings.clientId}</dt>
+        <dd>
+          <code>{clientId}</code> <CopyButton value={clientId} label={strings.clientId} />
+        </dd>
+        <dt>{strings.secret}</dt>
+        <dd>
+          <code>{secret}</code> <CopyButton value={secret} label={strings.secret} />
+        </dd>
+      </dl>
+      <ErrorMessage error={error} />
+      <button type="button" class="button primary" onClick={() => void run(() => signInClient({ clientId, secret }))}>
+        {strings.secretSaved}
+      </button>
+    </section>
+  );
+}
+
+interface SignInFormProps {
+  /** What is said when the credentials are wrong. */
+  readonly invalidMessage: string;
+  readonly signIn: (form: HTMLFormElement) => Promise<void>;
+  readonly children: ComponentChildren;
+}
+
+function SignInForm({ invalidMessage, signIn, children }: SignInFormProps) {
+  const { isBusy, error, submit } = useAction();
+  const isRefused = error instanceof DepositoProblem && error.slug === "unauthenticated";
+  return (
+    <form class="fields" onSubmit={submit(signIn)}>
+      {children}
+      <ErrorMessage error={error} message={isRefused ? invalidMessage : undefined} />
+      <button type="submit" class="button primary" disabled={isBusy}>
+        {text.value.signIn.submit}
+      </button>
+    </form>
+  );
+}
+
+export function ClientForm() {
+  const strings = text.value.signIn;
+  const signIn = (form: HTMLFormElement) =>
+    signInClient({ clientId: fieldValue(form, "id"), secret: fieldValue(form, "secret") });
+  return (
+    <SignInForm invalidMessage={strings.wrongClient} signIn={signIn}>
+      <label>
+        <span>{strings.clientId}</span>
+        <input name="id" class="mono" required autocomplete="username" spellcheck={false} autocapitalize="none" />
+      </label>
+      <label>
+        <span>{strings.secret}</span>
+        <input name="secret" class="mono" type="password" required autocomplete="current-password" />
+      </label>
+    </SignInForm>
+  );
+}
+
+export function OperatorForm() {
+  const strings = text.value.signIn;
+  return (
+    <SignInForm invalidMessage={strings.wrongToken} signIn={(form) => signInOperator(fieldValue(form, "token"))}>
+      {/* Password managers keep a name with each secret. */}
+      <input type="text" autocomplete="username" value="operator" readOnly hidden />
+      <label>
+        <span>{strings.adminToken}</span>
+        <input name="token" class="mono" type="password" required autocomplete="current-password" />
+      </label>
+    </SignInForm>
+  );
+}

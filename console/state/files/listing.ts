@@ -1,0 +1,245 @@
+import { computed, effect, signal, untracked } from "@preact/signals";
+import type { DepositoClient, FileRecordJson, RecordPage } from "../../../client/index.ts";
+import { onFileEvent } from "../events.ts";
+import { folder } from "../route.ts";
+import { client, owner, signOutIfUnauthenticated } from "../session.ts";
+import { byName, type Entry, entriesOf, type SortOrder, sortEntries } from "./entries.ts";
+import { cancelUsageRefresh, folderUsage, refreshFolderUsage } from "./folder-usage.ts";
+import { nextRefreshAt } from "./refresh-throttle.ts";
+
+// The list of a folder. All of it comes into the page, a page of the node's after the other, and is ordered here: nodes know one order
+// only, that of the names' bytes.
+
+export interface Listing {
+  readonly folder: string;
+  readonly search: string;
+  /** In the order of names. */
+  readonly entries: readonly Entry[];
+  /** Whether it is all there, still coming, or more than a page can show. */
+  readonly extent: "whole" | "coming" | "cut";
+}
+
+const pageSize = 1000;
+/** More would be higher than browsers can scroll. */
+const maxShown = 250_000;
+const pollMs = 5000;
+/** Changes that come together are shown together. */
+const debounceMs = 50;
+
+export const listing = signal<Listing | undefined>(undefined);
+export const listingError = signal<unknown>(undefined);
+/** What the names of files and folders have in them, at any depth. It belongs to the folder. */
+export const search = signal("");
+export const sortOrder = signal<SortOrder>(byName);
+/** What the list shows, in its order. */
+export const rows = computed(() => {
+  const entries = listing.value?.entries ?? [];
+  return sortOrder.value === byName ? entries : sortEntries(entries, sortOrder.value, folderUsage.value);
+});
+
+// The next client that signs in must not see this one's files.
+effect(() => {
+  void owner.value;
+  listing.value = undefined;
+  listingError.value = undefined;
+});
+effect(() => {
+  void [folder.value, owner.value];
+  search.value = "";
+});
+
+/** Files that are known to have changed, or to be gone, by name. */
+type Changes = Map<string, FileRecordJson | undefined>;
+
+interface ListingRead {
+  readonly controller: AbortController;
+  /** What changed meanwhile: a page of before has them as they were. */
+  readonly changes: Changes;
+}
+
+let activeRead: ListingRead | undefined;
+let nextRefreshMs = 0;
+
+/** Reads what is shown from its beginning. A list that is there already stays until the new one is whole. */
+export async function readListing(): Promise<void> {
+  activeRead?.controller.abort();
+  activeRead = undefined;
+  const api = client.peek();
+  const scope = { folder: folder.peek(), search: search.peek() };
+  if (scope.folder === undefined || api === undefined) return;
+  const read: ListingRead = { controller: new AbortController(), changes: new Map() };
+  activeRead = read;
+  const startMs = performance.now();
+  try {
+    await readInto({ folder: scope.folder, search: scope.search }, api, read);
+    listingError.value = undefined;
+  } catch (error) {
+    if (read.controller.signal.aborted) return;
+    if (client.peek() === api) signOutIfUnauthenticated(error);
+    listingError.value = error;
+  } finally {
+    if (activeRead === read) {
+      activeRead = undefined;
+      nextRefreshMs = nextRefreshAt(startMs);
+    }
+  }
+}
+
+async function readInto(
+  scope: Pick<Listing, "folder" | "search">,
+  api: DepositoClient,
+  { controller: { signal }, changes }: ListingRead,
+): Promise<void> {
+  const previous = listing.peek();
+  const isNew = previous?.folder !== scope.folder || previous.search !== scope.search || previous.extent === "coming";
+  const found = new Map<string, Entry>();
+  let extent: Listing["extent"] = "coming";
+  let shown = 0;
+  const add = (entries: readonly Entry[]) => {
+    for (const entry of entries) found.set(entry.name, entry);
+  };
+  const show = () => {
+    listing.value = withChanges({ ...scope, entries: sortEntries([...found.values()], byName), extent }, changes);
+    shown = found.size;
+  };
+  /** They come first in a list, but may be last in its pages: a search for what only their names have finds them. */
+  const readFolders = async () => {
+    for await (const { entries } of pagesOf({ ...scope, search: "/" }, api, signal)) add(entries);
+    show();
+  };
+  const readPages = async () => {
+    for await (const { entries, isFirst, isLast } of pagesOf(scope, api, signal)) {
+      add(entries);
+      if (isLast) extent = "whole";
+      else if (found.size >= maxShown) extent = "cut";
+      // Each time twice as many: so all the ordering costs no more than twice that of the last time.
+      if (extent !== "coming" || (isNew && found.size >= 2 * shown)) show();
+      if (extent !== "coming") return;
+      if (isFirst && isNew && scope.search === "") await readFolders();
+    }
+  };
+  if (scope.search === "") void refreshFolderUsage(scope.folder, api);
+  await readPages();
+}
+
+async function* pagesOf(
+  { folder: prefix, search: searchText }: Pick<Listing, "folder" | "search">,
+  api: DepositoClient,
+  signal: AbortSignal,
+) {
+  let after: string | null | undefined;
+  while (after !== null) {
+    const isFirst = after === undefined;
+    const query = {
+      prefix,
+      delimiter: "/",
+      search: searchText === "" ? undefined : searchText,
+      after,
+      limit: pageSize,
+    };
+    const page: RecordPage = await api.page({ ...query, signal });
+    signal.throwIfAborted();
+    after = page.next;
+    yield { entries: entriesOf(page, prefix), isFirst, isLast: after === null };
+  }
+}
+
+let pendingChanges: Changes = new Map();
+
+/** Shows at once that a file is there as `record` has it, or is gone. */
+export function applyChange(name: string, record: FileRecordJson | undefined): void {
+  activeRead?.changes.set(name, record);
+  if (pendingChanges.size === 0)
+    setTimeout(() => {
+      const changes = pendingChanges;
+      pendingChanges = new Map();
+      if (listing.value !== undefined) listing.value = withChanges(listing.value, changes);
+    }, debounceMs);
+  pendingChanges.set(name, record);
+}
+
+function withChanges(shown: Listing, changes: Changes): Listing {
+  const fresh = new Map<string, Entry | undefined>();
+  for (const [name, record] of changes) {
+    if (!name.startsWith(shown.folder)) continue;
+    const [entry] = record === undefined ? [] : entriesOf(asPage(record, shown), shown.folder);
+    fresh.set(entry?.name ?? name, entry);
+  }
+  if (fresh.size === 0) return shown;
+  const kept = shown.entries.filter(({ name }) => !fresh.has(name));
+  // Only a node says whether a name that is not there yet is one that is searched for.
+  const known = new Set(shown.search === "" ? [] : shown.entries.map(({ name }) => name));
+  const added = [...fresh.values()]
+    .filter((entry) => entry !== undefined)
+    .filter(({ name }) => shown.search === "" || known.has(name));
+  return { ...shown, entries: sortEntries([...kept, ...added], byName) };
+}
+
+/** The file as the list has it: itself, or the folder in which it lies. */
+function asPage(
+  record: FileRecordJson,
+  { folder: prefix, search: searchText }: Listing,
+): Parameters<typeof entriesOf>[0] {
+  const end = searchText === "" ? record.name.indexOf("/", prefix.length) + 1 : 0;
+  return end === 0 ? { records: [record], prefixes: [] } : { records: [], prefixes: [record.name.slice(0, end)] };
+}
+
+let isFollowed = false;
+let refreshTimer: ReturnType<typeof setTimeout> | undefined;
+
+/** Reads the list again as soon as it is due, while files are shown: call it when more has changed than is known. */
+export function refreshListing(): void {
+  if (!isFollowed) return;
+  refreshTimer ??= setTimeout(
+    () => {
+      refreshTimer = undefined;
+      if (activeRead === undefined) void readListing();
+      else refreshListing();
+    },
+    Math.max(debounceMs, nextRefreshMs - performance.now()),
+  );
+}
+
+/** Keeps the list as it is on the node while files are shown; the result ends it. */
+export function followListing(): () => void {
+  isFollowed = true;
+  const changed = new Set<string>();
+  let lookupTimer: ReturnType<typeof setTimeout> | undefined;
+  const disposers = [
+    effect(() => {
+      // Read here, so that the list follows them.
+      void [folder.value, client.value, search.value];
+      untracked(() => void readListing());
+    }),
+    onFileEvent(({ name }) => {
+      changed.add(name);
+      lookupTimer ??= setTimeout(() => {
+        lookupTimer = undefined;
+        const names = [...changed];
+        changed.clear();
+        // Some are looked up by themselves, which is quicker to see; many are a new list.
+        if (names.length > 8) refreshListing();
+        else for (const changedName of names) void refreshRecord(changedName);
+      }, 100);
+    }),
+  ];
+  const timer = setInterval(() => {
+    if (!document.hidden && activeRead === undefined && performance.now() >= nextRefreshMs) void readListing();
+  }, pollMs);
+  return () => {
+    isFollowed = false;
+    activeRead?.controller.abort();
+    cancelUsageRefresh();
+    clearInterval(timer);
+    for (const pending of [lookupTimer, refreshTimer]) clearTimeout(pending);
+    refreshTimer = undefined;
+    for (const dispose of disposers) dispose();
+  };
+}
+
+async function refreshRecord(name: string): Promise<void> {
+  const isShown = listing.value?.entries.some((entry) => entry.type === "file" && entry.name === name);
+  if (isShown !== true) return;
+  const record = await client.value?.stat(name).catch(() => undefined); // deleted meanwhile: the next look shows it
+  if (record !== undefined) applyChange(name, record);
+}

@@ -1,0 +1,159 @@
+import { computed, effect, signal } from "@preact/signals";
+import type { DepositoClient, Retrieval } from "../../../client/index.ts";
+import { text } from "../../text/text.ts";
+import type { Entry } from "../files/entries.ts";
+import { owner, transferClient } from "../session.ts";
+import { take } from "../take.ts";
+import { warnBeforeUnload } from "./warn-before-unload.ts";
+
+/** How much of a file is here, from 0 to 1, or why it could not be fetched. */
+type Download = { readonly share: number } | { readonly error: unknown };
+
+/** By name. They go on when the details of the file are closed. */
+export const downloads = signal<ReadonlyMap<string, Download>>(new Map());
+
+warnBeforeUnload(computed(() => [...downloads.value.values()].some((state) => "share" in state)));
+
+let abortController = new AbortController();
+effect(() => {
+  void owner.value;
+  abortController = new AbortController();
+  downloads.value = new Map();
+  return () => abortController.abort();
+});
+
+/** Fetches a file, and hands it to the browser to be saved. */
+export async function download(name: string): Promise<void> {
+  await fetchAs(name, async (api, signal, onBytes) => {
+    const onProgress = ({ bytes, total = 0 }: { bytes: number; total?: number | undefined }) => onBytes(bytes, total);
+    return await api.get(name, { onProgress, signal });
+  });
+}
+
+/** So many names fit into one request. */
+const maxNames = 10_000;
+
+/** Fetches files and folders of `folder` as one archive. @throws {RangeError} more files than one request can name */
+export async function downloadZip(entries: readonly Entry[], folder: string, sizeBytes: number): Promise<void> {
+  const [first] = entries;
+  const isWholeFolder = entries.length === 1 && first?.type === "folder";
+  const prefix = isWholeFolder ? first.name : folder;
+  const name = `${prefix.split("/").at(-2) ?? "files"}.zip`;
+  await fetchAs(zipKey, async (api, signal, onBytes) => {
+    const selection = isWholeFolder ? { prefix } : { names: await collectNames(entries, api), folder };
+    const stream = await api.archive({ ...selection, format: "zip", signal });
+    let bytes = 0;
+    const counted = new TransformStream<Uint8Array<ArrayBuffer>, Uint8Array<ArrayBuffer>>({
+      transform: (chunk, controller) => {
+        onBytes((bytes += chunk.length), sizeBytes);
+        controller.enqueue(chunk);
+      },
+    });
+    return { name, size: sizeBytes, stream: stream.pipeThrough(counted) };
+  });
+}
+
+/** No file has such a name: one archive is fetched at a time. */
+export const zipKey = "";
+
+async function collectNames(entries: readonly Entry[], api: DepositoClient): Promise<readonly string[]> {
+  const names: string[] = [];
+  for (const entry of entries) {
+    if (entry.type === "file") names.push(entry.name);
+    else for (const { name } of await take(api.list({ prefix: entry.name }), maxNames + 1)) names.push(name);
+    if (names.length > maxNames) throw new RangeError(text.value.selection.tooMany(maxNames));
+  }
+  return names;
+}
+
+type Fetched = Pick<Retrieval, "name" | "size" | "stream">;
+
+async function fetchAs(
+  key: string,
+  open: (api: DepositoClient, signal: AbortSignal, onBytes: (bytes: number, total: number) => void) => Promise<Fetched>,
+): Promise<void> {
+  const api = transferClient.value;
+  if (api === undefined) return;
+  const { signal: abortSignal } = abortController;
+  const setState = (state: Download | undefined) => {
+    if (abortSignal.aborted) return;
+    const others = [...downloads.value].filter(([other]) => other !== key);
+    downloads.value = new Map(state === undefined ? others : [...others, [key, state]]);
+  };
+  setState({ share: 0 });
+  try {
+    const fetched = await open(api, abortSignal, (bytes, total) =>
+      setState({ share: total === 0 ? 1 : Math.min(bytes / total, 1) }),
+    );
+    await save(fetched, abortSignal);
+    setState(undefined);
+  } catch (error) {
+    setState({ error });
+  }
+}
+
+/** Call it when the reason of a failure was seen. */
+export function clearFailure(name: string): void {
+  const failed = downloads.value.get(name);
+  if (failed !== undefined && "error" in failed)
+    downloads.value = new Map([...downloads.value].filter(([other]) => other !== name));
+}
+
+/** Larger files are written to the browser's disk first, and not held in memory. */
+const maxInMemoryBytes = 64 * 1024 * 1024;
+const folderName = "downloads";
+/** The browser goes on reading after the link was followed, and does not report when it is done. */
+const cleanupDelayMs = 10 * 60_000;
+
+/**
+ * Hands a file to the browser to be saved, once all of it is here and its digest is right. A link alone cannot do it: it would
+ * need the secret in its address.
+ */
+async function save(retrieval: Fetched, abortSignal: AbortSignal): Promise<void> {
+  const bytes = await readToBlob(retrieval);
+  abortSignal.throwIfAborted();
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(bytes);
+  link.download = retrieval.name.slice(retrieval.name.lastIndexOf("/") + 1);
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), cleanupDelayMs);
+}
+
+/** Its address is of this origin: it has a type that no browser shows or runs. The name says what was saved. */
+const type = "application/octet-stream";
+
+async function readToBlob({ stream, size }: Fetched): Promise<Blob> {
+  const directory = size > maxInMemoryBytes ? await privateDirectory() : undefined;
+  if (directory === undefined) return new Response(stream, { headers: { "content-type": type } }).blob();
+  const name = crypto.randomUUID();
+  const handle = await directory.getFileHandle(name, { create: true });
+  await stream.pipeTo(await handle.createWritable());
+  setTimeout(() => void directory.removeEntry(name), cleanupDelayMs);
+  const file = await handle.getFile();
+  return file.slice(0, file.size, type);
+}
+
+/**
+ * The disk that a browser gives to this origin; undefined where it has none, as over plain HTTP, where a page cannot write to it, as in
+ * Safari before 26, or where it is refused, as in private windows.
+ */
+async function privateDirectory(): Promise<FileSystemDirectoryHandle | undefined> {
+  if (!("createWritable" in (globalThis.FileSystemFileHandle?.prototype ?? {}))) return undefined;
+  try {
+    const root = await navigator.storage?.getDirectory?.();
+    return await root?.getDirectoryHandle(folderName, { create: true });
+  } catch {
+    return undefined; // memory has to do
+  }
+}
+
+/** Removes files that earlier tabs have left; newer ones may be in use in another tab. */
+export async function removeOldDownloads(): Promise<void> {
+  const directory = await privateDirectory();
+  if (directory === undefined) return;
+  for await (const [name, handle] of directory.entries()) {
+    const isOld =
+      handle instanceof FileSystemFileHandle && (await handle.getFile()).lastModified < Date.now() - cleanupDelayMs;
+    if (isOld) await directory.removeEntry(name);
+  }
+}

@@ -1,0 +1,73 @@
+import type { Socket } from "node:net";
+import type { Request, Response } from "express";
+import { ipKeyGenerator, rateLimit } from "express-rate-limit";
+import type { Clock } from "../../base/clock.ts";
+import { DepositoError } from "../../base/errors.ts";
+
+const windowMs = 60_000;
+const maxExhausted = 10_000;
+
+/** How often one address (an IPv6 one counts as its /56) may attempt something in a minute. */
+export class AttemptLimit {
+  readonly #clock: Clock;
+  readonly #description: string;
+  readonly #middleware: ReturnType<typeof rateLimit>;
+  /** Addresses over the limit, and until when by the monotonic clock, so that a refusal is cheap. */
+  readonly #exhausted = new Map<string, number>();
+
+  constructor(options: { readonly description: string; readonly perMinute: number; readonly clock: Clock }) {
+    this.#clock = options.clock;
+    this.#description = options.description;
+    this.#middleware = rateLimit({
+      windowMs,
+      limit: options.perMinute,
+      keyGenerator: clientAddressOf,
+      standardHeaders: false,
+      legacyHeaders: false,
+      validate: false,
+      handler: (request) => this.#exhaust(clientAddressOf(request)),
+    });
+  }
+
+  #refuseExhausted(request: Request, response: Response): void {
+    if (this.#exhausted.size === 0) return;
+    const address = clientAddressOf(request);
+    const remainingMs = (this.#exhausted.get(address) ?? 0) - this.#clock.monotonicMs();
+    if (remainingMs > 0) {
+      response.setHeader("Retry-After", String(Math.ceil(remainingMs / 1000)));
+      throw new DepositoError("too-many-requests", `too many ${this.#description} from this address`);
+    }
+    this.#exhausted.delete(address);
+  }
+
+  /** Counts one attempt. @throws {DepositoError} `too-many-requests`, with `Retry-After`, when it is one too many. */
+  async count(request: Request, response: Response): Promise<void> {
+    this.#refuseExhausted(request, response);
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    // It calls back when the attempt is within the limit; otherwise its handler has run when it resolves.
+    const done: unknown = this.#middleware(request, response, (error?: unknown) =>
+      error === undefined ? resolve() : reject(error),
+    );
+    await Promise.race([promise, done]);
+    this.#refuseExhausted(request, response);
+  }
+
+  #exhaust(address: string): void {
+    if (this.#exhausted.size >= maxExhausted) this.#exhausted.clear();
+    this.#exhausted.set(address, this.#clock.monotonicMs() + windowMs);
+  }
+}
+
+/** The last address of each connection, which only changes behind a proxy. */
+const lastAddresses = new WeakMap<Socket, { readonly forwardedFor: unknown; readonly address: string }>();
+
+/** The address of a request's client, also behind trusted proxies; an IPv6 address counts as its /56. */
+export function clientAddressOf(request: Request): string {
+  const { socket, headers } = request;
+  const forwardedFor = headers["x-forwarded-for"];
+  const last = lastAddresses.get(socket);
+  if (last !== undefined && last.forwardedFor === forwardedFor) return last.address;
+  const address = ipKeyGenerator(request.ip ?? "");
+  lastAddresses.set(socket, { forwardedFor, address });
+  return address;
+}

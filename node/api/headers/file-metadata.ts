@@ -1,0 +1,107 @@
+import { isUtf8 } from "node:buffer";
+import type { IncomingHttpHeaders } from "node:http";
+import { z } from "zod";
+import { type MetadataField, metadataFields, metadataHeaderNames } from "../../../client/base/file-metadata.ts";
+import { type FileMetadataJson, type FileRecordJson, fileMetadata } from "../../../client/wire.ts";
+import { DepositoError } from "../../base/errors.ts";
+import { type FileAttributes, recordAttributes } from "../../catalog/model/attributes.ts";
+import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
+
+// What a client says of a file, as all doors read and answer it: its count, its type, and the attributes that are in its record.
+
+type RecordAttribute = Exclude<MetadataField, "replicas" | "contentType">;
+
+/** Out of JSON. */
+export function metadataFromJson({ replicas, contentType, ...rest }: FileMetadataJson): FileMetadata {
+  const attributes: Pick<FileAttributes, RecordAttribute> = rest;
+  return { replicas, contentType, ...(Object.keys(attributes).length === 0 ? {} : { attributes }) };
+}
+
+/** The same for JSON. */
+export function metadataJson(record: FileRecord): Pick<FileRecordJson, MetadataField> {
+  const { contentType, replicas } = record;
+  return { contentType, replicas, ...attributesJson(record) };
+}
+
+export function attributesJson({
+  attributes = {},
+}: Pick<FileRecord, "attributes">): Pick<FileRecordJson, RecordAttribute> {
+  const names: readonly RecordAttribute[] = recordAttributes;
+  const given = names.filter((name) => attributes[name] !== undefined);
+  return Object.fromEntries(given.map((name) => [name, attributes[name]]));
+}
+
+/**
+ * Out of texts, one for each. `labelOf` is how a refusal names it.
+ * @throws {DepositoError} `invalid-header`
+ */
+export function metadataFromStrings(
+  textOf: (name: MetadataField) => string | undefined,
+  labelOf: (name: MetadataField) => string,
+): FileMetadata {
+  const given = metadataFields.flatMap((name) => {
+    const text = textOf(name);
+    if (text === undefined) return [];
+    const schema = fileMetadata[name];
+    const isNumber = schema.type === "number" && /^-?\d{1,15}$/.test(text);
+    const { data, error } = schema.safeParse(isNumber ? Number(text) : text);
+    if (error !== undefined) throw new DepositoError("invalid-header", `${labelOf(name)} ${error.issues[0]?.message}`);
+    return [[name, data] as const];
+  });
+  return metadataFromJson(Object.fromEntries(given));
+}
+
+/** All but `Content-Type`, whose absence each protocol takes in its own way. */
+const metadataHeaders = metadataFields.flatMap((name) =>
+  name === "contentType" ? [] : [[name, metadataHeaderNames[name]] as const],
+);
+
+/** By the names of the fields in lower case. */
+export const metadataNameByHeader: Readonly<Record<string, MetadataField>> = Object.fromEntries(
+  metadataHeaders.map(([name, field]) => [field.toLowerCase(), name]),
+);
+
+export function isMetadataHeader(name: string): boolean {
+  return Object.hasOwn(metadataNameByHeader, name);
+}
+
+/** For the OpenAPI document. */
+export const metadataHeaderSchemas: Readonly<Record<string, z.ZodType>> = Object.fromEntries(
+  metadataHeaders.map(([name, field]) => [
+    field,
+    z
+      .string()
+      .optional()
+      .meta({ ...fileMetadata[name].meta(), id: undefined }),
+  ]),
+);
+
+/** Out of header fields in UTF-8. @throws {DepositoError} `invalid-header` */
+export function metadataFromHeaders(headers: IncomingHttpHeaders, contentType?: string): FileMetadata {
+  const textOf = (name: MetadataField) => {
+    if (name === "contentType") return contentType;
+    const field = headers[metadataHeaderNames[name].toLowerCase()];
+    return field === undefined ? undefined : decodeHeaderValue(String(field));
+  };
+  return metadataFromStrings(textOf, (name) => metadataHeaderNames[name]);
+}
+
+/** As header fields of an answer. */
+export function metadataHeadersOf(record: FileRecord): Record<string, string | number> {
+  const entries = Object.entries(metadataJson(record)) as [MetadataField, string | number][];
+  // A type is kept as the bytes of its field already.
+  const headerValueOf = (name: MetadataField, value: string | number) =>
+    typeof value === "string" && name !== "contentType" ? encodeHeaderValue(value) : value;
+  return Object.fromEntries(entries.map(([name, value]) => [metadataHeaderNames[name], headerValueOf(name, value)]));
+}
+
+function encodeHeaderValue(text: string): string {
+  return Buffer.from(text).toString("latin1");
+}
+
+/** Each byte of a header field comes as a character. */
+export function decodeHeaderValue(field: string): string {
+  const bytes = Buffer.from(field, "latin1");
+  return isUtf8(bytes) ? bytes.toString() : field;
+}

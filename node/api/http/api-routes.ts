@@ -1,0 +1,109 @@
+import { fileTag, recordTag } from "../../catalog/model/preconditions.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
+import { AttemptLimit } from "../admission/attempt-limit.ts";
+import type { RequestQueue } from "../admission/request-queue.ts";
+import type { HttpMetrics } from "../observability/http-metrics.ts";
+import type { ApiOptions } from "../options.ts";
+import type { Authenticator } from "./authenticator.ts";
+import type { EventStreams } from "./event-streams.ts";
+import { openApiDocument } from "./openapi/openapi-document.ts";
+import type { PageOptions } from "./pages/page-files.ts";
+import type { Route } from "./route.ts";
+import { clientAccountRoute, clientsRoutes, registerClientRoute, rotateSecretRoute } from "./routes/clients/clients.ts";
+import { keyRoutes } from "./routes/clients/keys.ts";
+import { resetSecretRoute } from "./routes/clients/reset-secret.ts";
+import { backupRoute } from "./routes/cluster/backup.ts";
+import { clusterEventsRoute } from "./routes/cluster/events.ts";
+import {
+  addNodeRoute,
+  drainNodeRoutes,
+  moveLeadershipRoute,
+  raiseLevelRoute,
+  removeNodeRoute,
+} from "./routes/cluster/nodes.ts";
+import { clusterStatusRoute, clusterTrafficRoute } from "./routes/cluster/status.ts";
+import { heldFilesRoute, unsafeFilesRoute } from "./routes/cluster/unsafe-files.ts";
+import { whatIfRoute } from "./routes/cluster/what-if.ts";
+import { batchChangesRoute } from "./routes/files/batch-changes.ts";
+import { copyRoute } from "./routes/files/copy.ts";
+import { depositRoute } from "./routes/files/deposit.ts";
+import { depositArchiveRoute } from "./routes/files/deposit-archive.ts";
+import { publicationRoutes } from "./routes/files/publications.ts";
+import { editRoute, listRoute, recordRoute } from "./routes/files/records.ts";
+import { removeRoute } from "./routes/files/remove.ts";
+import { retrieveRoutes } from "./routes/files/retrieve.ts";
+import { retrieveArchiveRoutes } from "./routes/files/retrieve-archive.ts";
+import { rulesRoutes } from "./routes/files/rules.ts";
+import { uploadRoutes } from "./routes/files/uploads.ts";
+import { usageRoute } from "./routes/files/usage.ts";
+import { versionRoutes } from "./routes/files/versions.ts";
+import { apiDocsRoutes } from "./routes/system/api-docs.ts";
+import { consoleRoutes } from "./routes/system/console.ts";
+import { metricsRoute } from "./routes/system/metrics.ts";
+import { livezRoute, readyzRoute } from "./routes/system/probes.ts";
+import { problemPageRoutes } from "./routes/system/problem-pages.ts";
+import { withUnmodifiedSince } from "./unmodified-since.ts";
+
+const tagOfFile = ({ blob }: FileRecord) => fileTag(blob.sha256);
+
+/** What the routes share. */
+interface RoutesOptions {
+  readonly streams: EventStreams;
+  readonly largeRequests: RequestQueue;
+  readonly authenticator: Pick<Authenticator, "authenticate">;
+}
+
+/** Every route of the API, the busiest first, as they are tried in this order. */
+export function apiRoutes(
+  options: ApiOptions & PageOptions,
+  metrics: HttpMetrics,
+  { streams, largeRequests, authenticator }: RoutesOptions,
+): readonly Route[] {
+  const { config, limits, clock } = options;
+  // Operators are authenticated, and may register any number of clients.
+  const perMinute = config.registration === "admin" ? Number.POSITIVE_INFINITY : limits.registrationsPerMinute;
+  const registrations = new AttemptLimit({ description: "registrations", perMinute, clock });
+  const routes: Route[] = [
+    ...retrieveRoutes(options, metrics),
+    withUnmodifiedSince(options, depositRoute(options, metrics), tagOfFile),
+    withUnmodifiedSince(options, removeRoute(options), tagOfFile),
+    recordRoute(options),
+    withUnmodifiedSince(options, editRoute(options), ({ version }) => recordTag(version)),
+    copyRoute(options),
+    listRoute(options, largeRequests),
+    usageRoute(options),
+    ...uploadRoutes(options, metrics),
+    depositArchiveRoute(options, metrics, largeRequests),
+    ...retrieveArchiveRoutes(options, metrics, largeRequests),
+    batchChangesRoute(options, largeRequests),
+    registerClientRoute(options, registrations),
+    clientAccountRoute(options),
+    ...clientsRoutes(options),
+    rotateSecretRoute(options),
+    ...keyRoutes(options),
+    ...publicationRoutes(options),
+    resetSecretRoute(options),
+    ...rulesRoutes(options),
+    ...versionRoutes(options),
+    clusterStatusRoute(options),
+    clusterEventsRoute(options, streams),
+    clusterTrafficRoute(options, largeRequests),
+    unsafeFilesRoute(options),
+    whatIfRoute(options),
+    addNodeRoute(options),
+    removeNodeRoute(options),
+    ...drainNodeRoutes(options),
+    heldFilesRoute(options),
+    moveLeadershipRoute(options),
+    raiseLevelRoute(options),
+    backupRoute(options),
+    livezRoute(options),
+    readyzRoute(options),
+    metricsRoute(options, authenticator),
+    ...problemPageRoutes,
+    ...consoleRoutes(options),
+  ];
+  let document: unknown;
+  routes.push(...apiDocsRoutes(() => (document ??= openApiDocument(routes)), largeRequests));
+  return routes;
+}

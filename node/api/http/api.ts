@@ -1,0 +1,53 @@
+import type { Server } from "node:http";
+import type { Express } from "express";
+import { DepositoError } from "../../base/errors.ts";
+import { ClientAccess } from "../admission/client-access.ts";
+import { HttpMetrics } from "../observability/http-metrics.ts";
+import { type ApiOptions, createAdmissionControl } from "../options.ts";
+import { createApiServer } from "../server/server.ts";
+import { apiRoutes } from "./api-routes.ts";
+import { Authenticator } from "./authenticator.ts";
+import { EventStreams } from "./event-streams.ts";
+import { httpProtocol } from "./http-protocol.ts";
+import { mountRoutes } from "./mount-routes.ts";
+import type { PageOptions } from "./pages/page-files.ts";
+import { ProblemHandler } from "./problems/problem-handler.ts";
+import type { Route } from "./route.ts";
+
+export interface Api {
+  readonly app: Express;
+  readonly routes: readonly Route[];
+  readonly server: Server;
+  /** Ends the event streams, which otherwise keep the server from closing. */
+  readonly closeStreams: () => void;
+}
+
+/**
+ * The door for clients and operators.
+ *
+ *   socket ─► node:http parser ─► Requests ─► Express router ─► authenticate ─► route ─► Depot
+ *               │ clientError       │ 403, 417, 429│ 404, 405        │ 401, 403     │ DepositoError
+ *               ▼                   ▼              ▼                 ▼              ▼
+ *            raw problem          ProblemHandler.answer: the one table of problems.ts
+ *
+ * The server does not listen yet. Close it with `server.close()`.
+ */
+export function createApi(options: ApiOptions & PageOptions): Api {
+  const metrics = options.httpMetrics ?? new HttpMetrics(options.metrics);
+  const problems = new ProblemHandler(options);
+  const admission = options.admission ?? createAdmissionControl(options);
+  const streams = new EventStreams(options.limits.eventStreams);
+  const authenticator = new Authenticator(options);
+  const routes = apiRoutes(options, metrics, { streams, largeRequests: admission.largeRequests, authenticator });
+  const app = mountRoutes(routes, {
+    clock: options.clock,
+    authenticator,
+    access: new ClientAccess({ ...options, admission }),
+    problems,
+    throttle: admission.transfers,
+  });
+  const noRoute = () => new DepositoError("no-such-route", "there is no such route");
+  const protocol = httpProtocol({ ...options, app, authenticator, problems, noRoute });
+  const server = createApiServer({ ...options, app, protocol, admission, httpMetrics: metrics });
+  return { app, routes, server, closeStreams: () => streams.closeAll() };
+}

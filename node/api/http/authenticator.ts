@@ -1,0 +1,179 @@
+import { createHash, timingSafeEqual } from "node:crypto";
+import type { Socket } from "node:net";
+import type { Request, Response } from "express";
+import { DepositoError, hasCode } from "../../base/errors.ts";
+import { invariant } from "../../base/invariant.ts";
+import { deriveRotatedCredentials } from "../../service/access/derived-credentials.ts";
+import type { Grant } from "../../service/request/grant.ts";
+import type { Credentials, OptimisticGrant, Service } from "../../service/types.ts";
+import { AttemptLimit } from "../admission/attempt-limit.ts";
+import { hasDuplicateHeader } from "../admission/request-pipeline.ts";
+import { idempotencyKeyOf } from "../headers/idempotency-key.ts";
+import type { ApiOptions } from "../options.ts";
+import type { AuthRule } from "./route.ts";
+
+/** The sender of a request, as far as the route's rule requires it. */
+export type Caller =
+  | { readonly type: "anyone" }
+  | { readonly type: "client"; readonly grant: Grant }
+  | { readonly type: "operator" };
+
+type Authorization = ({ readonly type: "basic" } & Credentials) | { readonly type: "bearer"; readonly token: string };
+
+const basicChallenge = 'Basic realm="deposito", charset="UTF-8"';
+/** The same for the scripts of a page, in a scheme that no browser knows: it would show its own login dialog over the page. */
+const scriptChallenge = `X-${basicChallenge}`;
+const bearerChallenge = 'Bearer realm="deposito"';
+const challenges: Readonly<Record<AuthRule, readonly string[]>> = {
+  none: [],
+  client: [basicChallenge],
+  operator: [bearerChallenge],
+  either: [basicChallenge, bearerChallenge],
+};
+
+/**
+ * Authenticates clients (HTTP Basic, RFC 7617) and operators (Bearer, RFC 6750), once per request. Only wrong secrets count
+ * towards the limit of an address: a right one is always accepted.
+ */
+export class Authenticator {
+  readonly #depot: Pick<Service, "authenticate" | "authenticateOptimistically">;
+  readonly #adminTokenHashes: readonly Buffer[];
+  readonly #failures: AttemptLimit;
+  /** The last credentials of each connection, since most send the same ones with every request. */
+  readonly #lastByConnection = new WeakMap<Socket, { readonly field: string; readonly authorization: Authorization }>();
+
+  constructor({
+    service,
+    config: { adminToken, otherAdminToken = adminToken },
+    limits: { failedAuthenticationsPerMinute: perMinute },
+    clock,
+  }: Pick<ApiOptions, "config" | "limits" | "clock"> & {
+    readonly service: Pick<Service, "authenticate" | "authenticateOptimistically">;
+  }) {
+    this.#depot = service;
+    this.#adminTokenHashes = [adminToken, otherAdminToken].map(sha256);
+    this.#failures = new AttemptLimit({ description: "failed authentications", perMinute, clock });
+  }
+
+  /**
+   * `replacesSecret`: the former secret is also accepted with the `Idempotency-Key` that replaced it, because that answer may
+   * have been lost.
+   * @throws {DepositoError} `unauthenticated`, with `WWW-Authenticate`; `forbidden`: valid credentials of the wrong kind;
+   * `too-many-requests`: wrong ones again, from an address that sent too many; `no-quorum`.
+   */
+  async authenticate(request: Request, response: Response, rule: AuthRule, replacesSecret = false): Promise<Caller> {
+    if (rule === "none") return { type: "anyone" };
+    try {
+      const authorization = this.#authorizationOf(request);
+      const isOperator = authorization.type === "bearer";
+      if (isOperator) this.#verifyOperator(authorization.token);
+      const caller: Caller = isOperator
+        ? { type: "operator" }
+        : {
+            type: "client",
+            grant: await this.#authenticateClient(
+              authorization,
+              replacesSecret ? idempotencyKeyOf(request) : undefined,
+            ),
+          };
+      if (rule !== "either" && caller.type !== rule) throw wrongCallerType(rule, caller);
+      return caller;
+    } catch (error) {
+      throw await this.#handleFailure(error, request, response, rule);
+    }
+  }
+
+  /** For routes that begin before the credentials are confirmed. @throws {DepositoError} the same, also from `confirm`. */
+  async authenticateAhead(request: Request, response: Response): Promise<OptimisticGrant> {
+    try {
+      const authorization = this.#authorizationOf(request);
+      if (authorization.type === "bearer") {
+        this.#verifyOperator(authorization.token);
+        throw wrongCallerType("client", { type: "operator" });
+      }
+      const { grant, confirm } = await this.#depot.authenticateOptimistically(authorization);
+      const handleFailure = async (error: unknown) => {
+        throw await this.#handleFailure(error, request, response, "client");
+      };
+      return { grant, confirm: () => confirm().catch(handleFailure) };
+    } catch (error) {
+      throw await this.#handleFailure(error, request, response, "client");
+    }
+  }
+
+  /** `key`: of a request that may have replaced the secret before. */
+  async #authenticateClient(credentials: Credentials, key: string | undefined): Promise<Grant> {
+    try {
+      return await this.#depot.authenticate(credentials);
+    } catch (error) {
+      const next = hasCode(error, "unauthenticated") ? deriveRotatedCredentials(key, credentials) : undefined;
+      if (next === undefined) throw error;
+      return await this.#depot.authenticate(next);
+    }
+  }
+
+  /** Counts a failure against its address, sets the header fields that help, and returns the error to throw. */
+  async #handleFailure(error: unknown, request: Request, response: Response, rule: AuthRule): Promise<unknown> {
+    if (!hasCode(error, "unauthenticated")) return error;
+    await this.#failures.count(request, response);
+    const isScript = "x-requested-with" in request.headers;
+    response.setHeader(
+      "WWW-Authenticate",
+      challenges[rule].map((challenge) => (isScript && challenge === basicChallenge ? scriptChallenge : challenge)),
+    );
+    return error;
+  }
+
+  /** @throws {DepositoError} `unauthenticated`: the field is missing, repeated or malformed. */
+  #authorizationOf({ headers, rawHeaders, socket }: Request): Authorization {
+    const field = headers.authorization;
+    if (field === undefined) throw new DepositoError("unauthenticated", "no credentials were sent");
+    // `node:http` keeps the first of two fields, which may not be the one that was meant.
+    if (hasDuplicateHeader(rawHeaders, "authorization")) {
+      throw new DepositoError("unauthenticated", "the Authorization field was sent more than once");
+    }
+    const last = this.#lastByConnection.get(socket);
+    if (last?.field === field) return last.authorization;
+    const authorization = parseAuthorization(field);
+    this.#lastByConnection.set(socket, { field, authorization });
+    return authorization;
+  }
+
+  #verifyOperator(token: string): void {
+    const hash = sha256(token);
+    if (this.#adminTokenHashes.some((known) => timingSafeEqual(hash, known))) return;
+    throw new DepositoError("unauthenticated", "the Bearer token is not the operators'");
+  }
+}
+
+/** The client's credentials, as they came with an authenticated request. */
+export function credentialsOf({ headers }: Request): Credentials {
+  const authorization = parseAuthorization(headers.authorization ?? "");
+  invariant(authorization.type === "basic", () => "a client was authenticated with a token");
+  return authorization;
+}
+
+const basic = /^basic +([A-Za-z0-9+/]+={0,2})$/i;
+// RFC 6750 allows no spaces in it, but the configuration allows any phrase.
+const bearer = /^bearer +([\x21-\x7e][\x20-\x7e]*)$/i;
+
+/** @throws {DepositoError} `unauthenticated`: malformed. */
+function parseAuthorization(field: string): Authorization {
+  const token = bearer.exec(field)?.[1];
+  if (token !== undefined) return { type: "bearer", token };
+  const pair = Buffer.from(basic.exec(field)?.[1] ?? "", "base64").toString("utf8");
+  const colon = pair.indexOf(":");
+  if (colon === -1) {
+    throw new DepositoError("unauthenticated", "the Authorization field must be Basic (clientId:secret) or Bearer");
+  }
+  return { type: "basic", clientId: pair.slice(0, colon), secret: pair.slice(colon + 1) };
+}
+
+function wrongCallerType(rule: AuthRule, caller: Caller): DepositoError {
+  const owner = caller.type === "operator" ? "an operator" : "a client";
+  return new DepositoError("forbidden", `this route is for ${rule}s; the credentials are ${owner}'s`);
+}
+
+function sha256(text: string): Buffer {
+  return createHash("sha256").update(text).digest();
+}

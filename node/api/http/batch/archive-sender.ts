@@ -1,0 +1,212 @@
+import { sha256Keyword } from "../../../../client/tar/digests.ts";
+import { isFolder } from "../../../../client/tar/format.ts";
+import { DepositoError, hasCode } from "../../../base/errors.ts";
+import { unlessAborted } from "../../../base/flow/abort.ts";
+import type { FileName } from "../../../catalog/model/names.ts";
+import { modifiedAtOf } from "../../../catalog/model/record-updates.ts";
+import type { Grant } from "../../../service/request/grant.ts";
+import type { Retrieval } from "../../../service/types.ts";
+import type { Exchange } from "../../exchange.ts";
+import type { HttpMetrics } from "../../observability/http-metrics.ts";
+import type { ApiOptions } from "../../options.ts";
+import { disconnectIdle, securityHeaders, startResponse } from "../../response.ts";
+import type { ArchiveEntryInfo, ArchiveWriter } from "./archive-writer.ts";
+import { entryName } from "./entry-names.ts";
+
+/** Files up to this size are read before their turn, so many at a time. */
+const maxSmallFileBytes = 64 * 1024;
+const maxReadAhead = 32;
+/** What may be in memory of one archive. */
+export const senderMemoryBytes = 2 * maxReadAhead * maxSmallFileBytes;
+/** What is sent at once. */
+const flushBytes = 64 * 1024;
+const defaultMode = "0644";
+
+export interface ArchiveResponse {
+  readonly names: AsyncIterable<FileName>;
+  /** What their names have before them in the archive is left out. */
+  readonly prefixLength: number;
+  readonly writer: ArchiveWriter;
+  readonly headers: Readonly<Record<string, string>>;
+  /** Whether its reader looks for each file: digests are in it, and what cannot be read is left out. */
+  readonly isChecked: boolean;
+}
+
+/** A file, with its bytes where they are few. */
+interface PrefetchedFile {
+  readonly retrieval: Retrieval;
+  readonly content: Uint8Array | undefined;
+}
+
+/**
+ * Sends files as one archive. What fails before the first byte is answered as a problem; later the archive ends with what no
+ * program takes for its end, and the connection breaks.
+ */
+export class ArchiveSender {
+  readonly #options: ApiOptions;
+  readonly #exchange: Exchange;
+  readonly #grant: Grant;
+  readonly #archive: ArchiveResponse;
+  readonly #disconnect = new AbortController();
+  #buffered: Uint8Array[] = [];
+  #bufferedBytes = 0;
+  #sentBytes = 0;
+
+  constructor(options: ApiOptions, exchange: Exchange, grant: Grant, archive: ArchiveResponse) {
+    this.#options = options;
+    this.#exchange = exchange;
+    this.#grant = grant;
+    this.#archive = archive;
+  }
+
+  /** @throws {DepositoError} why nothing was sent */
+  async send(metrics: HttpMetrics): Promise<void> {
+    const { response } = this.#exchange;
+    const onClose = () => this.#disconnect.abort();
+    response.once("close", onClose);
+    const stopWatch = response.locals.access?.watch();
+    try {
+      for await (const file of this.#files()) await this.#sendFile(file);
+      for (const piece of this.#archive.writer.finish()) await this.#push(piece);
+      await this.#flush();
+      response.end();
+    } catch (error) {
+      if (this.#disconnect.signal.aborted) return;
+      if (response.headersSent) response.write(truncationMarker);
+      throw error;
+    } finally {
+      stopWatch?.();
+      response.off("close", onClose);
+      metrics.countFileBytes("out", this.#sentBytes);
+    }
+  }
+
+  /** In their order; small ones are read while those before them are sent. */
+  async *#files(): AsyncGenerator<PrefetchedFile, void, undefined> {
+    const readAhead: Promise<PrefetchedFile | undefined>[] = [];
+    for await (const name of this.#archive.names) {
+      const reading = this.#read(name);
+      reading.catch(() => undefined); // its turn comes
+      readAhead.push(reading);
+      if (readAhead.length < maxReadAhead) continue;
+      const file = await readAhead.shift();
+      if (file !== undefined) yield file;
+    }
+    for (const reading of readAhead) {
+      const file = await reading;
+      if (file !== undefined) yield file;
+    }
+  }
+
+  async #read(name: FileName): Promise<PrefetchedFile | undefined> {
+    for (let attempt = 0; ; attempt++) {
+      try {
+        const retrieval = await this.#options.service.retrieve(this.#grant, name);
+        const { sizeBytes } = retrieval.record.blob;
+        return {
+          retrieval,
+          content: sizeBytes <= maxSmallFileBytes ? await this.#readAll(retrieval, sizeBytes) : undefined,
+        };
+      } catch (error) {
+        if (hasCode(error, "file-not-found")) return undefined; // removed since its name was read
+        // It may have been replaced since its record was read.
+        if (hasCode(error, "not-enough-nodes") && attempt === 0) continue;
+        if (this.#archive.isChecked && error instanceof DepositoError) return undefined;
+        throw withName(error, name);
+      }
+    }
+  }
+
+  async #readAll(retrieval: Retrieval, sizeBytes: number): Promise<Uint8Array> {
+    const range = { start: 0, end: sizeBytes };
+    const cached = sizeBytes === 0 ? new Uint8Array() : retrieval.readCached(range);
+    if (cached !== undefined) return cached;
+    const content = Buffer.allocUnsafe(sizeBytes);
+    let offset = 0;
+    for await (const chunk of retrieval.read(range, this.#disconnect.signal)) {
+      content.set(chunk, offset); // the next one may use the same memory
+      offset += chunk.length;
+    }
+    return content;
+  }
+
+  async #sendFile({ retrieval, content }: PrefetchedFile): Promise<void> {
+    const { writer } = this.#archive;
+    const info = this.#entryInfoOf(retrieval);
+    await this.#push(writer.startEntry(info, content));
+    if (content === undefined) {
+      const range = { start: 0, end: info.sizeBytes };
+      for await (const chunk of retrieval.read(range, this.#disconnect.signal)) {
+        await this.#exchange.throttle.next();
+        for (const piece of writer.encodeChunk(chunk)) await this.#push(piece);
+        await this.#flush(); // the next chunk may use the same memory
+      }
+    } else for (const piece of writer.encodeChunk(content)) await this.#push(piece);
+    await this.#push(writer.endEntry());
+  }
+
+  #entryInfoOf({ record }: Retrieval): ArchiveEntryInfo {
+    const { name, blob, attributes = {} } = record;
+    const { sourceModifiedAt: sourceTime, sourceMode = defaultMode } = attributes;
+    // Of a time of this cluster the fraction is of no use, and would need a record of its own.
+    const modifiedMs =
+      sourceTime === undefined ? Math.floor(modifiedAtOf(record) / 1000) * 1000 : Date.parse(sourceTime);
+    const { prefixLength, isChecked } = this.#archive;
+    const { sizeBytes } = blob;
+    return {
+      name: isChecked ? name.slice(prefixLength) : entryName(name.slice(prefixLength), sizeBytes),
+      sizeBytes,
+      modifiedMs,
+      mode: modeOf(sourceMode, isFolder({ name, sizeBytes })),
+      records: new Map(isChecked ? [[sha256Keyword, blob.sha256]] : []),
+    };
+  }
+
+  async #push(bytes: Uint8Array): Promise<void> {
+    if (bytes.length === 0) return;
+    this.#buffered.push(bytes);
+    this.#bufferedBytes += bytes.length;
+    if (this.#bufferedBytes >= flushBytes) await this.#flush();
+  }
+
+  /** Resolves when the system has taken all. */
+  async #flush(): Promise<void> {
+    const { response } = this.#exchange;
+    const bytes = Buffer.concat(this.#buffered);
+    this.#buffered = [];
+    this.#bufferedBytes = 0;
+    this.#disconnect.signal.throwIfAborted();
+    if (!response.headersSent) {
+      const headers = { "Cache-Control": "no-store", "X-Accel-Buffering": "no", ...this.#archive.headers };
+      startResponse(response, 200, { ...securityHeaders, ...headers });
+    }
+    if (bytes.length === 0) return;
+    this.#sentBytes += bytes.length;
+    const cancelTimeout = disconnectIdle(response, this.#options.limits.downloadIdleMs);
+    try {
+      await unlessAborted(
+        this.#disconnect.signal,
+        new Promise<void>((resolve) => response.write(bytes, () => resolve())),
+      );
+    } finally {
+      cancelTimeout();
+    }
+  }
+}
+
+/** Where an answer without a length ends, programs of HTTP/1.0 see its end. No tar header has this checksum, and no zip file this end. */
+const truncationMarker = Buffer.alloc(512, "This archive is not complete. ");
+
+/**
+ * Permissions only: any key that adds files can set `sourceMode`, and root would unpack a setuid bit as root's.
+ * A folder can be entered by everyone who may read it, and filled by its owner.
+ */
+function modeOf(sourceMode: string, isDirectory: boolean): number {
+  const mode = Number.parseInt(sourceMode, 8) & 0o777;
+  return isDirectory ? mode | 0o700 | ((mode & 0o044) >> 2) : mode;
+}
+
+function withName(error: unknown, name: FileName): unknown {
+  if (!(error instanceof DepositoError)) return error;
+  return new DepositoError(error.code, `${name}: ${error.message}`, { cause: error });
+}

@@ -1,0 +1,21 @@
+import type { BatchContext } from "../../../service/batch/types.ts";
+import { BatchIdempotency } from "../../../service/request/batch-idempotency.ts";
+import type { Grant } from "../../../service/request/grant.ts";
+import type { Exchange } from "../../exchange.ts";
+import { idempotencyKeyOf } from "../../headers/idempotency-key.ts";
+import { connectionStateOf } from "../../request-context.ts";
+
+/**
+ * What all changes of a request have in common. `fingerprint`: what makes another request of it, where its files do not.
+ * @throws {DepositoError} `invalid-header`
+ */
+export function batchContextOf(
+  { request, response, target }: Exchange,
+  grant: Grant,
+  fingerprint?: unknown,
+): BatchContext {
+  const key = [target.path, idempotencyKeyOf(request) ?? response.locals.requestId, JSON.stringify(fingerprint)].join(
+    " ",
+  );
+  return { ...connectionStateOf(response), grant, idempotency: new BatchIdempotency({ grant, key }) };
+}

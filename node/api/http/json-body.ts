@@ -1,0 +1,95 @@
+import type { z } from "zod";
+import { DepositoError } from "../../base/errors.ts";
+import type { Exchange } from "../exchange.ts";
+import { declaredDigests } from "../headers/repr-digest.ts";
+import { UploadBody } from "../transfer/upload-body.ts";
+import { describeIssues, plainMessages } from "./validation.ts";
+
+const defaultMaxBytes = 64 * 1024;
+const utf8 = new TextDecoder("utf-8", { fatal: true });
+
+/** The problems of routes that read a JSON body. */
+export const bodyProblems = ["invalid-body", "unsupported-media-type", "upload-timeout"] as const;
+
+/** A required body, for the OpenAPI document. */
+export function jsonBody(schema: z.ZodType) {
+  return { required: true, content: { "application/json": { schema } } };
+}
+
+/** How a route reads its JSON body. */
+interface JsonBodyOptions {
+  /** The time limit for the whole body, so that a slow client cannot keep its place for ever. */
+  readonly uploadIdleMs: number;
+  /** Whether a missing body counts as `{}`. */
+  readonly isOptional?: boolean;
+  /** Left out: 64 KiB. */
+  readonly maxBytes?: number;
+}
+
+/**
+ * Reads and validates a JSON body.
+ * @throws {DepositoError} `unsupported-media-type`; `invalid-body`: too long, not JSON, or the member that the detail names;
+ * `upload-timeout`, `upload-aborted`.
+ */
+export async function readJson<T>(exchange: Exchange, schema: z.ZodType<T>, options: JsonBodyOptions): Promise<T> {
+  const { request } = exchange;
+  const hasBody =
+    request.headers["transfer-encoding"] !== undefined || Number(request.headers["content-length"] ?? 0) > 0;
+  if (!hasBody && options.isOptional === true) return validate(schema, {});
+  if (!hasBody) throw new DepositoError("invalid-body", "a JSON object is expected, but there is no body");
+  if (!request.is(["application/json", "application/merge-patch+json"])) {
+    throw new DepositoError("unsupported-media-type", "the body must be sent as Content-Type: application/json");
+  }
+  refuseContentCoding(exchange);
+  return validate(schema, parse(await readWithDeadline(exchange, options)));
+}
+
+/** @throws {DepositoError} `unsupported-media-type`, because bodies are never decoded. */
+export function refuseContentCoding({ request }: Exchange): void {
+  const coding = request.headers["content-encoding"];
+  if (coding === undefined || coding.toLowerCase() === "identity") return;
+  throw new DepositoError("unsupported-media-type", "Content-Encoding is not supported: send the bytes as they are");
+}
+
+async function readWithDeadline(
+  exchange: Exchange,
+  { uploadIdleMs: idleMs, maxBytes = defaultMaxBytes }: JsonBodyOptions,
+): Promise<Buffer> {
+  const timeout = Promise.withResolvers<never>();
+  const cancel = exchange.clock.after(idleMs, () =>
+    timeout.reject(new DepositoError("upload-timeout", `the JSON body did not arrive within ${idleMs} ms`)),
+  );
+  try {
+    return await Promise.race([readAll(exchange, idleMs, maxBytes), timeout.promise]);
+  } finally {
+    cancel();
+  }
+}
+
+async function readAll({ request, response, clock }: Exchange, idleMs: number, maxBytes: number): Promise<Buffer> {
+  const tooLarge = (): DepositoError =>
+    new DepositoError("invalid-body", `a JSON body may have ${maxBytes} bytes at most here`);
+  if (Number(request.headers["content-length"] ?? 0) > maxBytes) throw tooLarge();
+  const chunks: Uint8Array[] = [];
+  const { access } = response.locals;
+  const digests = declaredDigests(request.headers);
+  const body = new UploadBody({ request, response, limit: { maxBytes, tooLarge }, idleMs, clock, access, digests });
+  for await (const chunk of body) {
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+function parse(bytes: Buffer): unknown {
+  try {
+    return JSON.parse(utf8.decode(bytes));
+  } catch (cause) {
+    throw new DepositoError("invalid-body", "the body is not JSON in UTF-8", { cause });
+  }
+}
+
+function validate<T>(schema: z.ZodType<T>, value: unknown): T {
+  const result = schema.safeParse(value, plainMessages);
+  if (result.success) return result.data;
+  throw new DepositoError("invalid-body", describeIssues(result.error), { cause: result.error });
+}

@@ -1,0 +1,48 @@
+import type { FileRecordJson } from "../../../../client/wire.ts";
+import { lockedUntil } from "../../../catalog/model/locks.ts";
+import { fileTag } from "../../../catalog/model/preconditions.ts";
+import type { FileRecord } from "../../../catalog/model/types.ts";
+import type { FileHealth } from "../../../service/health/types.ts";
+import type { Service } from "../../../service/types.ts";
+import { metadataJson } from "../../headers/file-metadata.ts";
+import { isoTime } from "../../iso-time.ts";
+
+/** A record as clients see it, with its present state and holders. */
+export function recordJson(service: Pick<Service, "health">, record: FileRecord): FileRecordJson {
+  return {
+    name: record.name,
+    size: record.blob.sizeBytes,
+    sha256: record.blob.sha256,
+    ...metadataJson(record),
+    ...lockJson(record),
+    version: record.version,
+    etag: fileTag(record.blob.sha256),
+    createdAt: isoTime(record.createdAt),
+    updatedAt: isoTime(record.updatedAt),
+    ...(record.modifiedAt === undefined ? {} : { modifiedAt: isoTime(record.modifiedAt) }),
+    ...healthJson(service.health(record)),
+  };
+}
+
+/** How long nobody can end the bytes. */
+export function lockJson(record: Pick<FileRecord, "attributes">): Pick<FileRecordJson, "lockedUntil"> {
+  const until = lockedUntil(record);
+  return until === 0 ? {} : { lockedUntil: Number.isFinite(until) ? isoTime(until) : null };
+}
+
+/** The fields of a record about its state. */
+export function healthJson({
+  state,
+  remedy,
+  placement,
+}: FileHealth): Pick<FileRecordJson, "state" | "remedy" | "placement"> {
+  return {
+    state,
+    ...(remedy === undefined ? {} : { remedy }),
+    placement: placement.map(({ node, state: replicaState, verifiedAt }) => ({
+      node,
+      state: replicaState,
+      ...(verifiedAt === undefined ? {} : { verifiedAt: isoTime(verifiedAt) }),
+    })),
+  };
+}

@@ -1,0 +1,97 @@
+import type { FileRecord } from "../../../catalog/model/types.ts";
+import { asListed, type ListedFile } from "../../../catalog/tables/listed-file.ts";
+import type { HealthView } from "../../../service/health/types.ts";
+import { createEscaping, DocumentWriter } from "../../document-writer.ts";
+import { attributesJson } from "../../headers/file-metadata.ts";
+import { healthJson, lockJson } from "./record-json.ts";
+
+/** The size of a usual record with three replicas, or more. */
+const typicalRecordBytes = 640;
+const jsonEscaping = createEscaping(/[^\0-\x1f"\\]/, (text) => JSON.stringify(text).slice(1, -1));
+
+const json = (text: string): Buffer => Buffer.from(text);
+const prefixes = {
+  name: json('{"name":"'),
+  size: json('","size":'),
+  sha256: json(',"sha256":"'),
+  contentType: json('","contentType":"'),
+  replicas: json('","replicas":'),
+  version: json(',"version":'),
+  etag: json(',"etag":"\\"'),
+  createdAt: json('\\"","createdAt":"'),
+  updatedAt: json('","updatedAt":"'),
+  modifiedAt: json('","modifiedAt":"'),
+  health: json('",'),
+};
+const comma = json(",");
+
+/**
+ * `{"records":[…], …rest}`, with each record as in `recordJson`. For speed, the fields of a listed file are copied from
+ * its row without being decoded, and equal standings are formatted once.
+ */
+export function serializeRecordList(records: readonly FileRecord[], healthView: HealthView, rest: object): Buffer {
+  const writer = new DocumentWriter(typicalRecordBytes * records.length + 4096, jsonEscaping);
+  const healthCache = new HealthJsonCache(healthView);
+  writer.raw(json('{"records":['));
+  for (const [index, record] of records.entries()) {
+    if (index > 0) writer.raw(comma);
+    writeFile(writer, asListed(record), healthCache);
+  }
+  writer.raw(json(`],${JSON.stringify(rest).slice(1)}`));
+  return writer.written;
+}
+
+function writeFile(writer: DocumentWriter, file: ListedFile, healthCache: HealthJsonCache): void {
+  const sha256 = file.rawSha256;
+  writer.raw(prefixes.name);
+  writer.text(file.rawName);
+  writer.raw(prefixes.size);
+  writer.integer(file.sizeBytes);
+  writer.raw(prefixes.sha256);
+  writer.hex(sha256);
+  writer.raw(prefixes.contentType);
+  writer.text(file.rawContentType);
+  writer.raw(prefixes.replicas);
+  writer.integer(file.replicas);
+  if (file.hasRecordAttributes)
+    writer.raw(json(`,${JSON.stringify({ ...attributesJson(file), ...lockJson(file) }).slice(1, -1)}`));
+  writer.raw(prefixes.version);
+  writer.integer(file.version);
+  writer.raw(prefixes.etag);
+  writer.hex(sha256);
+  writer.raw(prefixes.createdAt);
+  writer.time(file.createdAt);
+  writer.raw(prefixes.updatedAt);
+  writer.time(file.updatedAt);
+  const { modifiedAt } = file;
+  if (modifiedAt !== undefined) {
+    writer.raw(prefixes.modifiedAt);
+    writer.time(modifiedAt);
+  }
+  writer.raw(prefixes.health);
+  writer.raw(healthCache.of(file));
+}
+
+/** The standings of files, formatted as the end of their records. */
+class HealthJsonCache {
+  readonly #healthView: HealthView;
+  readonly #byRounds = new Map<number, Map<string, Buffer>>();
+
+  constructor(healthView: HealthView) {
+    this.#healthView = healthView;
+  }
+
+  of(file: ListedFile): Buffer {
+    const { bytes, from } = file.rawBlobId;
+    const rounds = this.#healthView.scrubGroupOf(bytes, from, file.createdAt);
+    let byPlacement = this.#byRounds.get(rounds);
+    if (byPlacement === undefined) this.#byRounds.set(rounds, (byPlacement = new Map<string, Buffer>()));
+    const { placementKey } = file;
+    let text = byPlacement.get(placementKey);
+    if (text === undefined) {
+      text = json(JSON.stringify(healthJson(this.#healthView.of(file))).slice(1));
+      byPlacement.set(placementKey, text);
+    }
+    return text;
+  }
+}

@@ -1,0 +1,112 @@
+import express from "express";
+import { DepositoError } from "../../base/errors.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { ClientAccess } from "../admission/client-access.ts";
+import type { EventLoopThrottle } from "../admission/event-loop-throttle.ts";
+import type { ApiResponse, Exchange } from "../exchange.ts";
+import { conditionHeaders } from "../headers/conditions.ts";
+import type { ApiOptions } from "../options.ts";
+import { requestTarget } from "../request-target.ts";
+import { sendEmpty } from "../response.ts";
+import type { Authenticator } from "./authenticator.ts";
+import type { ProblemHandler } from "./problems/problem-handler.ts";
+import { type Route, refusesConditions } from "./route.ts";
+import { noQuery, readQuery } from "./validation.ts";
+
+/** The dependencies of the mounted routes. */
+export interface MountOptions {
+  readonly clock: ApiOptions["clock"];
+  readonly authenticator: Pick<Authenticator, "authenticate" | "authenticateAhead">;
+  readonly access: ClientAccess;
+  readonly problems: ProblemHandler;
+  readonly throttle: EventLoopThrottle;
+}
+
+/** Mounts the routes; other requests are answered 405 with `Allow`, or 404. */
+export function mountRoutes(routes: readonly Route[], options: MountOptions): express.Express {
+  const { clock, problems, throttle } = options;
+  const app = express();
+  app.enable("case sensitive routing").enable("strict routing");
+  for (const [path, pathRoutes] of Map.groupBy(routes, (route) => route.path)) {
+    const mount = app.route(expressPath(path));
+    const exchangeOf = (request: express.Request, response: ApiResponse): Exchange => {
+      response.locals.route = path;
+      return { request, response, target: requestTarget(request.url), clock, throttle };
+    };
+    for (const route of pathRoutes)
+      mount[route.method]((request: express.Request, response: ApiResponse) =>
+        handle(route, options, exchangeOf(request, response)),
+      );
+    const allow = allowedMethods(pathRoutes);
+    mount.all((request: express.Request, response: ApiResponse) => refuseMethod(allow, exchangeOf(request, response)));
+  }
+  app.use((error: unknown, request: express.Request, response: ApiResponse, _next: express.NextFunction) =>
+    problems.respond(error, request, response),
+  );
+  return app;
+}
+
+async function handle(route: Route, { authenticator, access, clock }: MountOptions, exchange: Exchange): Promise<void> {
+  const { request, response } = exchange;
+  // A client's other changes bring bytes, or pass the read barrier, which takes longer.
+  const isFast = route.auth === "client" ? route.method === "delete" : route.method !== "get";
+  if (isFast) await waitForCloseEvents(clock);
+  if (response.destroyed) return;
+  if (route.path.startsWith("/v1/") && route.doc.request?.query === undefined) readQuery(exchange, noQuery);
+  if (refusesConditions(route)) refuseConditions(request);
+  if (route.auth === "none") return route.handle(exchange);
+  const reauthenticate = () => authenticator.authenticate(request, response, "client");
+  if ("handleAhead" in route) {
+    const { grant, confirm } = await authenticator.authenticateAhead(request, response);
+    access.admit(grant, response, reauthenticate);
+    return route.handleAhead(exchange, { grant, confirm: () => confirm().then(() => access.throttleAfterBarrier()) });
+  }
+  const caller = await authenticator.authenticate(request, response, route.auth, "replacesSecret" in route);
+  if (caller.type === "operator") response.locals.requester = { operator: true };
+  await access.throttleAfterBarrier();
+  // The client has left, perhaps long ago if this node was paused, and may have asked another node: a change would come
+  // too late.
+  if (response.destroyed) return;
+  const grant = caller.type === "client" ? caller.grant : undefined;
+  if (grant !== undefined) access.admit(grant, response, reauthenticate);
+  if (route.auth !== "client") return route.handle(exchange, grant);
+  invariant(grant !== undefined, () => `${route.path} was opened to ${caller.type}`);
+  return route.handle(exchange, grant);
+}
+
+/** A condition that is passed over would protect nothing. @throws {DepositoError} `invalid-header` */
+function refuseConditions({ headers }: express.Request): void {
+  const field = conditionHeaders.find((name) => headers[name] !== undefined);
+  if (field !== undefined)
+    throw new DepositoError("invalid-header", `${field} cannot be decided for this request: leave it out`);
+}
+
+/**
+ * After a pause the process sees the request first, and only in the next turn of the event loop that its client has
+ * left, perhaps long ago. The change may have been made through another node since, and undone.
+ */
+async function waitForCloseEvents(clock: ApiOptions["clock"]): Promise<void> {
+  for (let ticks = 0; ticks < 2; ticks++) await new Promise<void>((resolve) => clock.defer(resolve));
+}
+
+function refuseMethod(allow: string, exchange: Exchange): void {
+  if (exchange.request.method === "OPTIONS") return sendEmpty(exchange, 204, { Allow: allow });
+  exchange.response.setHeader("Allow", allow);
+  throw new DepositoError("method-not-allowed", `this route knows ${allow}`);
+}
+
+function allowedMethods(pathRoutes: readonly Route[]): string {
+  const methods = new Set(
+    pathRoutes.flatMap(({ method }) => (method === "get" ? ["GET", "HEAD"] : [method.toUpperCase()])),
+  );
+  return [...methods, "OPTIONS"].join(", ");
+}
+
+/**
+ * A `{name}` at the end becomes a prefix without a capturing group, so that Express neither decodes nor splits it; other
+ * parameters become Express's own.
+ */
+function expressPath(path: string): string | RegExp {
+  if (path.endsWith("/{name}")) return new RegExp(`^${path.slice(0, -"{name}".length)}`);
+  return path.replaceAll(/\{(\w+)\}/g, ":$1");
+}

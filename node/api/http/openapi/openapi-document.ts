@@ -1,0 +1,151 @@
+import { OpenAPIRegistry, OpenApiGeneratorV31, type ResponseConfig } from "@asteasolutions/zod-to-openapi";
+import { z } from "zod";
+import { problemDocument } from "../../../../client/wire.ts";
+import { invariant } from "../../../base/invariant.ts";
+import { bodyProblems } from "../json-body.ts";
+import { problemMediaType } from "../problems/problem-document.ts";
+import { type ProblemCode, problems } from "../problems/problems.ts";
+import { type AuthRule, type Route, refusesConditions } from "../route.ts";
+import { operationNames } from "./operation-names.ts";
+
+type Document = ReturnType<OpenApiGeneratorV31["generateDocument"]>;
+
+/** The problems of any request, and those of each authentication rule. */
+const commonProblems: readonly ProblemCode[] = [
+  "invalid-request",
+  "no-such-route",
+  "method-not-allowed",
+  "headers-too-large",
+  "expectation-failed",
+  "too-many-requests",
+  "internal-error",
+];
+const problemsByAuthRule: Readonly<Record<AuthRule, readonly ProblemCode[]>> = {
+  none: [],
+  client: ["unauthenticated", "forbidden", "no-quorum"],
+  operator: ["unauthenticated", "forbidden", "no-quorum"],
+  either: ["unauthenticated", "no-quorum"],
+};
+const security: Readonly<Record<AuthRule, Record<string, string[]>[]>> = {
+  none: [],
+  client: [{ client: [] }],
+  operator: [{ operator: [] }],
+  either: [{ client: [] }, { operator: [] }],
+};
+
+/** The sections of the document, each with the beginnings of its paths. */
+const sections = [
+  { name: "Files", pathPrefix: "/v1/files", description: "The bytes that clients deposit, by name." },
+  { name: "Records", pathPrefix: "/v1/records", description: "What the cluster knows of a file." },
+  {
+    name: "Uploads",
+    pathPrefix: "/v1/uploads",
+    description: "Large files in parts, by the tus protocol 1.0 (tus.io).",
+  },
+  { name: "Clients", pathPrefix: "/v1/clients", description: "Who deposits, and with which secret." },
+  {
+    name: "Cluster",
+    pathPrefix: "/v1/cluster",
+    description: "The nodes, how they are, and what operators do with them.",
+  },
+  { name: "Node", pathPrefix: "/", description: "What one node tells of itself, and its pages." },
+] as const;
+
+/** The OpenAPI 3.1 document of the routes. */
+export function openApiDocument(routes: readonly Route[]): Document {
+  const registry = new OpenAPIRegistry();
+  registry.registerComponent("securitySchemes", "client", {
+    type: "http",
+    scheme: "basic",
+    description: "clientId:secret",
+  });
+  registry.registerComponent("securitySchemes", "operator", {
+    type: "http",
+    scheme: "bearer",
+    description: "The admin token",
+  });
+  for (const route of routes) {
+    const { method, path, auth, doc } = route;
+    const codes = [...(doc.problems ?? []), ...impliedProblems(route), ...problemsByAuthRule[auth], ...commonProblems];
+    registry.registerPath({
+      method,
+      path,
+      summary: doc.summary,
+      tags: sections
+        .filter(({ pathPrefix }) => path.startsWith(pathPrefix))
+        .slice(0, 1)
+        .map(({ name }) => name),
+      operationId: operationId(method, path),
+      security: security[auth],
+      ...(doc.request && { request: doc.request }),
+      responses: {
+        ...problemResponses(codes, method === "head" ? undefined : { [problemMediaType]: { schema: problemDocument } }),
+        ...doc.responses,
+      },
+    });
+  }
+  const document = new OpenApiGeneratorV31(registry.definitions).generateDocument({
+    openapi: "3.1.0",
+    info: {
+      title: "deposito",
+      version: "1",
+      description: "Deposit files with as many replicas as you want, and get back exactly those bytes from any node.",
+    },
+    tags: sections.map(({ name, description }) => ({ name, description })),
+  });
+  return JSON.parse(JSON.stringify(document, dropUnicodePatterns)) as Document;
+}
+
+/**
+ * Leaves out the patterns that need the flag `u`. The generator writes `/…$/u` as `…$/u`, which nothing matches, and
+ * the regular expressions of Python and others do not know `\p{…}`.
+ */
+function dropUnicodePatterns(key: string, value: unknown): unknown {
+  return key === "pattern" && typeof value === "string" && value.endsWith("$/u") ? undefined : value;
+}
+
+function impliedProblems(route: Route): readonly ProblemCode[] {
+  const { path, doc } = route;
+  const hasJson = doc.request?.body?.content["application/json"] !== undefined;
+  return [
+    ...(path.startsWith("/v1/") ? (["invalid-query"] as const) : []),
+    ...(refusesConditions(route) ? (["invalid-header"] as const) : []),
+    ...(hasJson ? bodyProblems : []),
+  ];
+}
+
+/** One response for each status; problems that share one are listed together. */
+function problemResponses(
+  codes: readonly ProblemCode[],
+  content: ResponseConfig["content"],
+): Record<string, ResponseConfig> {
+  const byStatus = Map.groupBy(new Set(codes), (code) => String(problems[code].status));
+  return Object.fromEntries(
+    Array.from(byStatus, ([status, codesOfStatus]): [string, ResponseConfig] => [
+      status,
+      {
+        description: codesOfStatus
+          .map((code) => `\`${code}\`: ${problems[code].title}. ${problems[code].remedy}`)
+          .join("\n\n"),
+        headers: responseHeaders(codesOfStatus),
+        ...(content && { content }),
+      },
+    ]),
+  );
+}
+
+function responseHeaders(codes: readonly ProblemCode[]): z.ZodObject {
+  const header = (description: string): z.ZodType => z.string().meta({ description });
+  const isRetried = (code: ProblemCode) => problems[code].retryAfterSeconds !== undefined;
+  const retryAfter = codes.every(isRetried) ? header("Seconds") : header("Seconds").optional();
+  return z.object({
+    "X-Request-Id": header("The client's own, if it sent one, else a new one"),
+    ...(codes.some(isRetried) ? { "Retry-After": retryAfter } : {}),
+  });
+}
+
+function operationId(method: string, path: string): string {
+  const name = operationNames[`${method} ${path}`];
+  invariant(name !== undefined, () => `${method} ${path} has no name`);
+  return name;
+}

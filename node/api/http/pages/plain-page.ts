@@ -1,0 +1,52 @@
+import { createHash } from "node:crypto";
+import helmet from "helmet";
+import type { Exchange } from "../../exchange.ts";
+import { sendCompressed } from "../../response.ts";
+import { pageStyle } from "./page-style.ts";
+
+/** A self-contained page, without scripts; `body` is HTML, `title` text. */
+export function plainPage(title: string, body: string): string {
+  return pageLayout(title, `<main class="words"><h1>${escapeHtml(title)}</h1>${body}</main>`);
+}
+
+/** The same frame around the given `<main>`. */
+export function pageLayout(title: string, main: string): string {
+  return `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width">
+<title>${escapeHtml(title)} · deposito</title>
+<style>${pageStyle}</style>
+<header><a class="brand" href="/docs">${logo}deposito</a><nav aria-label="Pages"><a href="/docs">API</a><a href="/problems">Problems</a><a href="/console">Console</a></nav></header>
+${main}
+</html>
+`;
+}
+
+export function escapeHtml(text: string): string {
+  return text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;").replaceAll('"', "&quot;");
+}
+
+const logo =
+  '<svg viewBox="0 0 16 16" width="16" height="16" aria-hidden="true"><path fill="currentColor" d="M1 1h6v6H1zM9 1h6v6H9zM1 9h6v6H1z"/><path fill="none" stroke="currentColor" stroke-width="1.5" d="M9.75 9.75h4.5v4.5h-4.5z"/></svg>';
+
+// Header fields for pages of this origin, which may use only their own style.
+const setSecurityHeaders = helmet({
+  contentSecurityPolicy: {
+    useDefaults: false,
+    directives: {
+      defaultSrc: ["'none'"],
+      styleSrc: [`'sha256-${createHash("sha256").update(pageStyle).digest("base64")}'`],
+      baseUri: ["'none'"],
+      formAction: ["'none'"],
+      frameAncestors: ["'none'"],
+    },
+  },
+  strictTransportSecurity: false,
+});
+
+export function sendPlainPage(exchange: Exchange, status: number, page: string, cacheControl: string): void {
+  setSecurityHeaders(exchange.request, exchange.response, () => undefined);
+  const headers = { "Content-Type": "text/html; charset=utf-8", "Cache-Control": cacheControl };
+  sendCompressed(exchange, { status, headers: { ...exchange.response.getHeaders(), ...headers }, body: page });
+}

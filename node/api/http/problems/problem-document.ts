@@ -1,0 +1,18 @@
+import type { ProblemDocument } from "../../../../client/wire.ts";
+import type { RawErrorResponse } from "../../server/parser-errors.ts";
+import { type ProblemCode, problems } from "./problems.ts";
+
+/** The media type of problem documents (RFC 9457). */
+export const problemMediaType = "application/problem+json";
+
+/** The problem document for one request. */
+export function problemDocument(code: ProblemCode, detail: string, requestId: string): ProblemDocument {
+  const { status, title } = problems[code];
+  return { type: `/problems/${code}`, title, status, detail, instance: requestId };
+}
+
+/** The same for a request that could not be parsed. */
+export function formatRawProblem(code: ProblemCode, detail: string, requestId: string): RawErrorResponse {
+  const body = JSON.stringify(problemDocument(code, detail, requestId));
+  return { status: problems[code].status, mediaType: problemMediaType, body };
+}

@@ -1,0 +1,113 @@
+import { z } from "zod";
+import {
+  type ClientKey,
+  type ClientKeys,
+  clientKey,
+  clientKeys,
+  createdKey,
+  newKey,
+} from "../../../../../client/wire.ts";
+import { DepositoError } from "../../../../base/errors.ts";
+import { parseClientId } from "../../../../base/ids.ts";
+import { parseFileName } from "../../../../catalog/model/names.ts";
+import type { AccessKey } from "../../../../catalog/tables/access-keys.ts";
+import { keyNotFound } from "../../../../service/access/access-keys.ts";
+import { deriveKeyCredentials } from "../../../../service/access/derived-credentials.ts";
+import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
+import { isoTime } from "../../../iso-time.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { requestContextOf } from "../../../request-context.ts";
+import { percentDecode } from "../../../request-target.ts";
+import { sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
+import { jsonBody, readJson } from "../../json-body.ts";
+import { idempotencyHeader, jsonResponse, secretIdempotencyHeader } from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+
+const path = "/v1/keys";
+
+/** The client's further keys: `GET` and `POST /v1/keys`, `DELETE /v1/keys/{id}`. */
+export function keyRoutes({ service, config, clock }: ApiOptions): readonly Route[] {
+  return [
+    {
+      method: "get",
+      path,
+      auth: "client",
+      doc: {
+        summary: "List the client's further keys, the oldest first; one that manages none sees itself",
+        responses: { 200: jsonResponse("All of them, without their secrets", clientKeys) },
+      },
+      async handle(exchange, grant) {
+        const json: ClientKeys = { keys: (await service.keys(grant)).map(keyJson) };
+        sendCompressedJson(exchange, json);
+      },
+    },
+    {
+      method: "post",
+      path,
+      auth: "client",
+      doc: {
+        summary: "Make a further key, for some files, some rights or some time; the secret is shown this once",
+        request: {
+          headers: secretIdempotencyHeader,
+          body: jsonBody(newKey),
+        },
+        responses: { 201: jsonResponse("The new key", createdKey) },
+        problems: ["invalid-header", "limit-reached"],
+      },
+      async handle(exchange, grant) {
+        const { request, response } = exchange;
+        const { label, can, folder, endsAt: end } = await readJson(exchange, newKey, config.limits);
+        const endsAt = end === null ? undefined : Date.parse(end);
+        if (endsAt !== undefined && endsAt <= clock.wallMs())
+          throw new DepositoError("invalid-body", "endsAt is over already: give a later time");
+        if (folder !== "") parseFileName(folder);
+        const { key, secret } = await service.addKey(
+          grant,
+          { label: label ?? undefined, can, folder, endsAt },
+          {
+            credentials: deriveKeyCredentials(idempotencyKeyOf(request), grant.clientId),
+            isAborted: () => response.destroyed,
+          },
+        );
+        sendJson(exchange, 201, { ...keyJson(key), secret });
+      },
+    },
+    {
+      method: "delete",
+      path: `${path}/{id}`,
+      auth: "client",
+      doc: {
+        summary: "Remove a further key; it opens nothing any more, and what it has under way is cut off",
+        request: {
+          params: z.object({ id: clientKey.shape.keyId }),
+          headers: idempotencyHeader,
+        },
+        responses: { 204: { description: "It is removed" } },
+        problems: ["invalid-header", "key-not-found"],
+      },
+      async handle(exchange, grant) {
+        const text = percentDecode(exchange.target.path.slice(`${path}/`.length), "invalid-request");
+        const keyId = parseClientId(text);
+        if (keyId === undefined) throw keyNotFound(text);
+        await service.removeKey(
+          grant,
+          keyId,
+          requestContextOf(exchange, grant, { name: parseFileName(keyId), operation: "remove-key" }),
+        );
+        sendEmpty(exchange, 204);
+      },
+    },
+  ];
+}
+
+function keyJson({ keyId, label, can, folder, endsAt, createdAt, usedAt }: AccessKey): ClientKey {
+  return {
+    keyId,
+    label: label ?? null,
+    can,
+    folder,
+    endsAt: endsAt === undefined ? null : isoTime(endsAt),
+    createdAt: isoTime(createdAt),
+    lastUsedAt: usedAt === undefined ? null : isoTime(usedAt),
+  };
+}

@@ -1,0 +1,188 @@
+import {
+  type ClusterNodeJson,
+  type ClusterStatusJson,
+  type ClusterTrafficJson,
+  clusterStatus,
+  clusterTraffic,
+  trafficQuery,
+} from "../../../../../client/wire.ts";
+import { baseUrlOf } from "../../../../base/addresses.ts";
+import { approximateBytes } from "../../../../base/approximate-bytes.ts";
+import type { MemberInfo, NoncurrentTotals } from "../../../../catalog/model/types.ts";
+import { currentFileTotals } from "../../../../catalog/tables/totals.ts";
+import { oldestVerifiedAt, roundRatio } from "../../../../maintenance/scrub-progress.ts";
+import type { NodeStatus } from "../../../../peers/streams/node-status.ts";
+import type { NodeEndpoint } from "../../../../service/cluster/node-endpoint.ts";
+import { type RequestRate, sampleEveryMs } from "../../../../service/cluster/traffic-history.ts";
+import type { ClusterStatus, FollowerProgress } from "../../../../service/types.ts";
+import type { ScrubProgress } from "../../../../storage/types.ts";
+import { largeResponseBytes, type RequestQueue } from "../../../admission/request-queue.ts";
+import { isoTime } from "../../../iso-time.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { sendCompressedJson, sendJson } from "../../../response.ts";
+import { jsonResponse } from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+import { s3Url } from "../../s3-url.ts";
+import { readQuery } from "../../validation.ts";
+
+/** `GET /v1/cluster`: the members, the leader, and the state of the files. */
+export function clusterStatusRoute(options: ApiOptions): Route {
+  const { service, endpoints } = options;
+  return {
+    method: "get",
+    path: "/v1/cluster",
+    auth: "either",
+    doc: {
+      summary: "Read the cluster's status",
+      responses: { 200: jsonResponse("The status, as this node sees it", clusterStatus) },
+    },
+    async handle(exchange, grant) {
+      const status = {
+        ...clusterStatusJson(await service.clusterStatus(), endpoints?.() ?? []),
+        s3: s3Url(options, exchange.request.headers.host),
+      };
+      sendJson(exchange, 200, grant === undefined ? status : { ...status, nodes: status.nodes.map(roundForClients) });
+    },
+  };
+}
+
+function clusterStatusJson(
+  { cluster, leader, term, commitIndex, level, nodes, totals, replicas, risk, trouble }: ClusterStatus,
+  endpoints: readonly NodeEndpoint[],
+): ClusterStatusJson {
+  const { short, atRisk, unreadable, lost, isExact } = risk;
+  return {
+    cluster,
+    leader: leader ?? null,
+    term,
+    commitIndex,
+    level,
+    nodes: nodes.map((node) => nodeJson(node, endpointOf(node.member, endpoints))),
+    replicas,
+    formerVersions: noncurrentTotalsJson(totals.noncurrent),
+    files: { total: currentFileTotals(totals).files, short, atRisk, unreadable, lost, isExact },
+    trouble: trouble ?? null,
+  };
+}
+
+export function noncurrentTotalsJson({ files, bytes }: NoncurrentTotals = { files: 0, bytes: 0 }) {
+  return { count: files, bytes };
+}
+
+/** A member that came or went just now may not be among the doors. */
+function endpointOf({ id, api }: MemberInfo, endpoints: readonly NodeEndpoint[]): Omit<NodeEndpoint, "id"> {
+  return endpoints.find((endpoint) => endpoint.id === id) ?? { api, isSecure: false };
+}
+
+function nodeJson(
+  {
+    member,
+    membership,
+    state,
+    condition,
+    replicas: { present, missing, doomed },
+    status,
+    progress,
+    lastSeenWallMs,
+  }: ClusterStatus["nodes"][number],
+  { api, isSecure }: Omit<NodeEndpoint, "id">,
+): ClusterNodeJson {
+  return {
+    id: member.id,
+    role: member.role,
+    membership,
+    zone: member.zone,
+    api: { host: api.host, port: api.port },
+    url: baseUrlOf(api, { isSecure }),
+    certificateEnds: status?.certificateEndsMs === undefined ? null : isoTime(status.certificateEndsMs),
+    version: status?.build?.version ?? null,
+    level: status?.build?.level ?? null,
+    state,
+    condition,
+    replicas: { present, missing, doomed },
+    raft: status === undefined ? null : consensusJson(status),
+    progress: progress === undefined ? null : progressJson(progress),
+    files: status?.files ?? null,
+    bytes: status?.bytes ?? null,
+    freeBytes: status?.freeBytes ?? null,
+    takesBytes: status?.takesBytes ?? null,
+    scrub: status?.scrub === undefined ? null : scrubJson(status.scrub),
+    lastSeen: lastSeenWallMs === undefined ? null : isoTime(lastSeenWallMs),
+  };
+}
+
+/** Rounds the numbers for clients: exact ones would show the size of other clients' deposits. */
+function roundForClients(node: ClusterNodeJson): ClusterNodeJson {
+  const { bytes, freeBytes, raft } = node;
+  return {
+    ...node,
+    bytes: bytes === null ? null : approximateBytes(bytes),
+    freeBytes: freeBytes === null ? null : approximateBytes(freeBytes),
+    raft: raft === null ? null : { ...raft, log: { ...raft.log, bytes: approximateBytes(raft.log.bytes) } },
+  };
+}
+
+function consensusJson({ match, applied, lostPromises, consensus }: NodeStatus): ClusterNodeJson["raft"] {
+  const { role, commitIndex, log, syncs, elections, snapshots, queues } = consensus;
+  return {
+    match,
+    applied,
+    role,
+    commitIndex,
+    lostPromises,
+    log: { entries: log.entries, bytes: log.sizeBytes },
+    syncs,
+    elections,
+    snapshots,
+    queues,
+  };
+}
+
+function progressJson({ matchIndex, lagEntries, state, isActive }: FollowerProgress): ClusterNodeJson["progress"] {
+  return { match: matchIndex, lag: lagEntries, state, isActive };
+}
+
+function scrubJson(progress: ScrubProgress): ClusterNodeJson["scrub"] {
+  return {
+    roundStartedAt: isoTime(progress.roundStartedAt),
+    done: Math.round(roundRatio(progress) * 1000) / 1000,
+    uncheckedSince: isoTime(oldestVerifiedAt(progress)),
+  };
+}
+
+/** `GET /v1/cluster/traffic`: the rate and delay of the group's answers in the last quarter of an hour. */
+export function clusterTrafficRoute({ traffic }: ApiOptions, largeRequests: RequestQueue): Route {
+  return {
+    method: "get",
+    path: "/v1/cluster/traffic",
+    auth: "either",
+    doc: {
+      summary: "Read how often clients were answered lately, by all nodes together, and how fast",
+      request: { query: trafficQuery },
+      responses: { 200: jsonResponse("The last quarter of an hour, as far as this node has seen it", clusterTraffic) },
+    },
+    async handle(exchange, grant) {
+      const { after } = readQuery(exchange, trafficQuery);
+      if (grant !== undefined) await largeRequests.acquire(grant.clientId, exchange.response, largeResponseBytes);
+      const samples = traffic.after(after === undefined ? undefined : Date.parse(after));
+      const json: ClusterTrafficJson = {
+        everyMs: sampleEveryMs,
+        samples: samples.map(({ at, deposits, retrievals }) => ({
+          at: isoTime(at),
+          deposits: rateJson(deposits),
+          retrievals: rateJson(retrievals),
+        })),
+      };
+      sendCompressedJson(exchange, json);
+    },
+  };
+}
+
+function rateJson({ perSecond, medianMs, p99Ms }: RequestRate): ClusterTrafficJson["samples"][number]["deposits"] {
+  const rounded = (value: number) => Number(value.toPrecision(3));
+  return {
+    perSecond: rounded(perSecond),
+    medianMs: medianMs === undefined ? null : rounded(medianMs),
+    p99Ms: p99Ms === undefined ? null : rounded(p99Ms),
+  };
+}

@@ -1,0 +1,132 @@
+import { z } from "zod";
+import {
+  type ChangeResult,
+  type ChangesResponse,
+  changesRequest,
+  changesResponse,
+} from "../../../../../client/batch-wire.ts";
+import type { Sha256 } from "../../../../base/ids.ts";
+import { parseFileName } from "../../../../catalog/model/names.ts";
+import type { FileRecord } from "../../../../catalog/model/types.ts";
+import type { BatchContext, FileChange, ChangeResult as ServiceChangeResult } from "../../../../service/batch/types.ts";
+import type { Service } from "../../../../service/types.ts";
+import { largeResponseBytes, type RequestQueue } from "../../../admission/request-queue.ts";
+import type { Exchange } from "../../../exchange.ts";
+import { maxConditionLength, parsePreconditions } from "../../../headers/entity-tags.ts";
+import { metadataFromJson } from "../../../headers/file-metadata.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { jsonHeaders, sendCompressedJson } from "../../../response.ts";
+import { respondWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { batchContextOf } from "../../batch/batch-context.ts";
+import { parseOrRefuse, runValidItems } from "../../batch/item-refusals.ts";
+import { refusedFile } from "../../batch/refused-file.ts";
+import { recordJson } from "../../json/record-json.ts";
+import { jsonBody, readJson } from "../../json-body.ts";
+import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+
+const maxBodyBytes = 2 * 1024 * 1024;
+
+/** RFC 7240 §4.2. */
+const returnMinimal = /(?:^|,)[ \t]*return[ \t]*=[ \t]*("?)minimal\1[ \t]*(?:[,;]|$)/i;
+const headers = idempotencyHeader.extend({
+  Prefer: z.string().optional().meta({ description: "return=minimal: of an edited file, only its name and version" }),
+});
+
+type ChangeJson = z.output<typeof changesRequest>["changes"][number];
+
+/** `POST /v1/changes`: changes many files at once. */
+export function batchChangesRoute(options: ApiOptions, largeRequests: RequestQueue): Route {
+  const { service, config } = options;
+  return {
+    method: "post",
+    path: "/v1/changes",
+    auth: "client",
+    doc: {
+      summary:
+        "Delete, rename and edit many files, or deposit bytes that they have already; a refused one stops no other",
+      request: {
+        headers,
+        body: {
+          ...jsonBody(changesRequest),
+          description: `2 MiB at most. A change whose \`ifMatch\` has more than ${maxConditionLength} characters is refused`,
+        },
+      },
+      responses: { 200: jsonResponse("What came of each", changesResponse) },
+      problems: ["invalid-header"],
+    },
+    async handle(exchange, grant) {
+      const { response } = exchange;
+      await largeRequests.acquire(grant.clientId, response, largeResponseBytes);
+      const { uploadIdleMs } = config.limits;
+      const { changes } = await readJson(exchange, changesRequest, { uploadIdleMs, maxBytes: maxBodyBytes });
+      let isCopying = false;
+      const context = { ...batchContextOf(exchange, grant), onCopy: () => (isCopying = true) };
+      await respondWithKeepAlive(exchange, changeAll(service, exchange, context, changes), {
+        headers: jsonHeaders,
+        preamble: "",
+        maxBytes: Number.POSITIVE_INFINITY,
+        mayStart: () => isCopying,
+        serialize: (body) => JSON.stringify(body),
+        send: (body) => sendCompressedJson(exchange, body),
+      });
+    },
+  };
+}
+
+async function changeAll(
+  service: Service,
+  { request, response }: Exchange,
+  context: BatchContext,
+  changes: readonly ChangeJson[],
+): Promise<ChangesResponse> {
+  const parsed = changes.map((change) => parseOrRefuse(() => parseChange(change)));
+  const outcomes = await runValidItems(parsed, (valid) => service.changeBatch(context, valid));
+  const healthView = service.healthView();
+  const health = (record: FileRecord) => healthView.of(record);
+  const isMinimal = returnMinimal.test(String(request.headers["prefer"] ?? ""));
+  const results = outcomes.map((result, index): ChangeResult => {
+    const { name = "" } = changes[index] ?? {};
+    if ("refusal" in result) return refusedFile(name, result.refusal, response.locals.requestId);
+    return resultOf({ health }, name, result.value, isMinimal);
+  });
+  for (const { name, outcome } of results) if (outcome === "refused") response.locals.audit?.logUnchanged(name);
+  return { results };
+}
+
+/** @throws {DepositoError} `invalid-name`, `invalid-header` */
+function parseChange(json: ChangeJson): FileChange {
+  const preconditions = parsePreconditions({ "if-match": json.ifMatch, "if-none-match": json.ifNoneMatch });
+  const common = { name: parseFileName(json.name), preconditions };
+  if ("remove" in json) return { type: "remove", ...common };
+  if ("deposit" in json) {
+    const { sha256, size: sizeBytes, ...metadata } = json.deposit;
+    return { type: "deposit", ...common, sha256: sha256 as Sha256, sizeBytes, metadata: metadataFromJson(metadata) };
+  }
+  const { name: newName, overwrite, ...metadata } = json.edit;
+  return {
+    type: "edit",
+    ...common,
+    metadata: metadataFromJson(metadata),
+    newName: newName === undefined ? undefined : parseFileName(newName),
+    ...(overwrite === false ? { noOverwrite: true } : {}),
+  };
+}
+
+function resultOf(
+  service: Pick<Service, "health">,
+  name: string,
+  result: ServiceChangeResult,
+  isMinimal: boolean,
+): ChangeResult {
+  switch (result.type) {
+    case "deposited":
+      return { ...recordJson(service, result.record), outcome: result.outcome };
+    case "edited":
+      if (isMinimal) return { name: result.record.name, outcome: "edited", version: result.record.version };
+      return { ...recordJson(service, result.record), outcome: "edited" };
+    case "removed":
+    case "bytes-needed":
+      return { name, outcome: result.type };
+  }
+}

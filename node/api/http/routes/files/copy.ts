@@ -1,0 +1,111 @@
+import { z } from "zod";
+import { copyRequest, type DepositAnswerJson, depositResponse } from "../../../../../client/wire.ts";
+import { DepositoError } from "../../../../base/errors.ts";
+import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
+import { fileTag } from "../../../../catalog/model/preconditions.ts";
+import type { DepositResult, RequestContext, Service } from "../../../../service/types.ts";
+import { type Exchange, fileNameOf } from "../../../exchange.ts";
+import { matchesTag, parsePreconditions } from "../../../headers/entity-tags.ts";
+import { isMetadataHeader, metadataFromJson } from "../../../headers/file-metadata.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { requestContextOf } from "../../../request-context.ts";
+import { jsonHeaders, sendJson } from "../../../response.ts";
+import { clearedAttributes, copiedAttributes, copyDepositFields } from "../../../transfer/copy-source.ts";
+import { respondWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { recordJson } from "../../json/record-json.ts";
+import { jsonBody, readJson } from "../../json-body.ts";
+import { fileNameParameter, idempotencyHeader, jsonResponse, recordHeaders } from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+import { unmodifiedSinceDescription, withUnmodifiedSince } from "../../unmodified-since.ts";
+
+type CopyRequestJson = z.infer<typeof copyRequest>;
+
+/** `POST /v1/copies/{name}`: makes another file of one that is there. */
+export function copyRoute(options: ApiOptions): Route {
+  const { service, config } = options;
+  const route: Route = {
+    method: "post",
+    path: "/v1/copies/{name}",
+    auth: "client",
+    doc: {
+      summary: "Deposit a copy of another file, whose bytes need not be sent",
+      request: {
+        params: fileNameParameter,
+        headers: z.object({
+          "If-Match": z.string().optional().meta({ description: "Replace only the file with this entity tag" }),
+          "If-None-Match": z.string().optional().meta({ description: "*: create only" }),
+          "If-Unmodified-Since": z.string().optional().meta({ description: unmodifiedSinceDescription }),
+          ...idempotencyHeader.shape,
+        }),
+        body: jsonBody(copyRequest),
+      },
+      responses: { 200: jsonResponse("The copy", depositResponse, recordHeaders.partial()) },
+      problems: [
+        "invalid-name",
+        "invalid-header",
+        "file-not-found",
+        "precondition-failed",
+        "replicas-out-of-range",
+        "not-enough-nodes",
+        "not-enough-space",
+      ],
+    },
+    async handle(exchange, grant) {
+      const name = fileNameOf(exchange, "/v1/copies/");
+      const misplaced = Object.keys(exchange.request.headers).find(isMetadataHeader);
+      if (misplaced !== undefined)
+        throw new DepositoError("invalid-header", `${misplaced} has no effect on a copy: say it in the body`);
+      const request = await readJson(exchange, copyRequest, config.limits);
+      const fingerprint = JSON.stringify(request);
+      const context = requestContextOf(exchange, grant, { name, operation: "deposit", fingerprint });
+      await respondWithKeepAlive(exchange, copy(service, exchange, { ...context, name }, request), {
+        headers: jsonHeaders,
+        preamble: "",
+        serialize: (result) => JSON.stringify(jsonOf(service, result)),
+        send: (result) =>
+          sendJson(exchange, 200, jsonOf(service, result), { ETag: fileTag(result.record.blob.sha256) }),
+      });
+    },
+  };
+  return withUnmodifiedSince(options, route, ({ blob }) => fileTag(blob.sha256));
+}
+
+async function copy(
+  service: Service,
+  { request, response }: Exchange,
+  context: RequestContext & { readonly name: FileName },
+  { from, fromIfMatch, ...fields }: CopyRequestJson,
+): Promise<DepositResult> {
+  const preconditions = parsePreconditions(request.headers);
+  // Its source may have changed since, or be gone.
+  const stored = await service.storedDeposit(context);
+  if (stored !== undefined) return stored;
+  const source = await service.retrieve(context.grant, parseFileName(from));
+  const { blob, contentType, replicas, hasDefaultCount } = source.record;
+  const { ifMatch } = parsePreconditions({ "if-match": fromIfMatch });
+  if (ifMatch !== undefined && !matchesTag(ifMatch, fileTag(blob.sha256)))
+    throw new DepositoError("precondition-failed", `fromIfMatch: ${from} is ${fileTag(blob.sha256)} now`);
+  const metadata = metadataFromJson(fields);
+  return await service.deposit({
+    ...context,
+    ...copyDepositFields(response, source),
+    metadata: {
+      // A count that nobody asked for is that of the folder.
+      replicas: metadata.replicas ?? (hasDefaultCount === true ? undefined : replicas),
+      contentType: metadata.contentType ?? contentType,
+      // Who published the source has not published its copy.
+      attributes: {
+        ...clearedAttributes,
+        tags: {},
+        ...copiedAttributes(source.record),
+        isPublic: undefined,
+        ...metadata.attributes,
+      },
+    },
+    preconditions,
+  });
+}
+
+function jsonOf(service: Pick<Service, "health">, { outcome, record }: DepositResult): DepositAnswerJson {
+  return { ...recordJson(service, record), outcome };
+}

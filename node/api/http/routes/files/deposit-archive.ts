@@ -1,0 +1,123 @@
+import { z } from "zod";
+import { archiveEnd, archiveInQuery, type DepositedLine, depositedLine } from "../../../../../client/batch-wire.ts";
+import type { HealthView } from "../../../../service/health/types.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
+import { forbidden } from "../../../../service/request/permissions.ts";
+import type { RequestQueue } from "../../../admission/request-queue.ts";
+import type { Exchange } from "../../../exchange.ts";
+import { metadataFromHeaders, metadataHeaderSchemas } from "../../../headers/file-metadata.ts";
+import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
+import type { HttpMetrics } from "../../../observability/http-metrics.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { fileBody } from "../../../transfer/file-body.ts";
+import { checkArchiveHeaders, decodeArchive, tarMediaType } from "../../batch/archive-body.ts";
+import { ArchiveReceiver, type EntryResult, receiverMemoryBytes } from "../../batch/archive-receiver.ts";
+import { batchContextOf } from "../../batch/batch-context.ts";
+import { NdjsonResponse, ndjsonMediaType } from "../../batch/ndjson-response.ts";
+import { parseArchiveConditions } from "../../batch/parse-archive-entry.ts";
+import { problemFromError, refusedFile } from "../../batch/refused-file.ts";
+import { recordJson } from "../../json/record-json.ts";
+import { idempotencyHeader } from "../../openapi/common-schemas.ts";
+import type { Route, RouteDoc } from "../../route.ts";
+import { readQuery } from "../../validation.ts";
+
+/** `POST /v1/archive`: deposits each file of a tar archive. */
+export function depositArchiveRoute(options: ApiOptions, metrics: HttpMetrics, largeRequests: RequestQueue): Route {
+  return {
+    method: "post",
+    path: "/v1/archive",
+    auth: "client",
+    doc: depositArchiveDoc,
+    readsConditions: true,
+    handle: (exchange, grant) => receive(options, metrics, largeRequests, exchange, grant),
+  };
+}
+
+async function receive(
+  options: ApiOptions,
+  metrics: HttpMetrics,
+  largeRequests: RequestQueue,
+  exchange: Exchange,
+  grant: Grant,
+): Promise<void> {
+  const { request, response } = exchange;
+  if (!grant.may("add")) throw forbidden("only read");
+  const { prefix } = readQuery(exchange, archiveInQuery);
+  const digests = checkArchiveHeaders(exchange);
+  const defaults = {
+    prefix,
+    metadata: metadataFromHeaders(request.headers),
+    preconditions: parseArchiveConditions((field) => request.get(field)),
+  };
+  const context = batchContextOf(exchange, grant);
+  const body = fileBody(options, exchange, []);
+  const archive = decodeArchive(exchange, body, digests, (extraBytes) =>
+    largeRequests.acquire(grant.clientId, response, receiverMemoryBytes + extraBytes),
+  );
+  const receiver = new ArchiveReceiver(
+    options.service,
+    context,
+    { ...defaults, hasKey: idempotencyKeyOf(request) !== undefined },
+    archive,
+  );
+  const output = new NdjsonResponse(exchange, options.limits.downloadIdleMs);
+  let files = 0;
+  let refused = 0;
+  try {
+    for await (const received of receiver.results()) {
+      const healthView = options.service.healthView();
+      const lines = received.map((file) => lineOf(healthView, file, response.locals.requestId));
+      files += lines.length;
+      const refusedNow = lines.filter(({ outcome }) => outcome === "refused");
+      refused += refusedNow.length;
+      for (const { name } of refusedNow) response.locals.audit?.logUnchanged(name);
+      await output.write(lines);
+    }
+    output.end(200, { files, refused });
+  } catch (error) {
+    if (files === 0) throw error;
+    const problem = problemFromError(error, response.locals.requestId);
+    output.end(problem.status, { files, refused, problem });
+  } finally {
+    metrics.countFileBytes("in", body.receivedBytes);
+  }
+}
+
+function lineOf(healthView: HealthView, { name, result }: EntryResult, requestId: string): DepositedLine {
+  if ("refusal" in result) return refusedFile(name, result.refusal, requestId);
+  const { record, outcome } = result.value;
+  return { ...recordJson({ health: (file) => healthView.of(file) }, record), outcome };
+}
+
+const depositArchiveDoc: RouteDoc = {
+  summary: "Deposit each file of a tar archive, while it comes",
+  request: {
+    query: archiveInQuery,
+    headers: z.object({
+      ...metadataHeaderSchemas,
+      "If-None-Match": z.string().optional().meta({ description: "*: create only" }),
+      "Content-Digest": z.string().optional().meta({ description: "sha-256=:<base64>: of a body of up to 8 MiB" }),
+      ...idempotencyHeader.shape,
+    }),
+    body: {
+      required: true,
+      description:
+        "The archive, plain or compressed with gzip or zstd. Folders are left out; links, devices and sparse files are refused",
+      content: { [tarMediaType]: { schema: { type: "string", format: "binary" } } },
+    },
+  },
+  responses: {
+    200: {
+      description: "A JSON document in each line: one for each file in their order, and a last one that counts them",
+      content: { [ndjsonMediaType]: { schema: z.union([depositedLine, archiveEnd]) } },
+    },
+  },
+  problems: [
+    "invalid-header",
+    "invalid-body",
+    "digest-mismatch",
+    "forbidden",
+    "upload-timeout",
+    "unsupported-media-type",
+  ],
+};

@@ -1,0 +1,140 @@
+import { z } from "zod";
+import {
+  type PublicFolderJson,
+  type PublicFolders,
+  publicFolder,
+  publicFolders,
+  publishing,
+} from "../../../../../client/publish-wire.ts";
+import { DepositoError } from "../../../../base/errors.ts";
+import { bucketOf } from "../../../../catalog/folders/folder.ts";
+import type { FileName } from "../../../../catalog/model/names.ts";
+import { type Publication, type PublicName, parsePublicName } from "../../../../catalog/tables/publications.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
+import { forbidden } from "../../../../service/request/permissions.ts";
+import type { RequestContext } from "../../../../service/types.ts";
+import { type Exchange, fileNameOf } from "../../../exchange.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { requestContextOf } from "../../../request-context.ts";
+import { sendEmpty, sendJson } from "../../../response.ts";
+import { jsonBody, readJson } from "../../json-body.ts";
+import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+import { s3Url } from "../../s3-url.ts";
+
+const path = "/v1/public-folders";
+const params = z.object({
+  name: z.string().meta({ description: "The folder, with / at its end", example: "photos/" }),
+});
+
+/** What the client shows to everyone: `GET /v1/public-folders`, `PUT` and `DELETE /v1/public-folders/{name}`. */
+export function publicationRoutes(options: ApiOptions): readonly Route[] {
+  const { service, config } = options;
+  const jsonOf = ({ request }: Exchange, grant: Grant, publication: Publication): PublicFolderJson => {
+    const { folder, name, indexPage = null, errorPage = null } = publication;
+    const { reads = [], lists = [], aclEpoch } = service.publications.access(grant, publication) ?? {};
+    const url = publicUrlOf(name, s3Url(options, request.headers.host), config.s3?.domains);
+    const list = lists.includes("");
+    const files = reads.includes("*") ? "all" : reads.length > 0 || aclEpoch !== undefined ? "some" : "none";
+    return { folder, name, url, files, list, indexPage, errorPage };
+  };
+  return [
+    {
+      method: "get",
+      path,
+      auth: "client",
+      doc: {
+        summary: "List the folders that the client shows to everyone",
+        responses: { 200: jsonResponse("All of them, in the order of their names", publicFolders) },
+      },
+      async handle(exchange, grant) {
+        const publications = await service.publications.list(grant);
+        const json: PublicFolders = {
+          folders: publications.map((publication) => jsonOf(exchange, grant, publication)),
+        };
+        sendJson(exchange, 200, json);
+      },
+    },
+    {
+      method: "put",
+      path: `${path}/{name}`,
+      auth: "client",
+      doc: {
+        summary: "Let everyone read the files of a folder, without credentials",
+        request: { params, headers: idempotencyHeader, body: jsonBody(publishing) },
+        responses: { 200: jsonResponse("What everyone may do there from now on", publicFolder) },
+        problems: ["name-taken", "limit-reached", "invalid-header", "precondition-failed"],
+      },
+      async handle(exchange, grant) {
+        const folder = folderOf(exchange);
+        const { name, list, indexPage, errorPage } = await readJson(exchange, publishing, config.limits);
+        const existing = (await service.publications.list(grant)).find((publication) => publication.folder === folder);
+        const publicName = parsePublicName(name ?? existing?.name ?? folder.slice(0, -1));
+        if (publicName === undefined)
+          throw new DepositoError(
+            "invalid-body",
+            `name: 3 to 63 lower-case letters, digits, dots and hyphens are needed`,
+          );
+        const { blocks = [] } = service.buckets.settings(grant, bucketOf(folder));
+        if (blocks.includes("BlockPublicPolicy") || blocks.includes("RestrictPublicBuckets"))
+          throw new DepositoError(
+            "forbidden",
+            "S3's block of public access to this bucket forbids it: delete that first",
+          );
+        const access = { reads: ["*"], lists: list ? [""] : null, isListedByAcl: null, policy: null };
+        const change = { name: publicName, ...access, indexPage: indexPage ?? null, errorPage: errorPage ?? null };
+        const fingerprint = JSON.stringify([name, list, indexPage, errorPage]);
+        const published = await service.publications.set(
+          grant,
+          folder,
+          change,
+          publishContextOf(exchange, grant, folder, fingerprint),
+        );
+        if (published === undefined) throw forbidden("not publish it: it was unpublished meanwhile");
+        sendJson(exchange, 200, jsonOf(exchange, grant, published));
+      },
+    },
+    {
+      method: "delete",
+      path: `${path}/{name}`,
+      auth: "client",
+      doc: {
+        summary: "Show a folder, and the folders in it, to nobody else any more; their public names are free again",
+        request: { params, headers: idempotencyHeader },
+        responses: { 204: { description: "It is private" } },
+      },
+      async handle(exchange, grant) {
+        const folder = folderOf(exchange);
+        await service.publications.set(
+          grant,
+          folder,
+          { name: null },
+          publishContextOf(exchange, grant, folder, "private"),
+        );
+        sendEmpty(exchange, 204);
+      },
+    },
+  ];
+}
+
+function publishContextOf(exchange: Exchange, grant: Grant, name: FileName, fingerprint: string): RequestContext {
+  return requestContextOf(exchange, grant, { name, operation: "set", fingerprint });
+}
+
+/** Where everyone finds a folder: at a host of its own where there is a domain for it, so that its pages are ordinary ones. */
+function publicUrlOf(name: PublicName, s3: string | null, [domain]: readonly string[] = []): string | null {
+  if (s3 === null) return null;
+  const url = new URL(`/${name}/`, s3);
+  // No certificate covers hosts of further levels.
+  if (domain === undefined || (name.includes(".") && url.protocol === "https:")) return url.href;
+  url.hostname = `${name}.${domain}`;
+  url.pathname = "/";
+  return url.href;
+}
+
+/** @throws {DepositoError} `invalid-name` */
+function folderOf(exchange: Exchange): FileName {
+  const folder = fileNameOf(exchange, `${path}/`);
+  if (folder.endsWith("/")) return folder;
+  throw new DepositoError("invalid-name", `a folder is needed, with / at its end: ${folder}/`);
+}

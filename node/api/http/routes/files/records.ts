@@ -1,0 +1,212 @@
+import { z } from "zod";
+import { recordsQuery } from "../../../../../client/search-wire.ts";
+import {
+  type EditPlanJson,
+  editPlan,
+  editQuery,
+  editRequest,
+  fileRecord,
+  type RecordPage,
+  recordPage,
+  recordQuery,
+} from "../../../../../client/wire.ts";
+import { approximateBytes } from "../../../../base/approximate-bytes.ts";
+import { DepositoError } from "../../../../base/errors.ts";
+import { parseFileName } from "../../../../catalog/model/names.ts";
+import { fileTag, recordTag } from "../../../../catalog/model/preconditions.ts";
+import type { FileRecord } from "../../../../catalog/model/types.ts";
+import type { SearchRequest } from "../../../../service/read/search.ts";
+import type { EditPlan, ListRequest, PlannedSpace } from "../../../../service/types.ts";
+import { largeResponseBytes, RequestQueue } from "../../../admission/request-queue.ts";
+import { type Exchange, fileNameOf } from "../../../exchange.ts";
+import { evaluateReadConditions, lastModifiedMs } from "../../../headers/conditions.ts";
+import { parsePreconditions } from "../../../headers/entity-tags.ts";
+import { metadataFromJson } from "../../../headers/file-metadata.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { requestContextOf } from "../../../request-context.ts";
+import { jsonHeaders, sendCompressed, sendJson } from "../../../response.ts";
+import { respondWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { recordJson } from "../../json/record-json.ts";
+import { serializeRecordList } from "../../json/record-list.ts";
+import { jsonBody, readJson } from "../../json-body.ts";
+import { fileNameParameter, idempotencyHeader, jsonResponse, recordHeaders } from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+import { unmodifiedSinceDescription } from "../../unmodified-since.ts";
+import { readQuery } from "../../validation.ts";
+import { applyWaitPreference, preferDescription } from "../../wait-preference.ts";
+
+/** Verification shares the disk's rate with the proofs that deletions wait for, so few requests run at once. */
+const verifyQueueLimits = { concurrency: 4, maxQueued: 1024 };
+
+/** `GET /v1/records/{name}`: the record of a file. */
+export function recordRoute({ service }: ApiOptions): Route {
+  const queue = new RequestQueue(verifyQueueLimits);
+  return {
+    method: "get",
+    path: "/v1/records/{name}",
+    auth: "client",
+    doc: {
+      summary: "Read a file's record; its ETag is the record's, not the file's, and is for If-Match",
+      request: {
+        params: fileNameParameter,
+        query: recordQuery,
+        headers: z.object({ "If-Match": z.string().optional() }),
+      },
+      responses: { 200: jsonResponse("The record", fileRecord, recordHeaders.pick({ ETag: true })) },
+      problems: ["invalid-name", "invalid-header", "file-not-found", "precondition-failed"],
+    },
+    async handle(exchange, grant) {
+      const name = fileNameOf(exchange, "/v1/records/");
+      const { verify } = readQuery(exchange, recordQuery);
+      const record = await service.record(grant, name);
+      const etag = recordTag(record.version);
+      const { headers } = exchange.request;
+      const changedMs = record.updatedAt;
+      // Programs have the tag of the file from the record itself.
+      const tags = [etag, fileTag(record.blob.sha256)];
+      const validators = { tags, changedMs, modifiedMs: lastModifiedMs(changedMs) };
+      // The tag does not show whether a cached record is current, because replicas change without a new version.
+      if (evaluateReadConditions(headers, validators, exchange.clock.wallMs()) === "precondition-failed")
+        throw new DepositoError("precondition-failed", `the record is ${etag} now`);
+      if (verify) {
+        const verification = queue
+          .acquire(grant.clientId, exchange.response)
+          .then(() => verifyRecord(service, exchange, record));
+        return await respondWithKeepAlive(exchange, verification, {
+          headers: jsonHeaders,
+          preamble: "",
+          serialize: ({ json }) => JSON.stringify(json),
+          send: ({ json, etag }) => sendJson(exchange, 200, json, { ETag: etag }),
+        });
+      }
+      sendJson(exchange, 200, recordJson(service, record), { ETag: etag });
+    },
+  };
+}
+
+/** The record after its replicas were verified; stops when the client leaves. */
+async function verifyRecord(service: ApiOptions["service"], { response }: Exchange, requested: FileRecord) {
+  const disconnect = new AbortController();
+  const onClose = () => disconnect.abort(new DepositoError("upload-aborted", "the client went away"));
+  response.once("close", onClose);
+  if (response.destroyed) onClose(); // `close` was emitted already
+  const { record, health } = await service
+    .verify(requested, disconnect.signal)
+    .finally(() => response.off("close", onClose));
+  return { json: recordJson({ health: () => health }, record), etag: recordTag(record.version) };
+}
+
+/** `PATCH /v1/records/{name}`: changes what is said of a file, not its bytes. */
+export function editRoute({ service, config }: ApiOptions): Route {
+  return {
+    method: "patch",
+    path: "/v1/records/{name}",
+    auth: "client",
+    doc: {
+      summary: "Change what is said of a file, such as its replica count, or its name",
+      request: {
+        params: fileNameParameter,
+        query: editQuery,
+        headers: z.object({
+          "If-Match": z.string().optional().meta({ description: 'The record\'s ETag: "v<version>"' }),
+          "If-Unmodified-Since": z.string().optional().meta({ description: unmodifiedSinceDescription }),
+          ...idempotencyHeader.shape,
+          Prefer: z.string().optional().meta({ description: preferDescription, example: "wait=10" }),
+        }),
+        body: jsonBody(editRequest),
+      },
+      responses: {
+        200: jsonResponse(
+          "The record as it is now, or with dryRun what would come of it",
+          z.union([fileRecord, editPlan]),
+          recordHeaders.partial(),
+        ),
+      },
+      problems: [
+        "invalid-name",
+        "invalid-header",
+        "file-not-found",
+        "precondition-failed",
+        "replicas-out-of-range",
+        "not-enough-nodes",
+        "not-enough-space",
+      ],
+    },
+    async handleAhead(exchange, { grant, confirm }) {
+      const name = fileNameOf(exchange, "/v1/records/");
+      const { dryRun } = readQuery(exchange, editQuery);
+      const preconditions = parsePreconditions(exchange.request.headers);
+      const { name: newText, overwrite, ...metadata } = await readJson(exchange, editRequest, config.limits);
+      const newName = newText === undefined ? undefined : parseFileName(newText);
+      const replacesNone = overwrite === false ? ({ noOverwrite: true } as const) : {};
+      if (newName !== undefined) exchange.response.locals.files = () => [{ name }, { name: newName }];
+      const fingerprint = newName && JSON.stringify([newName, overwrite]);
+      const context = requestContextOf(exchange, grant, { name, operation: "edit", fingerprint });
+      const request = {
+        ...context,
+        name,
+        metadata: metadataFromJson(metadata),
+        newName,
+        ...replacesNone,
+        preconditions,
+      };
+      if (dryRun) {
+        await confirm();
+        return sendJson(exchange, 200, editPlanJson(await service.planEdit(request)));
+      }
+      let isCopying = false;
+      const edited = service.edit({ ...request, confirm, onCopy: () => (isCopying = true) });
+      const work = edited.then((record) => applyWaitPreference(service, exchange, record));
+      await respondWithKeepAlive(exchange, work, {
+        headers: jsonHeaders,
+        preamble: "",
+        mayStart: () => isCopying,
+        serialize: ({ record }) => JSON.stringify(recordJson(service, record)),
+        send: ({ record, headers }) =>
+          sendJson(exchange, 200, recordJson(service, record), { ETag: recordTag(record.version), ...headers }),
+      });
+    },
+  };
+}
+
+function editPlanJson({ replicas, bytesToCopy, bytesToFree, copyTo, freeOn }: EditPlan): EditPlanJson {
+  const plannedSpaceJson = ({ node, roomAfterBytes }: PlannedSpace) => ({
+    node,
+    roomAfter: roomAfterBytes === undefined ? null : approximateBytes(roomAfterBytes),
+  });
+  return {
+    replicas,
+    bytesToCopy,
+    bytesToFree,
+    copyTo: copyTo.map(plannedSpaceJson),
+    freeOn: freeOn.map(plannedSpaceJson),
+  };
+}
+
+/** `GET /v1/records`: the client's files, in name order by UTF-8 bytes. */
+export function listRoute({ service }: ApiOptions, largeRequests: RequestQueue): Route {
+  return {
+    method: "get",
+    path: "/v1/records",
+    auth: "client",
+    doc: {
+      summary: "List records in name order",
+      request: { query: recordsQuery },
+      responses: { 200: jsonResponse("One page", recordPage) },
+      problems: ["invalid-query"],
+    },
+    async handle(exchange, grant) {
+      const { prefix, delimiter, after, limit, search } = readQuery(exchange, recordsQuery);
+      const { response } = exchange;
+      await largeRequests.acquire(grant.clientId, response, largeResponseBytes);
+      await exchange.throttle.next();
+      const isAborted = () => response.destroyed;
+      const names = { grant, prefix, delimiter, after, limit, isAborted };
+      const listRequest: ListRequest | SearchRequest = search === undefined ? names : { ...names, search };
+      const page = await service.list(listRequest);
+      const rest: Omit<RecordPage, "records"> = { prefixes: [...page.prefixes], next: page.next ?? null };
+      const body = serializeRecordList(page.records, service.healthView(), rest);
+      sendCompressed(exchange, { status: 200, headers: jsonHeaders, body });
+    },
+  };
+}

@@ -1,0 +1,37 @@
+import { z } from "zod";
+import { fileNameOf } from "../../../exchange.ts";
+import { parsePreconditions } from "../../../headers/entity-tags.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { requestContextOf } from "../../../request-context.ts";
+import { sendEmpty } from "../../../response.ts";
+import { fileNameParameter, idempotencyHeader } from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+import { unmodifiedSinceDescription } from "../../unmodified-since.ts";
+
+/** `DELETE /v1/files/{name}`: deletes a file. */
+export function removeRoute({ service }: ApiOptions): Route {
+  return {
+    method: "delete",
+    path: "/v1/files/{name}",
+    auth: "client",
+    doc: {
+      summary: "Delete a file",
+      request: {
+        params: fileNameParameter,
+        headers: z.object({
+          "If-Match": z.string().optional().meta({ description: "Delete only the file with this entity tag" }),
+          "If-Unmodified-Since": z.string().optional().meta({ description: unmodifiedSinceDescription }),
+          ...idempotencyHeader.shape,
+        }),
+      },
+      responses: { 204: { description: "It is deleted" } },
+      problems: ["invalid-name", "invalid-header", "file-not-found", "precondition-failed"],
+    },
+    async handleAhead(exchange, { grant, confirm }) {
+      const name = fileNameOf(exchange, "/v1/files/");
+      const context = requestContextOf(exchange, grant, { name, operation: "remove" });
+      await service.remove(name, { ...parsePreconditions(exchange.request.headers), ...context, confirm });
+      sendEmpty(exchange, 204);
+    },
+  };
+}

@@ -1,0 +1,128 @@
+import { create as contentDisposition } from "content-disposition";
+import { archiveOutQuery, selectionQuery, selectionRequest } from "../../../../../client/batch-wire.ts";
+import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
+import type { Service } from "../../../../service/types.ts";
+import type { RequestQueue } from "../../../admission/request-queue.ts";
+import type { Exchange } from "../../../exchange.ts";
+import type { HttpMetrics } from "../../../observability/http-metrics.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { type ArchiveResponse, ArchiveSender, senderMemoryBytes } from "../../batch/archive-sender.ts";
+import { TarWriter } from "../../batch/archive-writer.ts";
+import { parseOrRefuse } from "../../batch/item-refusals.ts";
+import { ZipWriter } from "../../batch/zip-writer.ts";
+import { jsonBody, readJson } from "../../json-body.ts";
+import type { Route, RouteDoc } from "../../route.ts";
+import { readQuery } from "../../validation.ts";
+
+const mediaTypes = { tar: "application/x-tar", zip: "application/zip" } as const;
+
+const listPageSize = 1000;
+const maxSelectionBytes = 2 * 1024 * 1024;
+
+/** `GET /v1/archive` and `POST /v1/archive/selection`: many files as one archive. */
+export function retrieveArchiveRoutes(
+  options: ApiOptions,
+  metrics: HttpMetrics,
+  largeRequests: RequestQueue,
+): readonly Route[] {
+  const reserveMemory = (exchange: Exchange, { clientId }: Grant) =>
+    largeRequests.acquire(clientId, exchange.response, senderMemoryBytes);
+  const send = async (
+    exchange: Exchange,
+    grant: Grant,
+    archive: Omit<ArchiveResponse, "writer" | "headers">,
+    { format, title }: { readonly format: keyof typeof mediaTypes; readonly title: string },
+  ) => {
+    const headers = {
+      "Content-Type": mediaTypes[format],
+      "Content-Disposition": contentDisposition(`${title.toWellFormed() || "files"}.${format}`),
+    };
+    const writer = format === "zip" ? new ZipWriter() : new TarWriter();
+    await new ArchiveSender(options, exchange, grant, { ...archive, writer, headers }).send(metrics);
+  };
+  return [
+    {
+      method: "get",
+      path: "/v1/archive",
+      auth: "client",
+      doc: {
+        summary: "Retrieve all files whose names begin with a prefix, as one archive",
+        request: { query: archiveOutQuery },
+        responses: archiveResponses,
+        problems: ["file-lost", "not-enough-nodes"],
+      },
+      async handle(exchange, grant) {
+        const { prefix, format } = readQuery(exchange, archiveOutQuery);
+        await reserveMemory(exchange, grant);
+        const folder = prefix.replace(/\/+$/, "");
+        // As the command line has it: what lies below `a/photos/` comes as the folder `photos`.
+        const prefixLength = folder.lastIndexOf("/") + 1;
+        const names = listNames(options.service, exchange, grant, prefix);
+        await send(
+          exchange,
+          grant,
+          { names, prefixLength, isChecked: false },
+          { format, title: folder.slice(prefixLength) },
+        );
+      },
+    },
+    {
+      method: "post",
+      path: "/v1/archive/selection",
+      auth: "client",
+      doc: {
+        summary: "Retrieve the files of these names, as one archive",
+        request: { query: selectionQuery, body: jsonBody(selectionRequest) },
+        responses: archiveResponses,
+        problems: ["invalid-name", "file-not-found", "file-lost", "not-enough-nodes"],
+      },
+      async handle(exchange, grant) {
+        const { format, checked } = readQuery(exchange, selectionQuery);
+        const { uploadIdleMs } = options.config.limits;
+        await reserveMemory(exchange, grant);
+        const { names: texts, folder } = await readJson(exchange, selectionRequest, {
+          uploadIdleMs,
+          maxBytes: maxSelectionBytes,
+        });
+        const names = texts.map(parseFileName);
+        if (!checked) for (const name of names) await options.service.record(grant, name);
+        const prefixLength = names.every((name) => isValidWithoutPrefix(folder, name)) ? folder.length : 0;
+        const archive = { names: toAsyncIterable(names), prefixLength, isChecked: checked };
+        await send(exchange, grant, archive, { format, title: folder.split("/").at(-2) ?? "" });
+      },
+    },
+  ];
+}
+
+/** Whether a name is one without its beginning, too: `/file` and `../file` would lie outside the folder where they are unpacked. */
+function isValidWithoutPrefix(prefix: string, name: string): boolean {
+  const rest = parseOrRefuse(() => parseFileName(name.slice(prefix.length)));
+  return name.startsWith(prefix) && typeof rest === "string";
+}
+
+async function* toAsyncIterable(names: readonly FileName[]): AsyncGenerator<FileName> {
+  yield* names;
+}
+
+async function* listNames(
+  service: Pick<Service, "list">,
+  { response }: Exchange,
+  grant: Grant,
+  prefix: string,
+): AsyncGenerator<FileName> {
+  for (let after: string | undefined, isFirst = true; isFirst || after !== undefined; isFirst = false) {
+    const isAborted = () => response.destroyed;
+    const page = await service.list({ grant, prefix, delimiter: undefined, after, limit: listPageSize, isAborted });
+    for (const { name } of page.records) yield name;
+    after = page.next;
+  }
+}
+
+const bytes = { schema: { type: "string", format: "binary" } } as const;
+const archiveResponses: RouteDoc["responses"] = {
+  200: {
+    description: "The archive, with names, times and modes. Where a file cannot be read on, the connection breaks",
+    content: { [mediaTypes.tar]: bytes, [mediaTypes.zip]: bytes },
+  },
+};

@@ -1,0 +1,201 @@
+import { create as contentDisposition } from "content-disposition";
+import { z } from "zod";
+import { DepositoError } from "../../../../base/errors.ts";
+import { fileTag } from "../../../../catalog/model/preconditions.ts";
+import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
+import type { FileRecord } from "../../../../catalog/model/types.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
+import type { Retrieval } from "../../../../service/types.ts";
+import { versionRefOf } from "../../../../service/versions/list-versions.ts";
+import { type Exchange, fileNameOf } from "../../../exchange.ts";
+import { displayTagOf, isBrowserDisplay, securityPolicyOf } from "../../../headers/browser-display.ts";
+import { evaluateReadConditions, lastModifiedMs } from "../../../headers/conditions.ts";
+import { cacheHeadersOf, fileHeadersOf, isCacheable } from "../../../headers/file-headers.ts";
+import type { HttpMetrics } from "../../../observability/http-metrics.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { type HeaderList, sendEmpty, varyBy } from "../../../response.ts";
+import { type SelectedRange, selectRange, sendFile } from "../../../transfer/send-file.ts";
+import { fileHeaders, fileNameParameter, versionNumber } from "../../openapi/common-schemas.ts";
+import type { Route, RouteDoc } from "../../route.ts";
+import { readQuery } from "../../validation.ts";
+
+const query = z.strictObject({
+  download: z
+    .enum(["", "1", "true"])
+    .optional()
+    .meta({ description: "Given: browsers save the file instead of showing it" }),
+  version: versionNumber.optional().meta({ type: "integer", description: "As the file was: a number of its history" }),
+});
+
+/** `GET` and `HEAD /v1/files/{name}`. */
+export function retrieveRoutes(options: ApiOptions, metrics: HttpMetrics): readonly Route[] {
+  const route = {
+    path: "/v1/files/{name}",
+    auth: "client",
+    handle: (exchange: Exchange, grant: Grant) => retrieve(options, metrics, exchange, grant),
+  } as const;
+  return [
+    { ...route, method: "get", doc: getDoc },
+    { ...route, method: "head", doc: headDoc },
+  ];
+}
+
+async function retrieve(options: ApiOptions, metrics: HttpMetrics, exchange: Exchange, grant: Grant): Promise<void> {
+  const { request, response } = exchange;
+  const startMs = options.clock.monotonicMs();
+  const name = fileNameOf(exchange, "/v1/files/");
+  const { download, version } = readQuery(exchange, query);
+  const { service } = options;
+  const retrieval = await (version === undefined
+    ? service.retrieve(grant, name)
+    : service.versions.retrieve(grant, { name, version }));
+  const { record } = retrieval;
+  const nowMs = options.clock.wallMs();
+  const { bytesTag, displayTag, modifiedMs, validators, representation, disposition, coding } = headersOf(
+    record,
+    nowMs,
+  );
+  const tags = isBrowserDisplay(request.headers) ? ([displayTag] as const) : ([bytesTag, displayTag] as const);
+  const [etag] = tags;
+  // The same name is another file for another client.
+  if (isCacheable(record)) varyBy(response, "Authorization");
+  if (coding !== undefined) varyBy(response, "Accept-Encoding");
+  switch (evaluateReadConditions(request.headers, { tags, changedMs: modifiedAtOf(record), modifiedMs }, nowMs)) {
+    case "precondition-failed":
+      throw new DepositoError("precondition-failed", `the file is ${etag} now`);
+    case "not-modified":
+      return sendEmpty(exchange, 304, { ETag: etag, ...validators });
+    case "send": {
+      const headers = ["ETag", etag, ...representation];
+      headers.push("Content-Disposition", download === undefined ? disposition : asAttachment(disposition));
+      if (coding !== undefined && acceptsEncoding(request, coding)) headers.push("Content-Encoding", coding);
+      const bytes = rangeFor(exchange, retrieval, tags);
+      return sendFile(options, metrics, exchange, { retrieval, bytes, headers, startMs });
+    }
+  }
+}
+
+/** Others get the bytes as they were deposited, without a word that would have them decoded: the library asks so. */
+function acceptsEncoding(request: Exchange["request"], coding: string): boolean {
+  if (request.headers["accept-encoding"] === undefined) return true;
+  return coding.split(",").every((encoding) => request.acceptsEncodings(encoding.trim()) !== false);
+}
+
+/** Ranges are for GET only (RFC 9110 §14.2). */
+function rangeFor({ request, response }: Exchange, { record }: Retrieval, tags: readonly string[]): SelectedRange {
+  const { sizeBytes } = record.blob;
+  const bytes = selectRange(request.method === "GET" ? request.headers : {}, tags, sizeBytes);
+  if (bytes !== undefined) return bytes;
+  response.setHeader("Content-Range", `bytes */${sizeBytes}`);
+  throw new DepositoError("range-not-satisfiable", `the file has ${sizeBytes} bytes`);
+}
+
+interface FileHeaders {
+  readonly bytesTag: string;
+  /** The entity tag for browsers that show the file. */
+  readonly displayTag: string;
+  readonly modifiedMs: number;
+  /** The header fields of every answer, besides the tag. */
+  readonly validators: Readonly<Record<string, string>>;
+  /** The same and those that only answers with bytes, and `HEAD`, have. */
+  readonly representation: HeaderList;
+  /** `Content-Disposition` when no download is asked for. */
+  readonly disposition: string;
+  /** `Content-Encoding`, for those who accept it. */
+  readonly coding: string | undefined;
+}
+
+/** The header fields by record, which is the same object until the file changes. */
+const headerCache = new WeakMap<FileRecord, FileHeaders>();
+
+function headersOf(record: FileRecord, nowMs: number): FileHeaders {
+  const cached = headerCache.get(record);
+  if (cached !== undefined) return cached;
+  const modifiedMs = lastModifiedMs(modifiedAtOf(record));
+  const { "Content-Encoding": coding, "Content-Disposition": disposition, ...fields } = fileHeadersOf(record);
+  const validators = {
+    "Last-Modified": new Date(Math.min(modifiedMs, nowMs)).toUTCString(),
+    ...cachingHeadersOf(record),
+  };
+  const headers = {
+    bytesTag: fileTag(record.blob.sha256),
+    displayTag: displayTagOf(record),
+    modifiedMs,
+    validators,
+    representation: Object.entries({
+      ...fields,
+      ...validators,
+      "Content-Security-Policy": securityPolicyOf(record),
+      // A browser adds the stored login of a person to what any page embeds.
+      "Cross-Origin-Resource-Policy": "same-origin",
+    }).flat(),
+    disposition: disposition === undefined ? inlineDisposition(record) : String(disposition),
+    coding: coding === undefined ? undefined : String(coding),
+  };
+  if (modifiedMs <= nowMs) headerCache.set(record, headers);
+  return headers;
+}
+
+/** As the file itself has it; otherwise caches ask each time, and shared ones keep nothing. */
+function cachingHeadersOf(record: FileRecord): Readonly<Record<string, string>> {
+  return isCacheable(record) ? cacheHeadersOf(record) : { "Cache-Control": "private, no-cache" };
+}
+
+function inlineDisposition(record: FileRecord): string {
+  const { name } = versionRefOf(record);
+  return contentDisposition(name.slice(name.lastIndexOf("/") + 1), { type: "inline" });
+}
+
+function asAttachment(disposition: string): string {
+  return disposition.replace(/^[^;]*/, "attachment");
+}
+
+const conditions = z.object({
+  "If-Match": z.string().optional(),
+  "If-None-Match": z.string().optional(),
+  "If-Modified-Since": z.string().optional(),
+  "If-Unmodified-Since": z.string().optional(),
+});
+const notModified = { description: "The client's copy is current" };
+
+const headDoc = {
+  summary: "Describe a file's bytes without sending them",
+  request: { params: fileNameParameter, query, headers: conditions },
+  responses: { 200: { description: "As GET would answer", headers: fileHeaders }, 304: notModified },
+  problems: [
+    "invalid-name",
+    "invalid-header",
+    "file-not-found",
+    "file-lost",
+    "precondition-failed",
+    "not-enough-nodes",
+  ],
+} satisfies RouteDoc;
+
+/** Generators know no ranges of media types. */
+const bytes = { "application/octet-stream": { schema: { type: "string", format: "binary" } } } as const;
+
+const getDoc: RouteDoc = {
+  summary: "Retrieve a file",
+  request: {
+    params: fileNameParameter,
+    query,
+    headers: conditions.extend({
+      Range: z
+        .string()
+        .optional()
+        .meta({ description: "One range of bytes; several are answered with the whole file" }),
+      "If-Range": z.string().optional().meta({ description: "An entity tag; a date never matches" }),
+    }),
+  },
+  responses: {
+    200: { description: "The whole file, as the media type that it has", headers: fileHeaders, content: bytes },
+    206: {
+      description: "The range asked for",
+      headers: fileHeaders.extend({ "Content-Range": z.string().meta({ example: "bytes 0-499/1234" }) }),
+      content: bytes,
+    },
+    304: notModified,
+  },
+  problems: [...headDoc.problems, "range-not-satisfiable"],
+};

@@ -1,0 +1,128 @@
+import { z } from "zod";
+import {
+  type AllRules,
+  allRules,
+  type FolderRulesJson,
+  folderRules,
+  type RulesEdit,
+  type RulesPlanJson,
+  rulesEdit,
+  rulesPlan,
+} from "../../../../../client/rules-wire.ts";
+import { editQuery } from "../../../../../client/wire.ts";
+import { DepositoError } from "../../../../base/errors.ts";
+import type { ReplicaCount } from "../../../../base/ids.ts";
+import { parseFileName } from "../../../../catalog/model/names.ts";
+import { type FolderRules, keepsOnlyVersions, type RulesChange } from "../../../../catalog/tables/rules.ts";
+import type { RulesPlan } from "../../../../service/folders/rules-plan.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { requestContextOf } from "../../../request-context.ts";
+import { jsonHeaders, sendJson } from "../../../response.ts";
+import { respondWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { jsonBody, readJson } from "../../json-body.ts";
+import { idempotencyHeader, jsonResponse } from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+import { readQuery } from "../../validation.ts";
+
+const dayMs = 86_400_000;
+
+/** The rules of the client's folders: `GET` and `PATCH /v1/rules`. */
+export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
+  const path = "/v1/rules";
+  return [
+    {
+      method: "get",
+      path,
+      auth: "client",
+      doc: {
+        summary: "List the rules of the client's folders",
+        responses: { 200: jsonResponse("Every folder that has rules", allRules) },
+      },
+      async handle(exchange, grant) {
+        const folders = (await service.rules.list(grant)).map(rulesJson);
+        // What S3 alone says of a bucket is told there.
+        const json: AllRules = { folders: folders.filter((rules) => Object.keys(rules).length > 1) };
+        sendJson(exchange, 200, json);
+      },
+    },
+    {
+      method: "patch",
+      path,
+      auth: "client",
+      doc: {
+        summary: "Change the rules of a folder, for the files that are in it and for later ones",
+        request: { query: editQuery, headers: idempotencyHeader, body: jsonBody(rulesEdit) },
+        responses: {
+          200: jsonResponse(
+            "The folder's rules, or with dryRun what would come of them now",
+            z.union([folderRules, rulesPlan]),
+          ),
+        },
+        problems: ["invalid-name", "invalid-header", "replicas-out-of-range", "precondition-failed", "limit-reached"],
+      },
+      async handle(exchange, grant) {
+        const { dryRun } = readQuery(exchange, editQuery);
+        const { folder, ...edit } = await readJson(exchange, rulesEdit, config.limits);
+        // Any other prefix must have a rule already, from a lifecycle configuration, and need not be a valid name.
+        if (folder.endsWith("/")) parseFileName(folder);
+        if (!/^$|\/$/.test(folder) && (await service.rules.list(grant)).every((rules) => rules.folder !== folder))
+          throw new DepositoError("invalid-body", "folder: must end with /");
+        const change = changeOf(edit);
+        const fingerprint = JSON.stringify([folder, change]);
+        const context = requestContextOf(exchange, grant, {
+          name: parseFileName("rules"),
+          operation: "set",
+          fingerprint,
+        });
+        if (!dryRun) return sendJson(exchange, 200, rulesJson(await service.rules.set(grant, folder, change, context)));
+        // All files of the folder are read for it.
+        await respondWithKeepAlive(exchange, service.rules.plan(grant, folder, change, context).then(planJson), {
+          headers: jsonHeaders,
+          preamble: "",
+          serialize: (plan) => JSON.stringify(plan),
+          send: (plan) => sendJson(exchange, 200, plan),
+        });
+      },
+    },
+  ];
+}
+
+function changeOf({
+  replicas,
+  later,
+  deleteAfterDays,
+  keepVersionsDays,
+  endUploadsAfterDays,
+}: Omit<RulesEdit, "folder">): RulesChange {
+  return {
+    // The schema lets only whole numbers from 1 pass.
+    replicas: replicas as ReplicaCount | null | undefined,
+    later: later && { afterMs: msOf(later.afterDays), replicas: later.replicas as ReplicaCount },
+    removeAfterMs: msOf(deleteAfterDays),
+    keepFormerMs: msOf(keepVersionsDays),
+    endUploadsMs: msOf(endUploadsAfterDays),
+  };
+}
+
+function msOf<T extends number | null | undefined>(days: T): T {
+  return (typeof days === "number" ? Math.round(days * dayMs) : days) as T;
+}
+
+function rulesJson({ folder, ...rules }: FolderRules): FolderRulesJson {
+  const { replicas, later, removeAfterMs, endUploadsMs } = rules;
+  // What ends while S3's versions are switched off is kept as the folders around say.
+  const appliesToNewVersions = rules.s3Versions !== "suspended" || !keepsOnlyVersions(rules);
+  const keepFormerMs = appliesToNewVersions ? rules.keepFormerMs : undefined;
+  return {
+    folder,
+    ...(replicas && { replicas }),
+    ...(later && { later: { afterDays: later.afterMs / dayMs, replicas: later.replicas } }),
+    ...(removeAfterMs !== undefined && { deleteAfterDays: removeAfterMs / dayMs }),
+    ...(keepFormerMs !== undefined && { keepVersionsDays: keepFormerMs / dayMs }),
+    ...(endUploadsMs !== undefined && { endUploadsAfterDays: endUploadsMs / dayMs }),
+  };
+}
+
+function planJson({ files, removed, recounted, kept, versions, uploads }: RulesPlan): RulesPlanJson {
+  return { files, deleted: removed, recounted, kept, versions, uploads };
+}

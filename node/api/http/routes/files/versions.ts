@@ -1,0 +1,281 @@
+import { z } from "zod";
+import {
+  type FileVersion,
+  type FolderReverted,
+  folderReverted,
+  folderRevertRequest,
+  type HistoryEvent,
+  historyQuery,
+  type Purged,
+  purged,
+  purgeRequest,
+  revertRequest,
+  type VersionPage,
+  versionPage,
+  versionsQuery,
+} from "../../../../../client/versions-wire.ts";
+import { editQuery, fileRecord } from "../../../../../client/wire.ts";
+import { version } from "../../../../base/ids.ts";
+import { parseFileName } from "../../../../catalog/model/names.ts";
+import { recordTag } from "../../../../catalog/model/preconditions.ts";
+import { originOf } from "../../../../catalog/model/record-updates.ts";
+import type { HistoryEvent as StoredEvent } from "../../../../catalog/versions/history-entries.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
+import {
+  type ListedVersion,
+  type VersionRef,
+  type VersionsRequest,
+  versionRefOf,
+} from "../../../../service/versions/list-versions.ts";
+import type { RevertFolderResult as Reverted } from "../../../../service/versions/revert-folder.ts";
+import { type Exchange, fileNameOf } from "../../../exchange.ts";
+import { isoTime } from "../../../iso-time.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { requestContextOf } from "../../../request-context.ts";
+import { jsonHeaders, sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
+import { respondWithKeepAlive } from "../../../transfer/slow-response.ts";
+import { batchContextOf } from "../../batch/batch-context.ts";
+import { lockJson, recordJson } from "../../json/record-json.ts";
+import { jsonBody, readJson } from "../../json-body.ts";
+import {
+  fileNameParameter,
+  idempotencyHeader,
+  jsonResponse,
+  recordHeaders,
+  versionNumber,
+} from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+import { readQuery } from "../../validation.ts";
+
+const path = "/v1/versions/{name}";
+const removalQuery = z.strictObject({
+  version: versionNumber.optional().meta({ type: "integer", description: "Only this one" }),
+});
+
+/** What files were before: `GET /v1/versions`, `GET`, `POST` and `DELETE /v1/versions/{name}`, `POST /v1/reverts`, `POST /v1/purges`. */
+export function versionRoutes(options: ApiOptions): readonly Route[] {
+  return [
+    listRoute(options),
+    historyRoute(options),
+    revertRoute(options),
+    removeRoute(options),
+    revertFolderRoute(options),
+    purgeRoute(options),
+  ];
+}
+
+function listRoute({ service }: ApiOptions): Route {
+  return {
+    method: "get",
+    path: "/v1/versions",
+    auth: "client",
+    doc: {
+      summary:
+        "List former versions of files in name order, the newest of each first; a page may be short and have a next",
+      request: { query: versionsQuery },
+      responses: { 200: jsonResponse("One page", versionPage) },
+    },
+    async handle(exchange, grant) {
+      const { prefix, deleted, after, limit } = readQuery(exchange, versionsQuery);
+      const request = { grant, of: { prefix }, onlyRemoved: deleted, after: parseCursor(after), limit };
+      sendCompressedJson(exchange, await pageOf({ service }, exchange, request));
+    },
+  };
+}
+
+function historyRoute({ service }: ApiOptions): Route {
+  return {
+    method: "get",
+    path,
+    auth: "client",
+    doc: {
+      summary: "List what a file is and was, the newest first",
+      request: { params: fileNameParameter, query: historyQuery },
+      responses: { 200: jsonResponse("One page", versionPage) },
+      problems: ["invalid-name", "file-not-found"],
+    },
+    async handle(exchange, grant) {
+      const name = fileNameOf(exchange, "/v1/versions/");
+      const { after, limit } = readQuery(exchange, historyQuery);
+      const request = { grant, of: { name }, onlyRemoved: false, after: parseCursor(after), limit };
+      sendCompressedJson(exchange, await pageOf({ service }, exchange, request));
+    },
+  };
+}
+
+function revertRoute({ service, config }: ApiOptions): Route {
+  return {
+    method: "post",
+    path,
+    auth: "client",
+    doc: {
+      summary: "Give a file the content again that it had before; what it has now becomes a former version",
+      request: {
+        params: fileNameParameter,
+        headers: idempotencyHeader,
+        body: jsonBody(revertRequest),
+      },
+      responses: { 200: jsonResponse("The record as it is now", fileRecord, recordHeaders.pick({ ETag: true })) },
+      problems: ["invalid-name", "invalid-header", "file-not-found", "precondition-failed", "not-enough-space"],
+    },
+    async handleAhead(exchange, { grant, confirm }) {
+      const name = fileNameOf(exchange, "/v1/versions/");
+      const { version: to } = await readJson(exchange, revertRequest, config.limits);
+      const context = requestContextOf(exchange, grant, { name, operation: "edit", fingerprint: `revert ${to}` });
+      const record = await service.versions.revert({ ...context, confirm, name, version: version(to) });
+      sendJson(exchange, 200, recordJson(service, record), { ETag: recordTag(record.version) });
+    },
+  };
+}
+
+function removeRoute({ service }: ApiOptions): Route {
+  return {
+    method: "delete",
+    path,
+    auth: "client",
+    doc: {
+      summary: "Delete the history of a name for good, or one version; the current file stays",
+      request: { params: fileNameParameter, query: removalQuery, headers: idempotencyHeader },
+      responses: { 204: { description: "They are deleted" } },
+      problems: ["invalid-name", "invalid-header", "file-not-found"],
+    },
+    async handle(exchange, grant) {
+      const name = fileNameOf(exchange, "/v1/versions/");
+      const { version: one } = readQuery(exchange, removalQuery);
+      await service.versions.remove({ ...batchContextOf(exchange, grant, { one }), name, version: one });
+      sendEmpty(exchange, 204);
+    },
+  };
+}
+
+function revertFolderRoute({ service, config, clock }: ApiOptions): Route {
+  return {
+    method: "post",
+    path: "/v1/reverts",
+    auth: "client",
+    doc: {
+      summary: "Give the files of a folder the content again that they had at a time; ask again until there is no next",
+      request: { query: editQuery, headers: idempotencyHeader, body: jsonBody(folderRevertRequest) },
+      responses: { 200: jsonResponse("What came of a part of the files, or with dryRun would come", folderReverted) },
+      problems: ["invalid-name", "invalid-header", "not-enough-space"],
+    },
+    async handle(exchange, grant) {
+      const { dryRun: isDryRun } = readQuery(exchange, editQuery);
+      const {
+        prefix: folder,
+        exact: isExact,
+        to,
+        after,
+      } = await readJson(exchange, folderRevertRequest, config.limits);
+      const from = after === undefined ? undefined : parseFileName(after);
+      const context = batchContextOf(exchange, grant, [folder, to, after, ...(isExact === true ? [isExact] : [])]);
+      const planned = isDryRun ? { plannedAt: isoTime(clock.wallMs()) } : {};
+      const work = service.versions.revertFolder({
+        ...context,
+        folder,
+        isExact,
+        to: Date.parse(to),
+        after: from,
+        isDryRun,
+      });
+      const result = work.then((sums): FolderReverted => ({ ...revertedJson(sums), ...planned }));
+      await respondWithKeepAlive(exchange, result, {
+        headers: jsonHeaders,
+        preamble: "",
+        serialize: (json) => JSON.stringify(json),
+        send: (json) => sendJson(exchange, 200, json),
+      });
+    },
+  };
+}
+
+function revertedJson({ reverted, removed, unchanged, lost, busy, completeSince, next }: Reverted): FolderReverted {
+  return {
+    reverted: reverted.length,
+    deleted: removed.length,
+    unchanged,
+    lost: lost.length,
+    busy: busy.length,
+    revertedNames: [...reverted],
+    deletedNames: [...removed],
+    lostNames: [...lost],
+    busyNames: [...busy],
+    completeSince: isoTime(completeSince),
+    next: next ?? null,
+  };
+}
+
+function purgeRoute({ service, config }: ApiOptions): Route {
+  return {
+    method: "post",
+    path: "/v1/purges",
+    auth: "client",
+    doc: {
+      summary:
+        "Delete the histories in a folder for good; current files and locked versions stay. Ask again until there is no next",
+      request: { headers: idempotencyHeader, body: jsonBody(purgeRequest) },
+      responses: { 200: jsonResponse("What was deleted in a part of the folder", purged) },
+      problems: ["invalid-name", "invalid-header"],
+    },
+    async handle(exchange, grant) {
+      const { prefix, after } = await readJson(exchange, purgeRequest, config.limits);
+      const context = batchContextOf(exchange, grant, [prefix, after]);
+      const work = service.versions.purgeFolder({
+        ...context,
+        prefix,
+        after: after === undefined ? undefined : parseFileName(after),
+      });
+      const result = work.then(({ next, ...counts }): Purged => ({ ...counts, next: next ?? null }));
+      await respondWithKeepAlive(exchange, result, {
+        headers: jsonHeaders,
+        preamble: "",
+        serialize: (json) => JSON.stringify(json),
+        send: (json) => sendJson(exchange, 200, json),
+      });
+    },
+  };
+}
+
+async function pageOf(
+  { service }: Pick<ApiOptions, "service">,
+  { response }: Exchange,
+  request: VersionsRequest,
+): Promise<VersionPage> {
+  const { versions, events, next } = await service.versions.list({ ...request, isAborted: () => response.destroyed });
+  const visibleEvents = events.flatMap((event) => eventJson(request.grant, event) ?? []);
+  return {
+    versions: versions.map(versionJson),
+    ...(visibleEvents.length > 0 && { events: visibleEvents }),
+    next: next === undefined ? null : `${next.version}/${next.name}`,
+  };
+}
+
+/** What `pageOf` wrote as `next`. @throws {DepositoError} `invalid-name` */
+function parseCursor(after: string | undefined): VersionRef | undefined {
+  if (after === undefined) return undefined;
+  const slash = after.indexOf("/");
+  return { version: version(Number(after.slice(0, slash))), name: parseFileName(after.slice(slash + 1)) };
+}
+
+/** The delete marker that S3 shows for a move is left out: the move itself is listed. */
+function eventJson(grant: Grant, event: StoredEvent): HistoryEvent | undefined {
+  const fields = { name: event.name, version: event.position, at: isoTime(event.at) };
+  if (event.type === "marker") return event.movedTo === undefined ? { type: "deleted", ...fields } : undefined;
+  const { name: to } = event.to;
+  return { type: "moved", ...fields, since: isoTime(event.since), ...(grant.covers(to) && { to }) };
+}
+
+function versionJson({ record, keptUntil }: ListedVersion): FileVersion {
+  const { blob, contentType, ended } = record;
+  return {
+    ...versionRefOf(record),
+    size: blob.sizeBytes,
+    sha256: blob.sha256,
+    contentType,
+    since: isoTime(originOf(record).at),
+    ended: ended === undefined ? null : ended.how === "removed" ? "deleted" : "replaced",
+    endedAt: ended === undefined ? null : isoTime(ended.at),
+    keptUntil: keptUntil === undefined ? null : isoTime(keptUntil),
+    ...lockJson(record),
+  };
+}

@@ -1,0 +1,53 @@
+import { z } from "zod";
+import { clientAddressOf } from "../../../admission/attempt-limit.ts";
+import { largeResponseBytes, type RequestQueue } from "../../../admission/request-queue.ts";
+import type { Exchange } from "../../../exchange.ts";
+import { sendCompressedJson } from "../../../response.ts";
+import { docsPage } from "../../openapi/docs-page.ts";
+import type { ApiDocument } from "../../openapi/document-types.ts";
+import { sendPlainPage } from "../../pages/plain-page.ts";
+import type { Route } from "../../route.ts";
+
+/** `GET /openapi.json` and `GET /docs`: this API as an OpenAPI 3.1 document, and as a page. */
+export function apiDocsRoutes(getDocument: () => unknown, largeRequests: RequestQueue): readonly Route[] {
+  const document = () => getDocument() as ApiDocument;
+  let page: string | undefined;
+  return [
+    {
+      method: "get",
+      path: "/openapi.json",
+      auth: "none",
+      doc: {
+        summary: "Read this document",
+        responses: {
+          200: { description: "OpenAPI 3.1", content: { "application/json": { schema: z.looseObject({}) } } },
+        },
+      },
+      async handle(exchange) {
+        await largeRequests.acquire(clientAddressOf(exchange.request), exchange.response, largeResponseBytes);
+        const servers = [{ url: serverUrlOf(exchange.request) }];
+        sendCompressedJson(exchange, { ...document(), servers }, { "Cache-Control": "no-cache" });
+      },
+    },
+    {
+      method: "get",
+      path: "/docs",
+      auth: "none",
+      doc: {
+        summary: "Read about this API, as a page for people",
+        responses: { 200: { description: "The page", content: { "text/html": { schema: z.string() } } } },
+      },
+      async handle(exchange) {
+        await largeRequests.acquire(clientAddressOf(exchange.request), exchange.response, largeResponseBytes);
+        page ??= docsPage(document());
+        sendPlainPage(exchange, 200, page, "no-cache");
+      },
+    },
+  ];
+}
+
+/** Generated programs ask there unless they are told otherwise; `/` is the place where the document came from. */
+function serverUrlOf({ protocol, host }: Exchange["request"]): string {
+  const url = `${protocol}://${host}`;
+  return URL.canParse(url) && new URL(url).host === host ? url : "/";
+}

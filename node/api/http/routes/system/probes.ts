@@ -1,0 +1,45 @@
+import { type Liveness, liveness, type Readiness, readiness } from "../../../../../client/wire.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { sendJson } from "../../../response.ts";
+import { jsonResponse } from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+
+/** `GET /livez`: the process runs and answers. */
+export function livezRoute({ self }: Pick<ApiOptions, "self">): Route {
+  return {
+    method: "get",
+    path: "/livez",
+    auth: "none",
+    doc: {
+      summary: "Whether the process answers, and which node it is",
+      responses: { 200: jsonResponse("It does", liveness) },
+    },
+    handle(exchange) {
+      const json: Liveness = { live: true, node: self };
+      sendJson(exchange, 200, json);
+    },
+  };
+}
+
+/** `GET /readyz`: whether this node has caught up with what was committed when it joined. */
+export function readyzRoute({
+  replication,
+}: {
+  readonly replication: Pick<ApiOptions["replication"], "readiness">;
+}): Route {
+  return {
+    method: "get",
+    path: "/readyz",
+    auth: "none",
+    doc: {
+      summary: "Whether the node should get requests",
+      responses: { 200: jsonResponse("It should", readiness), 503: jsonResponse("Not yet, and why", readiness) },
+    },
+    handle(exchange) {
+      const { ready, reasons } = replication.readiness();
+      const json: Readiness = { ready, reasons: [...reasons] };
+      if (ready) sendJson(exchange, 200, json);
+      else sendJson(exchange, 503, json, { "Retry-After": "1" });
+    },
+  };
+}

@@ -1,0 +1,59 @@
+import { z } from "zod";
+import { DepositoError } from "../../../../base/errors.ts";
+import { escapeHtml, plainPage, sendPlainPage } from "../../pages/plain-page.ts";
+import { isProblemCode, type ProblemCode, problemCodes, problems } from "../../problems/problems.ts";
+import type { Route } from "../../route.ts";
+
+const cacheControl = "public, max-age=3600";
+const html = { "text/html": { schema: z.string() } };
+
+/** `GET /problems/{code}` and `/problems`: the pages that the `type` of a problem document names. */
+export const problemPageRoutes: readonly Route[] = [
+  {
+    method: "get",
+    path: "/problems/{code}",
+    auth: "none",
+    doc: {
+      summary: "Read about one kind of problem",
+      request: { params: z.object({ code: z.string().meta({ example: "file-not-found" }) }) },
+      responses: { 200: { description: "A page", content: html } },
+    },
+    handle(exchange) {
+      const code = exchange.target.path.slice("/problems/".length);
+      if (!isProblemCode(code)) throw new DepositoError("no-such-route", "there is no such kind of problem");
+      sendPlainPage(exchange, 200, problemPage(code), cacheControl);
+    },
+  },
+  {
+    method: "get",
+    path: "/problems",
+    auth: "none",
+    doc: {
+      summary: "Read about every kind of problem",
+      responses: { 200: { description: "A page", content: html } },
+    },
+    handle: (exchange) => sendPlainPage(exchange, 200, problemIndexPage(), cacheControl),
+  },
+];
+
+/** The page of one problem. */
+function problemPage(code: ProblemCode): string {
+  const { status, title, remedy, retryAfterSeconds } = problems[code];
+  const retry = retryAfterSeconds === undefined ? "" : `<p>Retry-After: ${retryAfterSeconds} s</p>`;
+  return plainPage(
+    title,
+    `<p><code>${code}</code>, status ${status}</p><p>${escapeHtml(remedy)}</p>${retry}<p><a href="/problems">All problems</a></p>`,
+  );
+}
+
+/** The table of every problem. */
+function problemIndexPage(): string {
+  const rows = problemCodes.map((code) => {
+    const { status, title } = problems[code];
+    return `<tr><td>${status}</td><td><a href="/problems/${code}"><code>${code}</code></a></td><td>${escapeHtml(title)}</td></tr>`;
+  });
+  return plainPage(
+    "Problems",
+    `<table><thead><tr><th>Status</th><th>Problem</th><th>Meaning</th></tr></thead><tbody>${rows.join("")}</tbody></table>`,
+  );
+}

@@ -1,0 +1,67 @@
+import { DurationHistogram, type DurationSeries } from "../../base/telemetry/duration-histogram.ts";
+import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
+
+/** The answers of one route, method and status. */
+interface ResponseSeries {
+  readonly labels: { readonly route: string; readonly method: string; readonly status: string };
+  /** The times of all answers of the route. */
+  readonly seconds: DurationSeries;
+  count: number;
+}
+
+/** The metrics of the API, counted in plain numbers that become series at each request for `/metrics`. */
+export class HttpMetrics {
+  readonly #seconds: DurationHistogram;
+  readonly #series = new Map<string, Map<string, Map<number, ResponseSeries>>>();
+  readonly #fileBytes = { in: 0, out: 0 };
+
+  constructor(registry: Metrics) {
+    const { labeledCounter } = meterOf(registry);
+    labeledCounter(
+      "deposito_http_requests_total",
+      "Requests answered or broken off, by route, method and status (0: no answer)",
+      ["route", "method", "status"],
+      () => Array.from(this.#allSeries(), ({ labels, count }) => [labels, count]),
+    );
+    this.#seconds = new DurationHistogram({
+      name: "deposito_http_request_seconds",
+      help: "From the request's header fields to the end of its answer",
+      bounds: [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 60],
+      registry,
+    });
+    labeledCounter(
+      "deposito_http_file_bytes_total",
+      "Bytes of files that clients sent (in) and received (out)",
+      ["direction"],
+      () => Object.entries(this.#fileBytes).map(([direction, count]) => [{ direction }, count]),
+    );
+  }
+
+  recordResponse(route: string, method: string, status: number, seconds: number): void {
+    const series = this.#series.get(route)?.get(method)?.get(status) ?? this.#createSeries(route, method, status);
+    series.count += 1;
+    series.seconds.observe(seconds);
+  }
+
+  countFileBytes(direction: "in" | "out", count: number): void {
+    this.#fileBytes[direction] += count;
+  }
+
+  #createSeries(route: string, method: string, status: number): ResponseSeries {
+    const labels = { route, method, status: String(status) };
+    const [sibling] = this.#seriesOf(route);
+    const series = { labels, seconds: sibling?.seconds ?? this.#seconds.with({ route }), count: 0 };
+    const byMethod = this.#series.get(route) ?? new Map<string, Map<number, ResponseSeries>>();
+    const byStatus = byMethod.get(method) ?? new Map<number, ResponseSeries>();
+    this.#series.set(route, byMethod.set(method, byStatus.set(status, series)));
+    return series;
+  }
+
+  *#allSeries(): Generator<ResponseSeries> {
+    for (const route of this.#series.keys()) yield* this.#seriesOf(route);
+  }
+
+  *#seriesOf(route: string): Generator<ResponseSeries> {
+    for (const byStatus of this.#series.get(route)?.values() ?? []) yield* byStatus.values();
+  }
+}

@@ -1,0 +1,139 @@
+import { createHmac } from "node:crypto";
+import { isMetadataHeader } from "../../headers/file-metadata.ts";
+import { parseHttpDate } from "../../headers/http-date.ts";
+import { S3Error } from "../errors.ts";
+import { findSubresource } from "../request/subresource.ts";
+import { type SignedRequest, signaturesMatch, unsignedPayload } from "./signature-v4.ts";
+
+// Signature version 2: boto3 makes its links so unless told otherwise, and `s3cmd signurl` always. It covers neither the host nor the bytes.
+
+/** What a request says of such a signature; nothing of it is proved yet. */
+export interface SignatureV2 {
+  readonly accessKey: string;
+  readonly signature: string;
+  /** What may have been signed as its date: programs that send `x-amz-date` sign their `Date`, or nothing in its place. */
+  readonly dates: readonly string[];
+  readonly payload: string;
+}
+
+const maxSkewMs = 15 * 60_000;
+const presignedParameters = ["AWSAccessKeyId", "Signature", "Expires"] as const;
+
+/** Undefined: there is none of version 2. @throws {S3Error} it is malformed, or of another time */
+export function parseSignatureV2({ request, query }: SignedRequest, nowMs: number): SignatureV2 | undefined {
+  const { headers } = request;
+  const field = headers.authorization;
+  const isPresigned = query.has("AWSAccessKeyId") && query.has("Signature");
+  if (!isPresigned && field?.startsWith("AWS ") !== true) return undefined;
+  if (isPresigned && field !== undefined)
+    throw new S3Error("InvalidArgument", "only one of the header and the query may carry a signature");
+  const unsigned = Object.keys(headers).find(isMetadataHeader);
+  if (unsigned !== undefined)
+    throw new S3Error(
+      "AccessDenied",
+      `signature version 2 leaves out ${unsigned}: use version 4, or x-amz-storage-class`,
+    );
+  const payload = String(headers["x-amz-content-sha256"] ?? unsignedPayload);
+  if (isPresigned) return { ...parsePresigned(query, nowMs), payload };
+  const [, accessKey, signature] = /^AWS ([^: ]+):([^: ]+)$/.exec(field ?? "") ?? [];
+  if (accessKey === undefined || signature === undefined)
+    throw new S3Error("InvalidArgument", "the Authorization header must be like AWS <client id>:<signature>");
+  const amzDate = headers["x-amz-date"];
+  checkClockSkew(String(amzDate ?? headers.date ?? ""), nowMs);
+  return { accessKey, signature, dates: [headers.date ?? "", ...(amzDate === undefined ? [] : [""])], payload };
+}
+
+function parsePresigned(query: ReadonlyMap<string, string>, nowMs: number): Omit<SignatureV2, "payload"> {
+  const [accessKey = "", signature = "", expires = ""] = presignedParameters.map((name) => query.get(name));
+  if (!/^\d{1,12}$/.test(expires))
+    throw new S3Error("AccessDenied", "a link says in Expires until which second it holds");
+  if (Number(expires) * 1000 < nowMs) throw new S3Error("AccessDenied", "this link has expired");
+  return { accessKey, signature, dates: [expires] };
+}
+
+function checkClockSkew(date: string, nowMs: number): void {
+  const atMs = parseHttpDate(date, nowMs) ?? Date.parse(date.replace(compactDatePattern, "$1-$2-$3T$4:$5:$6Z"));
+  if (!(atMs >= 0)) throw new S3Error("AccessDenied", "a signed request needs a valid x-amz-date or Date");
+  if (Math.abs(nowMs - atMs) <= maxSkewMs) return;
+  throw new S3Error("RequestTimeTooSkewed", "the clocks of client and server differ by more than 15 minutes", {
+    RequestTime: date,
+    ServerTime: new Date(nowMs).toISOString(),
+  });
+}
+
+/** `20261220T101500Z` */
+const compactDatePattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
+
+/**
+ * Holds the signature against the one that `secret` makes.
+ * @throws {S3Error} `SignatureDoesNotMatch`, with what was signed here; `AccessDenied`: what the request would change is not signed
+ */
+export function verifySignatureV2(parsed: SignatureV2, signed: SignedRequest, secret: string): void {
+  const { request, query } = signed;
+  const subresource = findSubresource(query);
+  const isRead = request.method === "GET" || request.method === "HEAD";
+  if (subresource !== "" && !isRead && !signedParameters.has(subresource))
+    throw new S3Error("AccessDenied", `signature version 2 leaves out ?${subresource}: sign with version 4`);
+  // boto3 signs a bucket with a slash behind it, and sends none.
+  const isBucket = signed.bucketOfHost === undefined && /^\/[^/]+$/.test(signed.target.path);
+  const texts = (isBucket ? ["", "/"] : [""]).flatMap((pathSuffix) =>
+    parsed.dates.map((date) => stringToSign(signed, date, pathSuffix)),
+  );
+  // Header fields are here a character for each byte. Python signs the UTF-8 of these.
+  const candidates = texts.flatMap((text) => [Buffer.from(text, "latin1"), Buffer.from(text)]);
+  const isValid = (text: Uint8Array) =>
+    signaturesMatch(parsed.signature, createHmac("sha1", secret).update(text).digest("base64"));
+  if (candidates.some(isValid)) return;
+  throw new S3Error(
+    "SignatureDoesNotMatch",
+    "check the secret key: the signature is not the one that this secret and this request make",
+    { AWSAccessKeyId: parsed.accessKey, StringToSign: texts[0] ?? "", SignatureProvided: parsed.signature },
+  );
+}
+
+/** Parameters that are signed, as botocore has them. */
+const signedParameters: ReadonlySet<string> = new Set(
+  (
+    "accelerate acl analytics cors defaultObjectAcl delete inventory lifecycle location logging metrics notification object-lock partNumber " +
+    "policy replication requestPayment response-cache-control response-content-disposition response-content-encoding response-content-language " +
+    "response-content-type response-expires restore select select-type storageClass tagging torrent uploadId uploads versionId versioning " +
+    "versions website"
+  ).split(" "),
+);
+
+function stringToSign(
+  { request, target, query, bucketOfHost }: SignedRequest,
+  date: string,
+  pathSuffix: string,
+): string {
+  const { method = "", headers } = request;
+  // Links carry in their query what was signed as header fields.
+  const fields = new Map(
+    [...query].map(([name, value]) => [name.toLowerCase(), Buffer.from(value).toString("latin1")]),
+  );
+  for (const [name, value] of Object.entries(headers)) {
+    const text = String(value).trim();
+    // Only one of two would be signed, and the other could have an effect.
+    if (name.startsWith("x-amz-") && (fields.get(name) ?? text) !== text)
+      throw new S3Error("SignatureDoesNotMatch", `${name} is one thing in the query, and another as a header field`);
+    fields.set(name, text);
+  }
+  const amzHeaders = [...fields].filter(([name]) => name.startsWith("x-amz-")).sort(byName);
+  const parameters = [...query].filter(([name]) => signedParameters.has(name)).sort(byName);
+  const queryParts = parameters.map(([name, value]) =>
+    value === "" ? name : `${name}=${Buffer.from(value).toString("latin1")}`,
+  );
+  const path = `${bucketOfHost === undefined ? "" : `/${bucketOfHost}`}${target.path}${pathSuffix}`;
+  return [
+    method,
+    headers["content-md5"] ?? "",
+    headers["content-type"] ?? "",
+    date,
+    ...amzHeaders.map(([name, value]) => `${name}:${value}`),
+    queryParts.length === 0 ? path : `${path}?${queryParts.join("&")}`,
+  ].join("\n");
+}
+
+function byName([one]: readonly [string, string], [other]: readonly [string, string]): number {
+  return one < other ? -1 : 1;
+}

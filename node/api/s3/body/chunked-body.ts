@@ -1,0 +1,178 @@
+import { createHash } from "node:crypto";
+import { type SigningKey, signaturesMatch, signChunk, signTrailer } from "../auth/signature-v4.ts";
+import { S3Error } from "../errors.ts";
+
+/** How a body in S3's own chunks (`aws-chunked`) is to be read. */
+export interface ChunkedBody {
+  readonly bytes: AsyncIterable<Uint8Array>;
+  /** Chunks are signed with it; left out: they are not signed. */
+  readonly signing: SigningKey | undefined;
+  /** Whether fields follow the last chunk. */
+  readonly hasTrailer: boolean;
+  /** `x-amz-decoded-content-length`; undefined: it was not said. */
+  readonly decodedBytes: number | undefined;
+  /** Called with the fields behind the last chunk, before the last bytes count as read. */
+  readonly onTrailer: (fields: ReadonlyMap<string, string>) => void;
+}
+
+const maxLineBytes = 8 * 1024;
+/** SDKs send a checksum and a signature there, and all lines are held in memory. */
+const maxTrailerLines = 32;
+
+/**
+ * The bytes of a body without the chunks around them:
+ *
+ *   <size>[;chunk-signature=…]\r\n <bytes> \r\n  …  0[;chunk-signature=…]\r\n [<field>:<value>\r\n …] \r\n
+ *
+ * They are handed on as they come. It ends well only where every signature, the length and the trailer are right.
+ * @throws {S3Error} `SignatureDoesNotMatch`, `IncompleteBody`, `InvalidRequest`
+ */
+export async function* decodeChunks(body: ChunkedBody): AsyncGenerator<Uint8Array, void, void> {
+  const reader = new BufferedReader(body.bytes);
+  let signature = body.signing?.seed ?? "";
+  let receivedBytes = 0;
+  for (;;) {
+    const { sizeBytes, chunkSignature } = parseChunkHeader(await reader.readLine());
+    const digest = body.signing === undefined ? undefined : createHash("sha256");
+    receivedBytes += sizeBytes;
+    if (receivedBytes > (body.decodedBytes ?? Number.POSITIVE_INFINITY)) throw lengthMismatch(receivedBytes, body);
+    for (let remaining = sizeBytes; remaining > 0; ) {
+      const piece = await reader.readUpTo(remaining);
+      remaining -= piece.byteLength;
+      digest?.update(piece);
+      yield piece;
+    }
+    if (body.signing !== undefined && digest !== undefined) {
+      const expected = signChunk(body.signing, signature, digest.digest("hex"));
+      if (!signaturesMatch(chunkSignature ?? "", expected)) throw signatureMismatch("a chunk");
+      signature = expected;
+    }
+    if (sizeBytes === 0) break;
+    if ((await reader.readLine()) !== "") throw new S3Error("InvalidRequest", "a chunk is longer than it says");
+  }
+  if (receivedBytes !== (body.decodedBytes ?? receivedBytes)) throw lengthMismatch(receivedBytes, body);
+  await readTrailer(reader, body, signature);
+}
+
+function parseChunkHeader(line: string): { readonly sizeBytes: number; readonly chunkSignature: string | undefined } {
+  const [, size = "", chunkSignature] = chunkHeaderPattern.exec(line) ?? [];
+  if (size === "") throw new S3Error("InvalidRequest", "a chunk does not begin with its size");
+  return { sizeBytes: Number.parseInt(size, 16), chunkSignature };
+}
+
+/** Whether a body begins like one in chunks; `bytes` is the whole body again. */
+export async function detectChunkFraming(
+  body: AsyncIterable<Uint8Array>,
+): Promise<{ readonly isFramed: boolean; readonly bytes: AsyncIterable<Uint8Array> }> {
+  const pieces = body[Symbol.asyncIterator]();
+  let head: Buffer = Buffer.alloc(0);
+  while (head.byteLength <= maxChunkHeaderLength) {
+    const next = await pieces.next();
+    if (next.done === true) break;
+    head = Buffer.concat([head, next.value]);
+  }
+  const [line = "", ...rest] = head.toString("latin1", 0, maxChunkHeaderLength).split("\r\n");
+  const isFramed = rest.length > 0 && chunkHeaderPattern.test(line);
+  return { isFramed, bytes: prependHead(head, pieces) };
+}
+
+async function* prependHead(
+  head: Uint8Array,
+  pieces: AsyncIterator<Uint8Array>,
+): AsyncGenerator<Uint8Array, void, void> {
+  try {
+    if (head.byteLength > 0) yield head;
+    for (let next = await pieces.next(); next.done !== true; next = await pieces.next()) yield next.value;
+  } finally {
+    await pieces.return?.();
+  }
+}
+
+/** Extensions that are not known say nothing of the bytes (RFC 9112 §7.1.1). */
+const chunkHeaderPattern = /^([0-9a-fA-F]{1,13})(?:;chunk-signature=([0-9a-f]{64})|;.*)?$/;
+const maxChunkHeaderLength = 100;
+
+async function readTrailer(reader: BufferedReader, { signing, hasTrailer, onTrailer }: ChunkedBody, signature: string) {
+  const fields = new Map<string, string>();
+  let lineCount = 0;
+  for (let line = await reader.readLineOrEnd(); line !== undefined; line = await reader.readLineOrEnd()) {
+    if (++lineCount > maxTrailerLines)
+      throw new S3Error("InvalidRequest", `more than ${maxTrailerLines} lines follow the last chunk`);
+    // Between the fields and their signature some SDKs send an empty line.
+    if (line === "") continue;
+    const colon = line.indexOf(":");
+    if (colon === -1) throw new S3Error("InvalidRequest", "what follows the last chunk is no header field");
+    fields.set(line.slice(0, colon).trim().toLowerCase(), line.slice(colon + 1).trim());
+  }
+  if (!hasTrailer) return;
+  const provided = fields.get("x-amz-trailer-signature");
+  fields.delete("x-amz-trailer-signature");
+  const text = [...fields].map(([name, value]) => `${name}:${value}\n`).join("");
+  if (signing !== undefined && !signaturesMatch(provided ?? "", signTrailer(signing, signature, text)))
+    throw signatureMismatch("what follows the last chunk");
+  onTrailer(fields);
+}
+
+function signatureMismatch(what: string): S3Error {
+  return new S3Error("SignatureDoesNotMatch", `the signature of ${what} is not right`);
+}
+
+function lengthMismatch(receivedBytes: number, { decodedBytes }: ChunkedBody): S3Error {
+  return new S3Error("IncompleteBody", `${decodedBytes} bytes were announced, and ${receivedBytes} came`);
+}
+
+/** Reads lines and bytes from pieces of any size. */
+class BufferedReader {
+  readonly #source: AsyncIterator<Uint8Array>;
+  #buffered: Uint8Array = emptyBuffer;
+
+  constructor(pieces: AsyncIterable<Uint8Array>) {
+    this.#source = pieces[Symbol.asyncIterator]();
+  }
+
+  /** Up to `maxBytes`, at least one. */
+  async readUpTo(maxBytes: number): Promise<Uint8Array> {
+    if (this.#buffered.byteLength === 0 && !(await this.#fill())) throw truncatedBody();
+    const piece = this.#buffered.subarray(0, maxBytes);
+    // What takes all of a buffer may give its memory back.
+    this.#buffered =
+      piece.byteLength === this.#buffered.byteLength ? emptyBuffer : this.#buffered.subarray(piece.byteLength);
+    return piece;
+  }
+
+  async readLine(): Promise<string> {
+    const line = await this.readLineOrEnd();
+    if (line === undefined) throw truncatedBody();
+    return line;
+  }
+
+  /** Undefined at the end of the body. */
+  async readLineOrEnd(): Promise<string | undefined> {
+    let line: Buffer = Buffer.alloc(0);
+    for (;;) {
+      const end = this.#buffered.indexOf(newline);
+      const part = end === -1 ? this.#buffered : this.#buffered.subarray(0, end + 1);
+      line = Buffer.concat([line, part]);
+      this.#buffered = this.#buffered.subarray(part.byteLength);
+      if (line.byteLength > maxLineBytes) throw new S3Error("InvalidRequest", "a line between the chunks is too long");
+      if (end !== -1) return line.toString("latin1").replace(/\r?\n$/, "");
+      if (await this.#fill()) continue;
+      if (line.byteLength > 0) throw truncatedBody();
+      return undefined;
+    }
+  }
+
+  async #fill(): Promise<boolean> {
+    const next = await this.#source.next();
+    if (next.done === true) return false;
+    this.#buffered = next.value;
+    return next.value.byteLength > 0 || (await this.#fill());
+  }
+}
+
+const newline = 0x0a;
+const emptyBuffer = new Uint8Array();
+
+function truncatedBody(): S3Error {
+  return new S3Error("IncompleteBody", "the body ended in the middle of a chunk");
+}

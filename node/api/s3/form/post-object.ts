@@ -1,0 +1,182 @@
+import { createHmac } from "node:crypto";
+import type { OutgoingHttpHeaders } from "node:http";
+import type { Grant } from "../../../service/request/grant.ts";
+import type { ApiResponse, Exchange } from "../../exchange.ts";
+import { isMetadataHeader } from "../../headers/file-metadata.ts";
+import { send } from "../../response.ts";
+import { fileBody } from "../../transfer/file-body.ts";
+import { requireAddObject } from "../auth/rights.ts";
+import { parseCredential, signaturesMatch, signPolicy, unsignedPayload } from "../auth/signature-v4.ts";
+import { ObjectBody } from "../body/object-body.ts";
+import { S3Error } from "../errors.ts";
+import { fileNameOf, prefixOf, requestContextOf, requireBucket, type S3Options } from "../exchange.ts";
+import { parseObjectMetadata, toHeaders } from "../object/attributes.ts";
+import { etagOf } from "../object/info.ts";
+import { checkLockHeaders } from "../object/lock.ts";
+import { objectUrl } from "../object/url.ts";
+import { versionIdHeaders } from "../object/versions.ts";
+import { prepareObjectAcl } from "../operations/acl.ts";
+import { parseTagSet, taggingDocument } from "../operations/tagging.ts";
+import { refuseUnsupportedHeaders } from "../operations/unsupported.ts";
+import { requestIdHeader, sendEmpty } from "../response/send.ts";
+import { parseXml } from "../xml/reader.ts";
+import { xmlDocumentWithoutNamespace } from "../xml/writer.ts";
+import { checkFields, type PostPolicy, parsePostPolicy } from "./post-policy.ts";
+import { type Form, readForm } from "./read-form.ts";
+
+/** Whether a browser sends a form to a bucket. */
+export function isFormUpload({ method, headers }: Exchange["request"], key: string): boolean {
+  return method === "POST" && key === "" && /^multipart\/form-data\b/i.test(headers["content-type"] ?? "");
+}
+
+/** PostObject: a form that a page shows brings a file, as far as the policy in it allows. `admit` is told who signed that. */
+export async function postObject(
+  options: S3Options,
+  exchange: Exchange,
+  bucket: string,
+  admit: (grant: Grant) => void,
+): Promise<void> {
+  const { request, response } = exchange;
+  const startMs = options.clock.monotonicMs();
+  const requestBody = fileBody(options, exchange);
+  const form = await readForm(request, requestBody);
+  const encoded = form.fields.get("policy");
+  if (encoded === undefined) throw new S3Error("AccessDenied", "Access Denied: the form has no signed policy");
+  const grant = await authenticateForm(options, form.fields, encoded);
+  admit(grant);
+  response.once("close", () => options.httpMetrics.countFileBytes("in", requestBody.receivedBytes));
+  const expandFilename = (value: string) => value.replaceAll("${filename}", () => form.fileName);
+  const fields = new Map([...form.fields].map(([name, value]) => [name, expandFilename(value)]));
+  fields.set("bucket", bucket);
+  const policy = parsePostPolicy(encoded, options.clock.wallMs());
+  const key = fields.get("key") ?? "";
+  response.locals.files = () => [{ name: prefixOf(bucket) + key }];
+  if (key === "") throw new S3Error("InvalidArgument", "Bucket POST must contain a field named 'key'.");
+  checkFields(policy, fields);
+  await requireBucket(options, { grant, bucket });
+  requireAddObject({ grant, bucket, key });
+  const acl = fields.get("acl");
+  const headerPairs = [
+    ["content-type", form.fileType ?? ""],
+    ...(acl ? [["x-amz-acl", acl] as const] : []),
+    ...fields,
+  ] as const;
+  const headers = { ...toHeaders(headerPairs, formHeaderNames) };
+  refuseUnsupportedHeaders(headers);
+  checkLockHeaders(options, { grant, bucket, key }, headers);
+  await prepareObjectAcl(options, { grant, bucket, key, response }, headers);
+  const metadata = parseObjectMetadata(headers, options.settings);
+  const tagging = fields.get("tagging");
+  const tagged = tagging === undefined ? {} : { tags: parseTagSet(parseXml(tagging, taggingDocument).TagSet) };
+  const file = watchCredentials(enforceSizeRange(form, policy), response);
+  // The form around it says how long it is.
+  const framing = { ...headers, "content-length": undefined, "transfer-encoding": "chunked" };
+  const body = new ObjectBody({ headers: framing, payload: unsignedPayload, signing: undefined, bytes: file });
+  const { record } = await options.service.deposit({
+    name: fileNameOf({ bucket, key }),
+    body,
+    declaredBytes: undefined,
+    declaredSha256: undefined,
+    metadata: { ...metadata, attributes: { ...metadata.attributes, ...tagged } },
+    computedAttributes: () => body.computedAttributes,
+    preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
+    isNewVersion: true,
+    expectsContinue: false,
+    ...requestContextOf({ grant, response }),
+    requestBody: () => undefined,
+  });
+  options.tally.recordDeposit(options.clock.monotonicMs() - startMs - requestBody.clientWaitMs);
+  const version = versionIdHeaders(options, { grant }, record);
+  sendPostResponse(exchange, { bucket, key, tag: etagOf(record), version }, fields);
+}
+
+/** What a form says in place of a header field. */
+const formHeaderNames = {
+  test: (name: string) => /^(?:cache-control|content-.*|expires|x-amz-.*)$/.test(name) || isMetadataHeader(name),
+};
+
+/** Who signed the policy, by either version of signatures: older pages have the first. */
+async function authenticateForm(
+  options: S3Options,
+  fields: ReadonlyMap<string, string>,
+  policy: string,
+): Promise<Grant> {
+  const refuse = (reason: string) => new S3Error("InvalidArgument", `the form's signature ${reason}`);
+  const credential = fields.get("x-amz-credential");
+  const parsed = credential === undefined ? undefined : parseCredential(credential, refuse);
+  const accessKey = parsed?.accessKey ?? fields.get("awsaccesskeyid");
+  const signature = fields.get(parsed === undefined ? "signature" : "x-amz-signature");
+  if (accessKey === undefined || signature === undefined) throw refuse("is missing");
+  const signer = await options.service.signer(accessKey);
+  if (signer === undefined)
+    throw new S3Error("InvalidAccessKeyId", "The AWS Access Key Id you provided does not exist in our records.");
+  const expected =
+    parsed === undefined
+      ? createHmac("sha1", signer.secret).update(policy).digest("base64")
+      : signPolicy(signer.secret, parsed.scope, policy);
+  if (!signaturesMatch(signature, expected))
+    throw new S3Error("SignatureDoesNotMatch", "the signature is not the one that this secret and this policy make");
+  return signer.grant;
+}
+
+/** A form is read before it is known who signed it, so its body does not look at the credentials as others do. */
+async function* watchCredentials(
+  file: AsyncIterable<Uint8Array>,
+  { locals: { access } }: ApiResponse,
+): AsyncGenerator<Uint8Array> {
+  const stopWatching = access?.watch();
+  try {
+    yield* file;
+    await access?.confirm();
+  } finally {
+    stopWatching?.();
+  }
+}
+
+async function* enforceSizeRange({ file }: Form, { minBytes, maxBytes }: PostPolicy): AsyncGenerator<Uint8Array> {
+  let sizeBytes = 0;
+  for await (const chunk of file) {
+    sizeBytes += chunk.byteLength;
+    if (sizeBytes > maxBytes)
+      throw new S3Error("EntityTooLarge", "Your proposed upload exceeds the maximum allowed size").toServiceError();
+    yield chunk;
+  }
+  if (sizeBytes < minBytes)
+    throw new S3Error(
+      "EntityTooSmall",
+      "Your proposed upload is smaller than the minimum allowed size",
+    ).toServiceError();
+}
+
+function sendPostResponse(
+  exchange: Exchange,
+  {
+    bucket,
+    key,
+    tag,
+    version,
+  }: {
+    readonly bucket: string;
+    readonly key: string;
+    readonly tag: string;
+    readonly version: OutgoingHttpHeaders;
+  },
+  fields: ReadonlyMap<string, string>,
+): void {
+  const ETag = `"${tag}"`;
+  const redirect = URL.parse(fields.get("success_action_redirect") ?? fields.get("redirect") ?? "");
+  if (redirect !== null && /^https?:$/.test(redirect.protocol)) {
+    for (const [name, value] of Object.entries({ bucket, key, etag: ETag })) redirect.searchParams.set(name, value);
+    return sendEmpty(exchange, 303, { ...version, Location: redirect.href, ETag });
+  }
+  const status = fields.get("success_action_status");
+  const path = key.split("/").map(encodeURIComponent).join("/");
+  const Location = objectUrl(exchange.request, `${exchange.target.path.replace(/\/$/, "")}/${path}`);
+  if (status !== "201") return sendEmpty(exchange, status === "200" ? 200 : 204, { ...version, Location, ETag });
+  const headers = { "Content-Type": "application/xml", ...requestIdHeader(exchange), ...version, Location, ETag };
+  send(exchange, {
+    status: 201,
+    headers,
+    body: xmlDocumentWithoutNamespace("PostResponse", { Location, Bucket: bucket, Key: key, ETag }),
+  });
+}

@@ -1,0 +1,159 @@
+import type { ReplicaCount } from "../../../base/ids.ts";
+import type { S3Settings } from "../../../base/settings.ts";
+import { parseFileName } from "../../../catalog/model/names.ts";
+import { type AgedReplicaCount, type FolderRules, foreverMs } from "../../../catalog/tables/rules.ts";
+import { S3Error } from "../errors.ts";
+import { replicasOfClass } from "../object/attributes.ts";
+import type { LifecycleRule } from "./configuration.ts";
+import type { LifecycleDocument, RuleElement } from "./document.ts";
+import { dayMs, maxRuleIdLength } from "./folder-rules.ts";
+
+const maxDays = foreverMs / dayMs;
+
+/** What no rule can ask for here, and why. */
+const unsupportedReasons: Readonly<Record<string, string>> = {
+  Date: "say after how many Days",
+  Tag: "a rule is for all objects with a prefix",
+  ObjectSizeGreaterThan: "a rule is for objects of all sizes",
+  ObjectSizeLessThan: "a rule is for objects of all sizes",
+  NewerNoncurrentVersions: "former versions are kept for a time, however many there are",
+  NoncurrentVersionTransition: "former versions keep the replicas that they had",
+};
+
+/**
+ * The rules of a document, for the bucket whose files' names begin with `bucket`.
+ * @throws {S3Error} `MalformedXML`, `InvalidArgument`, `InvalidRequest`; `NotImplemented`: a rule asks for what is not there
+ */
+export function parseLifecycleRules(
+  { Rule: rules = [] }: LifecycleDocument,
+  bucket: string,
+  settings: S3Settings,
+): readonly LifecycleRule[] {
+  if (rules.length === 0) throw malformed("at least one Rule is needed");
+  const ids = new Set<string>();
+  for (const { ID = "" } of rules) {
+    if (ID.length > maxRuleIdLength) throw invalid(`ID length should not exceed allowed limit of ${maxRuleIdLength}`);
+    if (ID !== "" && ids.has(ID)) throw invalid("Rule ID must be unique. Found same ID for more than one rule");
+    ids.add(ID);
+  }
+  return rules.map((rule, index) => {
+    const isOn = isEnabled(rule);
+    if ([rule.Expiration, ...(rule.Transition ?? [])].some((action) => isInvalidDate(action?.Date)))
+      throw invalid("'Date' must be at midnight GMT");
+    const ID = rule.ID || unusedRuleId(ids, index + 1, rules.length);
+    return { told: { ...rule, ID }, asks: isOn ? toFolderRules(rule, bucket, settings) : undefined };
+  });
+}
+
+/** Each rule has one: clients name it by that. Steps of `ruleCount` keep those of different rules apart. */
+function unusedRuleId(taken: ReadonlySet<string>, number: number, ruleCount: number): string {
+  const id = `rule-${number}`;
+  return taken.has(id) ? unusedRuleId(taken, number + ruleCount, ruleCount) : id;
+}
+
+function isInvalidDate(date: string | undefined): boolean {
+  return date !== undefined && !/^\d{4}-\d\d-\d\d(?:T00:00:00(?:\.0+)?Z)?$/.test(date.trim());
+}
+
+function isEnabled({ Status }: RuleElement): boolean {
+  if (Status === "Enabled" || Status === "Disabled") return Status === "Enabled";
+  throw malformed("the Status of a Rule is Enabled or Disabled");
+}
+
+function toFolderRules(rule: RuleElement, bucket: string, settings: S3Settings): FolderRules {
+  const {
+    Expiration: expiration,
+    NoncurrentVersionExpiration: noncurrent,
+    AbortIncompleteMultipartUpload: uploads,
+  } = rule;
+  const actions = [
+    "Expiration",
+    "Transition",
+    "NoncurrentVersionExpiration",
+    "AbortIncompleteMultipartUpload",
+  ] as const;
+  requireOnly("Rule", rule, ["ID", "Status", "Prefix", "Filter", ...actions]);
+  requireOnly("Expiration", expiration, ["Days", "ExpiredObjectDeleteMarker"]);
+  // Keeping 0 newer versions asks for nothing.
+  if (noncurrent?.NewerNoncurrentVersions !== "0")
+    requireOnly("NoncurrentVersionExpiration", noncurrent, ["NoncurrentDays"]);
+  const later = parseTransition(rule, settings);
+  if (actions.every((action) => rule[action] === undefined))
+    throw new S3Error("InvalidRequest", "At least one action needs to be specified in a rule");
+  if (!/^(?:true|false)$/.test(expiration?.ExpiredObjectDeleteMarker?.trim() ?? "false"))
+    throw malformed("ExpiredObjectDeleteMarker is true or false");
+  const isForMarkers = expiration?.Days === undefined && expiration?.ExpiredObjectDeleteMarker !== undefined;
+  const folder = bucket + parsePrefix(rule);
+  // A prefix is only the start of names: `tmp/.` is no name, but `tmp/.cache` is.
+  parseFileName(folder.replace(/\.$/, "x"));
+  return {
+    folder,
+    ...(expiration && !isForMarkers && { removeAfterMs: parseDaysAsMs("Expiration", expiration, "Days", 1) }),
+    ...(noncurrent && { keepFormerMs: parseDaysAsMs("NoncurrentVersionExpiration", noncurrent, "NoncurrentDays", 1) }),
+    ...(uploads && {
+      endUploadsMs: parseDaysAsMs("AbortIncompleteMultipartUpload", uploads, "DaysAfterInitiation", 1),
+    }),
+    ...(later && { later }),
+  };
+}
+
+/** What the keys of its objects begin with. */
+function parsePrefix({ Prefix, Filter }: RuleElement): string {
+  if ((Prefix === undefined) === (Filter === undefined)) throw malformed("a Rule has either a Filter or a Prefix");
+  if (Filter === undefined) return Prefix ?? "";
+  requireOnly("Filter", Filter, ["Prefix", "And"]);
+  requireOnly("And", Filter.And, ["Prefix"]);
+  if (Filter.And !== undefined && Filter.Prefix !== undefined)
+    throw malformed("a Filter has one condition: put others into And");
+  return (Filter.And ?? Filter).Prefix ?? "";
+}
+
+function parseTransition(
+  { Transition: [transition, ...more] = [] }: RuleElement,
+  settings: S3Settings,
+): AgedReplicaCount | undefined {
+  if (more.length > 0)
+    throw new S3Error("NotImplemented", "several Transitions in a Rule are not there: objects can have one");
+  if (transition === undefined) return undefined;
+  requireOnly("Transition", transition, ["Days", "StorageClass"]);
+  const name = transition.StorageClass ?? "";
+  const replicas = replicasOfClass(name, settings);
+  if (replicas === undefined)
+    throw invalid(`a Transition to ${name || "no StorageClass"} says no number of replicas: name REPLICAS_<n>`);
+  return { afterMs: parseDaysAsMs("Transition", transition, "Days", 0), replicas: replicas as ReplicaCount };
+}
+
+function parseDaysAsMs<Name extends string>(
+  action: string,
+  element: Partial<Record<NoInfer<Name>, string>>,
+  name: Name,
+  minDays: number,
+): number {
+  const text = element[name]?.trim() ?? "";
+  if (!/^-?\d{1,10}$/.test(text)) throw malformed(`${action} needs ${name}, a whole number`);
+  const days = Number(text);
+  if (days >= minDays && days <= maxDays) return days * dayMs;
+  throw invalid(`'${name}' for ${action} action must be from ${minDays} to ${maxDays}`);
+}
+
+function requireOnly<Element extends object>(
+  parent: string,
+  element: Element | undefined,
+  supported: readonly (keyof Element)[],
+): void {
+  const unsupported = Object.keys(element ?? {}).find((name) => !supported.includes(name as keyof Element));
+  if (unsupported === undefined) return;
+  const reason = unsupportedReasons[unsupported];
+  throw new S3Error(
+    "NotImplemented",
+    `${unsupported} in ${parent} is not there${reason === undefined ? "" : `: ${reason}`}`,
+  );
+}
+
+function malformed(reason: string): S3Error {
+  return new S3Error("MalformedXML", `the configuration is not as it should be: ${reason}`);
+}
+
+function invalid(reason: string): S3Error {
+  return new S3Error("InvalidArgument", reason);
+}

@@ -1,0 +1,329 @@
+import { createHash } from "node:crypto";
+import type { IncomingHttpHeaders } from "node:http";
+import { hasCode } from "../../../base/errors.ts";
+import type { BlobId } from "../../../base/ids.ts";
+import { copyTransient } from "../../../base/transient-buffers.ts";
+import type { Checksum, FileAttributes } from "../../../catalog/model/attributes.ts";
+import { pickMetadata } from "../../../catalog/model/file-metadata.ts";
+import { maxFileParts } from "../../../catalog/model/limits.ts";
+import type { CompletedUpload, FileRecord } from "../../../catalog/model/types.ts";
+import { RequestIdempotency } from "../../../service/request/idempotency.ts";
+import { requireAddObject } from "../auth/rights.ts";
+import {
+  checksumElement,
+  checksumElements,
+  checksumHeader,
+  createChecksum,
+  fullObjectChecksum,
+  joinPartChecksums,
+  type RunningChecksum,
+} from "../body/checksums.ts";
+import { badDigest, declaredAlgorithm } from "../body/object-body.ts";
+import { type S3Code, S3Error, toS3Error } from "../errors.ts";
+import { fileNameOf, refineIfMatchError, type S3Exchange, type S3Options } from "../exchange.ts";
+import { etagOf } from "../object/info.ts";
+import { objectUrl } from "../object/url.ts";
+import { createVersion, setVersionIdHeader } from "../object/versions.ts";
+import { writeConditions } from "../request/conditions.ts";
+import { sendXmlWithKeepAlive } from "../response/send.ts";
+import { readDocument } from "../xml/read-document.ts";
+import { documentShape, group, list, type Parsed, text } from "../xml/shape.ts";
+import type { XmlFields } from "../xml/writer.ts";
+import { combinedCrc } from "./combined-crc.ts";
+import {
+  type ClientUploads,
+  clientUploads,
+  completedUpload,
+  listParts,
+  noSuchUpload,
+  partNumberOf,
+  removeUpload,
+  requireUpload,
+  type Upload,
+} from "./upload-store.ts";
+
+const minPartBytes = 5 * 1024 * 1024;
+/** A smaller object is written again, which costs less than the folder and the syncs of a linked blob. */
+const minLinkedBytes = 1024 * 1024;
+
+/** All that S3 has. One that was not kept for a part is refused as a wrong one. */
+const checksumNames = [
+  "CRC32",
+  "CRC32C",
+  "CRC64NVME",
+  "SHA1",
+  "SHA256",
+  "SHA512",
+  "MD5",
+  "XXHASH64",
+  "XXHASH3",
+  "XXHASH128",
+].map((algorithm) => `Checksum${algorithm}`);
+const shortText = text(256);
+const partShape = group<Readonly<Record<string, typeof shortText>>>({
+  PartNumber: shortText,
+  ETag: shortText,
+  ...Object.fromEntries(checksumNames.map((name) => [name, shortText])),
+  // Programs pass these on from ListParts. The ETag already identifies the bytes that they describe.
+  Size: shortText,
+  LastModified: shortText,
+  ChecksumType: shortText,
+});
+const completeDocument = documentShape("CompleteMultipartUpload", { Part: list(partShape, maxFileParts) });
+type PartElement = Parsed<typeof partShape>;
+
+/** What a completion fails with where parts are missing. */
+const missingPartsCodes: readonly S3Code[] = ["NoSuchUpload", "InvalidPart", "NoSuchKey"];
+
+/**
+ * CompleteMultipartUpload: the parts become one object, in one deposit like any other. A repeated request is answered the same, as long as the
+ * object is the one that these parts have made.
+ */
+export async function completeUpload(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { Part = [] } = await readDocument(options, exchange, completeDocument, requireAddObject);
+  await sendXmlWithKeepAlive(exchange, "CompleteMultipartUploadResult", complete(options, exchange, Part));
+}
+
+async function complete(
+  options: S3Options,
+  exchange: S3Exchange,
+  requestedParts: readonly PartElement[],
+): Promise<XmlFields> {
+  const id = exchange.query.get("uploadId") ?? "";
+  const uploads = clientUploads(options, exchange);
+  if (requestedParts.length === 0) throw new S3Error("MalformedXML", "at least one part must be named");
+  const name = fileNameOf(exchange);
+  const { grant } = exchange;
+  const request = { grant, name, operation: "deposit", retriesRefusals: true } as const;
+  const idempotency = new RequestIdempotency({ ...request, key: `upload ${id}`, impliesSameBytes: true });
+  const previous = (await options.service.storedDeposit({ ...request, idempotency }))?.record;
+  if (previous !== undefined) {
+    // Of other parts no object was made.
+    if (etagOf(previous) !== multipartEtag(requestedParts.map(etagOfElement))) throw noSuchUpload(id);
+    await removeUpload(uploads, id); // what was not taken away then
+    setVersionIdHeader(options, exchange, previous);
+    return resultOf(exchange, previous);
+  }
+  let record: FileRecord;
+  try {
+    const upload = withDeclaredChecksum(await requireUpload(uploads, exchange, id), exchange.request.headers);
+    const storedParts = await listParts(uploads, id);
+    const completes = completedUpload(id, storedParts);
+    const parts = resolveParts(requestedParts, storedParts);
+    const completion = { uploads, upload, parts, completes, commands: idempotency };
+    record = await createVersion(options, exchange, (blobId) => assembleObject(options, exchange, completion, blobId));
+  } catch (error) {
+    const { code } = toS3Error(error) ?? {};
+    if (code === undefined || !missingPartsCodes.includes(code))
+      throw await refineIfMatchError(options, exchange, error);
+    // Another request may have completed it, and taken away the parts.
+    const existing = await findCompletedObject(options, exchange, requestedParts);
+    if (existing === undefined) throw code === "NoSuchKey" ? noSuchUpload(id) : error;
+    setVersionIdHeader(options, exchange, existing);
+    if (code === "NoSuchUpload") return resultOf(exchange, existing);
+    record = existing;
+  }
+  await removeUpload(uploads, id);
+  return resultOf(exchange, record);
+}
+
+/** One that only the completion names is made of all bytes. @throws {S3Error} `InvalidRequest`: it is not the one of the upload */
+function withDeclaredChecksum(upload: Upload, headers: IncomingHttpHeaders): Upload {
+  const algorithm = declaredAlgorithm(headers);
+  if (algorithm === undefined || algorithm === upload.checksum?.algorithm) return upload;
+  if (upload.checksum === undefined) return { ...upload, checksum: { algorithm, of: "bytes" } };
+  const { algorithm: uploadAlgorithm } = upload.checksum;
+  throw new S3Error(
+    "InvalidRequest",
+    `the upload has ${uploadAlgorithm} checksums, and its completion names ${algorithm}`,
+  );
+}
+
+async function findCompletedObject(
+  { service }: S3Options,
+  exchange: S3Exchange,
+  requestedParts: readonly PartElement[],
+): Promise<FileRecord | undefined> {
+  try {
+    const record = await service.record(exchange.grant, fileNameOf(exchange));
+    return etagOf(record) === multipartEtag(requestedParts.map(etagOfElement)) ? record : undefined;
+  } catch (error) {
+    if (hasCode(error, "file-not-found")) return undefined;
+    throw error;
+  }
+}
+
+interface Completion {
+  readonly uploads: ClientUploads;
+  readonly upload: Upload;
+  readonly parts: readonly FileRecord[];
+  readonly completes: CompletedUpload;
+  readonly commands: RequestIdempotency;
+}
+
+async function assembleObject(
+  options: S3Options,
+  exchange: S3Exchange,
+  completion: Completion,
+  blobId: BlobId,
+): Promise<FileRecord> {
+  const { uploads, upload, parts, completes, commands: idempotency } = completion;
+  const sizeBytes = parts.reduce((sum, { blob }) => sum + blob.sizeBytes, 0);
+  const declaredSize = exchange.request.headers["x-amz-mp-object-size"];
+  if (declaredSize !== undefined && Number(declaredSize) !== sizeBytes)
+    throw new S3Error(
+      "InvalidRequest",
+      `x-amz-mp-object-size is ${String(declaredSize)}, and the parts have ${sizeBytes} bytes`,
+    );
+  const derived = checksumFromParts(upload, parts);
+  const full = upload.checksum && derived === undefined ? createChecksum(upload.checksum.algorithm) : undefined;
+  const checksum = () => (upload.checksum && full ? fullObjectChecksum(upload.checksum.algorithm, full) : derived);
+  const verifyChecksum = () => {
+    const { algorithm, value } = checksum() ?? {};
+    const field = algorithm && checksumHeader(algorithm);
+    const declared = field && exchange.request.headers[field];
+    // Of a checksum of checksums some leave out how many there are.
+    if (declared !== undefined && declared !== value && declared !== value?.replace(/-\d+$/, ""))
+      throw badDigest(field ?? "");
+  };
+  if (full === undefined) verifyChecksum();
+  const { ifMatch, ifNoneMatch } = await writeConditions(options, exchange);
+  const { preconditions: initial } = upload;
+  const startMs = options.clock.monotonicMs();
+  const { record } = await options.service.deposit({
+    name: fileNameOf(exchange),
+    body: concatParts(completion, full, verifyChecksum),
+    // A checksum that the parts do not yield needs the bytes to pass this node.
+    parts: full === undefined && sizeBytes >= minLinkedBytes ? parts : undefined,
+    declaredBytes: sizeBytes,
+    declaredSha256: undefined,
+    metadata: pickMetadata(upload),
+    computedAttributes: () => computedAttributes(upload, parts, checksum()),
+    preconditions: { ifMatch: ifMatch ?? initial?.ifMatch, ifNoneMatch: ifNoneMatch ?? initial?.ifNoneMatch },
+    isNewVersion: true,
+    blobId,
+    completes,
+    expectsContinue: false,
+    ...uploads.context,
+    idempotency,
+    // A client that leaves does not take the object back: it asks again and wants to find it.
+    isAborted: undefined,
+    onAbort: undefined,
+    requestBody: () => undefined,
+  });
+  options.tally.recordDeposit(options.clock.monotonicMs() - startMs);
+  return record;
+}
+
+async function* concatParts(
+  { uploads, parts }: Completion,
+  checksum: RunningChecksum | undefined,
+  verifyChecksum: () => void,
+): AsyncGenerator<Uint8Array> {
+  const { service, context } = uploads;
+  const signal = new AbortController().signal;
+  for (const part of parts) {
+    const retrieval = await service.retrieve(context.grant, part.name);
+    const { record } = retrieval;
+    // The same bytes may have come again: a late attempt that its client has given up.
+    if (record.blob.sha256 !== part.blob.sha256)
+      throw new S3Error("InvalidPart", `part ${partNumberOf(part)} was replaced meanwhile`).toServiceError();
+    for await (const chunk of retrieval.read({ start: 0, end: record.blob.sizeBytes }, signal)) {
+      checksum?.update(chunk);
+      yield copyTransient(chunk);
+    }
+  }
+  try {
+    verifyChecksum();
+  } catch (error) {
+    throw error instanceof S3Error ? error.toServiceError() : error;
+  }
+}
+
+function computedAttributes(
+  upload: Upload,
+  parts: readonly FileRecord[],
+  checksum: Checksum | undefined,
+): FileAttributes {
+  const { algorithm } = upload.checksum ?? {};
+  const partChecksums = parts.map(({ attributes }) => attributes?.checksum);
+  return {
+    s3Tag: multipartEtag(parts.map(etagOf)),
+    checksum,
+    partSizes: parts.map(({ blob }) => blob.sizeBytes),
+    partChecksums: partChecksums.every(
+      (partChecksum) => partChecksum !== undefined && partChecksum.algorithm === algorithm,
+    )
+      ? joinPartChecksums(partChecksums)
+      : undefined,
+  };
+}
+
+function multipartEtag(tags: readonly string[]): string {
+  const md5 = createHash("md5");
+  for (const tag of tags) md5.update(Buffer.from(tag, "hex"));
+  return `${md5.digest("hex")}-${tags.length}`;
+}
+
+/** Undefined where the upload has none, or it can only be computed from the bytes. */
+function checksumFromParts({ checksum }: Upload, parts: readonly FileRecord[]): Checksum | undefined {
+  if (checksum === undefined) return undefined;
+  const { algorithm, of } = checksum;
+  if (of === "bytes") return combinedCrc(algorithm, parts);
+  const running = createChecksum(algorithm);
+  for (const part of parts) running.update(Buffer.from(part.attributes?.checksum?.value ?? "", "base64"));
+  return { algorithm, of, value: `${running.digest().toString("base64")}-${parts.length}` };
+}
+
+/** The parts that the request names, as they are here. @throws {S3Error} `InvalidPart`, `InvalidPartOrder`, `BadDigest`, `EntityTooSmall` */
+function resolveParts(requestedParts: readonly PartElement[], parts: readonly FileRecord[]): readonly FileRecord[] {
+  const byNumber = new Map(parts.map((part) => [partNumberOf(part), part]));
+  const numbers = requestedParts.map((element) => Number(element["PartNumber"]));
+  // First, since the last part alone may be small.
+  if (numbers.some((number, index) => number <= (numbers[index - 1] ?? 0)))
+    throw new S3Error(
+      "InvalidPartOrder",
+      "The list of parts was not in ascending order. Parts must be ordered by part number.",
+    );
+  return requestedParts.map((element, index) => {
+    const number = numbers[index] ?? 0;
+    const tag = etagOfElement(element);
+    const part = byNumber.get(number);
+    if (part === undefined || etagOf(part) !== tag)
+      throw new S3Error(
+        "InvalidPart",
+        "One or more of the specified parts could not be found. The part may not have been uploaded, or the specified entity tag may not match the part's entity tag.",
+        { PartNumber: String(number), ETag: tag },
+      );
+    verifyPartChecksums(element, part);
+    if (index < requestedParts.length - 1 && part.blob.sizeBytes < minPartBytes)
+      throw new S3Error("EntityTooSmall", "Your proposed upload is smaller than the minimum allowed size", {
+        PartNumber: String(number),
+        MinSizeAllowed: String(minPartBytes),
+        ProposedSize: String(part.blob.sizeBytes),
+      });
+    return part;
+  });
+}
+
+function etagOfElement(part: PartElement): string {
+  return (part["ETag"] ?? "").replaceAll('"', "");
+}
+
+/** @throws {S3Error} `BadDigest`: a checksum that the request says of a part is not the one that was kept, or none was */
+function verifyPartChecksums(part: PartElement, { attributes }: FileRecord): void {
+  const stored = attributes?.checksum;
+  for (const name of checksumNames)
+    if (part[name] && (name !== (stored && checksumElement(stored.algorithm)) || part[name] !== stored?.value))
+      throw badDigest(name);
+}
+
+function resultOf({ bucket, key, request, target }: S3Exchange, record: FileRecord): XmlFields {
+  return {
+    Location: objectUrl(request, target.path),
+    Bucket: bucket,
+    Key: key,
+    ETag: `"${etagOf(record)}"`,
+    ...checksumElements(record.attributes?.checksum),
+  };
+}

@@ -1,0 +1,156 @@
+import type { FileRecord } from "../../../catalog/model/types.ts";
+import { copyDepositFields, readSource } from "../../transfer/copy-source.ts";
+import { fileBody } from "../../transfer/file-body.ts";
+import { checksumElement, checksumHeader, createChecksum, fullObjectChecksum } from "../body/checksums.ts";
+import { extraDigests, ObjectBody } from "../body/object-body.ts";
+import { S3Error } from "../errors.ts";
+import type { S3Exchange, S3Options } from "../exchange.ts";
+import { etagOf, ownerOf, storageClassOf } from "../object/info.ts";
+import { openSource } from "../operations/object/copy-object.ts";
+import { lastModified } from "../operations/object/list-objects.ts";
+import { parseNumberParam } from "../request/pagination.ts";
+import { sendEmpty, sendXml, sendXmlWithKeepAlive } from "../response/send.ts";
+import type { XmlFields } from "../xml/writer.ts";
+import {
+  type ClientUploads,
+  clientUploads,
+  listParts,
+  maxParts,
+  partNumberOf,
+  requireUpload,
+  type Upload,
+  writePart,
+} from "./upload-store.ts";
+
+/** UploadPart */
+export async function putPart(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { request, payload, signing } = exchange;
+  const { headers } = request;
+  const target = await resolvePart(options, exchange);
+  const requestBody = fileBody(options, exchange, extraDigests(headers));
+  const { algorithm } = target.upload.checksum ?? {};
+  const implied = algorithm === undefined ? {} : { "x-amz-sdk-checksum-algorithm": algorithm };
+  const body = new ObjectBody({ headers: { ...implied, ...headers }, payload, signing, bytes: requestBody });
+  if (algorithm !== undefined && body.algorithm !== algorithm)
+    throw new S3Error("InvalidRequest", `the upload has ${algorithm} checksums, and this part ${body.algorithm}`);
+  try {
+    const record = await writePart(target.uploads, target, {
+      body,
+      declaredBytes: body.sizeBytes,
+      declaredSha256: body.sha256,
+      computedAttributes: () => body.computedAttributes,
+      requestBody: () => requestBody.sendContinue(),
+    });
+    const { checksum } = body.computedAttributes;
+    const checksumHeaders = checksum === undefined ? {} : { [checksumHeader(checksum.algorithm)]: checksum.value };
+    sendEmpty(exchange, 200, { ETag: `"${etagOf(record)}"`, ...checksumHeaders });
+  } finally {
+    options.httpMetrics.countFileBytes("in", requestBody.receivedBytes);
+  }
+}
+
+/** UploadPartCopy: a part that is in another object already. */
+export async function copyPart(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await sendXmlWithKeepAlive(exchange, "CopyPartResult", copyBytes(options, exchange));
+}
+
+async function copyBytes(options: S3Options, exchange: S3Exchange): Promise<XmlFields> {
+  const target = await resolvePart(options, exchange);
+  const source = await openSource(options, exchange);
+  const { blob, attributes } = source.record;
+  const range = parseCopyRange(exchange, blob.sizeBytes);
+  const isWhole = range.end - range.start === blob.sizeBytes && target.upload.checksum === undefined;
+  const s3Tag = attributes?.s3Tag;
+  if (isWhole && s3Tag?.includes("-") === false) {
+    const record = await writePart(target.uploads, target, {
+      ...copyDepositFields(exchange.response, source),
+      computedAttributes: () => ({ s3Tag }),
+    });
+    return { LastModified: lastModified(record), ETag: `"${etagOf(record)}"` };
+  }
+  const md5 = createChecksum("md5");
+  const algorithm = target.upload.checksum?.algorithm;
+  const checksum = algorithm && createChecksum(algorithm);
+  const record = await writePart(target.uploads, target, {
+    body: readSource(exchange.response, source, range, (chunk) => {
+      md5.update(chunk);
+      checksum?.update(chunk);
+    }),
+    declaredBytes: range.end - range.start,
+    computedAttributes: () => ({
+      s3Tag: md5.digest().toString("hex"),
+      checksum: algorithm && checksum && fullObjectChecksum(algorithm, checksum),
+    }),
+    requestBody: () => undefined,
+  });
+  return { LastModified: lastModified(record), ETag: `"${etagOf(record)}"`, ...partChecksumElement(record) };
+}
+
+function parseCopyRange({ request }: S3Exchange, sizeBytes: number): { readonly start: number; readonly end: number } {
+  const field = request.headers["x-amz-copy-source-range"];
+  if (field === undefined) return { start: 0, end: sizeBytes };
+  const [, first, last] = /^bytes=(\d{1,15})-(\d{1,15})$/.exec(String(field)) ?? [];
+  const range = { start: Number(first), end: Number(last) + 1 };
+  if (first === undefined || range.start >= range.end)
+    throw new S3Error("InvalidArgument", "The x-amz-copy-source-range value must be of the form bytes=first-last");
+  if (range.end > sizeBytes) throw new S3Error("InvalidRange", "The requested range is not satisfiable");
+  return range;
+}
+
+async function resolvePart(
+  options: S3Options,
+  exchange: S3Exchange,
+): Promise<{ readonly uploads: ClientUploads; readonly id: string; readonly part: number; readonly upload: Upload }> {
+  const { query } = exchange;
+  const id = query.get("uploadId") ?? "";
+  const text = query.get("partNumber") ?? "";
+  const part = /^\d{1,5}$/.test(text) ? Number(text) : 0;
+  if (part < 1 || part > maxParts)
+    throw new S3Error("InvalidArgument", `Part number must be an integer between 1 and ${maxParts}, inclusive`);
+  const uploads = clientUploads(options, exchange);
+  return { uploads, id, part, upload: await requireUpload(uploads, exchange, id) };
+}
+
+const maxPartsPerPage = 1000;
+
+/** ListParts */
+export async function getParts(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { query, bucket, key, grant } = exchange;
+  const id = query.get("uploadId") ?? "";
+  const uploads = clientUploads(options, exchange);
+  const { checksum, replicas } = await requireUpload(uploads, exchange, id);
+  const marker = parseNumberParam(query, "part-number-marker", 0);
+  const pageSize = Math.min(parseNumberParam(query, "max-parts", maxPartsPerPage), maxPartsPerPage);
+  const after = (await listParts(uploads, id)).filter((part) => partNumberOf(part) > marker);
+  const page = after.slice(0, pageSize);
+  const last = page.at(-1);
+  sendXml(exchange, "ListPartsResult", {
+    Bucket: bucket,
+    Key: key,
+    UploadId: id,
+    Initiator: ownerOf(grant),
+    Owner: ownerOf(grant),
+    StorageClass: storageClassOf({ replicas }, options.defaultReplicas),
+    PartNumberMarker: marker,
+    NextPartNumberMarker: last === undefined ? marker : partNumberOf(last),
+    MaxParts: pageSize,
+    IsTruncated: after.length > page.length,
+    ChecksumAlgorithm: checksum?.algorithm.toUpperCase(),
+    Part: page.map(describePart),
+  });
+}
+
+function partChecksumElement({ attributes }: FileRecord): XmlFields {
+  const checksum = attributes?.checksum;
+  return checksum === undefined ? {} : { [checksumElement(checksum.algorithm)]: checksum.value };
+}
+
+function describePart(part: FileRecord): XmlFields {
+  return {
+    PartNumber: partNumberOf(part),
+    LastModified: lastModified(part),
+    ETag: `"${etagOf(part)}"`,
+    Size: part.blob.sizeBytes,
+    ...partChecksumElement(part),
+  };
+}

@@ -1,0 +1,150 @@
+import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
+import { explicitMediaType } from "../../../base/media-type.ts";
+import type { S3Settings } from "../../../base/settings.ts";
+import type { Checksum, FileAttributes } from "../../../catalog/model/attributes.ts";
+import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
+import { maxAttributeLength, maxContentTypeLength } from "../../../catalog/model/limits.ts";
+import { storedHeaders } from "../../headers/file-headers.ts";
+import { decodeHeaderValue, metadataFromHeaders } from "../../headers/file-metadata.ts";
+import { checksumHeader } from "../body/checksums.ts";
+import { S3Error } from "../errors.ts";
+import { parseLockHeaders } from "./lock.ts";
+
+const maxMetadataBytes = 2048;
+const maxTags = 10;
+const maxBucketTags = 50;
+const metadataPrefix = "x-amz-meta-";
+/** What the name of a header field is made of (RFC 9110 §5.6.2); forms and links can bring other names. */
+const headerNamePattern = /^[\w!#$%&'*+.^`|~-]*$/;
+
+const stored = Object.entries(storedHeaders) as [keyof typeof storedHeaders, string][];
+
+/**
+ * Header fields out of a form or a query, as if they had come as such: each byte of their UTF-8 is a character.
+ * @throws {S3Error} `InvalidArgument`: no header field can have such a text.
+ */
+export function toHeaders(
+  pairs: Iterable<readonly [name: string, value: string]>,
+  names: Pick<RegExp, "test">,
+): Readonly<Record<string, string>> {
+  const fields = [...pairs].filter(([name]) => names.test(name));
+  return Object.fromEntries(fields.map(([name, value]) => [name.toLowerCase(), toHeaderValue(name, value)]));
+}
+
+/** The same for one of them. @throws likewise */
+export function toHeaderValue(name: string, value: string): string {
+  if (/[^\t\x20-\x7e\x80-\u{10ffff}]/u.test(value))
+    throw new S3Error("InvalidArgument", `${name} has characters that no header field takes`);
+  return Buffer.from(value).toString("latin1");
+}
+
+/**
+ * What a request says of its object.
+ * @throws {S3Error} `MetadataTooLarge`, `InvalidTag`, `InvalidStorageClass`, `InvalidArgument`, `InvalidRequest`
+ */
+export function parseObjectMetadata(headers: IncomingHttpHeaders, settings: S3Settings): FileMetadata {
+  const { replicas = replicasOfClass(String(headers["x-amz-storage-class"] ?? ""), settings), attributes } =
+    metadataFromHeaders(headers);
+  const contentType = explicitMediaType(headers["content-type"]) ?? "binary/octet-stream";
+  requireMaxLength("Content-Type", contentType, maxContentTypeLength);
+  return { replicas, contentType, attributes: { ...attributes, ...parseAttributes(headers) } };
+}
+
+function parseAttributes(headers: IncomingHttpHeaders): FileAttributes {
+  const fields = stored.flatMap(([name, field]) => {
+    const value = headers[field.toLowerCase()];
+    const text = name === "contentEncoding" ? stripAwsChunked(String(value ?? "")) : value;
+    if (text === undefined) return [];
+    requireMaxLength(field, String(text), maxAttributeLength);
+    return [[name, text] as const];
+  });
+  const metadata = parseUserMetadata(headers);
+  const tags = headers["x-amz-tagging"];
+  return {
+    ...Object.fromEntries(fields),
+    ...(metadata === undefined ? {} : { metadata }),
+    ...(headers["x-amz-acl"] === "public-read" ? { isPublic: true } : {}),
+    ...parseLockHeaders(headers),
+    ...(typeof tags === "string" ? { tags: checkTags([...new URLSearchParams(decodeHeaderValue(tags))]) } : {}),
+  };
+}
+
+/** The log would refuse it too, but only after all bytes were sent. */
+function requireMaxLength(field: string, text: string, maxBytes: number): void {
+  if (text.length > maxBytes) throw new S3Error("InvalidRequest", `${field} may have ${maxBytes} bytes at most`);
+}
+
+/** `aws-chunked` says how the request was sent, and nothing of the object. */
+function stripAwsChunked(field: string): string | undefined {
+  if (!/aws-chunked/i.test(field)) return field || undefined;
+  const codings = field.split(",").map((coding) => coding.trim());
+  return codings.filter((coding) => coding !== "" && coding.toLowerCase() !== "aws-chunked").join(", ") || undefined;
+}
+
+function parseUserMetadata(headers: IncomingHttpHeaders): Readonly<Record<string, string>> | undefined {
+  const fields = Object.entries(headers).flatMap(([name, value]) =>
+    name.startsWith(metadataPrefix) && typeof value === "string"
+      ? [[name.slice(metadataPrefix.length), value] as const]
+      : [],
+  );
+  const invalid = fields.find(([name]) => !headerNamePattern.test(name));
+  if (invalid !== undefined)
+    throw new S3Error(
+      "InvalidArgument",
+      `${metadataPrefix}${invalid[0]} has characters that no name of a header field takes`,
+    );
+  const sizeBytes = fields.reduce((sum, [name, value]) => sum + name.length + value.length, 0);
+  if (sizeBytes > maxMetadataBytes)
+    throw new S3Error("MetadataTooLarge", "Your metadata headers exceed the maximum allowed metadata size", {
+      Size: String(sizeBytes),
+      MaxSizeAllowed: String(maxMetadataBytes),
+    });
+  return fields.length === 0 ? undefined : Object.fromEntries(fields);
+}
+
+/** @throws {S3Error} `InvalidTag` */
+export function checkTags(
+  tags: readonly (readonly [name: string, value: string])[],
+  target: "object" | "bucket" = "object",
+): Readonly<Record<string, string>> {
+  const max = target === "object" ? maxTags : maxBucketTags;
+  if (tags.length > max) throw new S3Error("InvalidTag", `there may be ${max} tags for each ${target} at most`);
+  if (new Set(tags.map(([name]) => name)).size !== tags.length)
+    throw new S3Error("InvalidTag", "Cannot provide multiple Tags with the same key");
+  for (const [name, value] of tags)
+    if (name === "" || name.length > 128 || value.length > 256)
+      throw new S3Error("InvalidTag", "a tag has a key of 1 to 128 characters and a value of up to 256");
+  return Object.fromEntries(tags);
+}
+
+/** Puts them, as `parseAttributes` read them, into the answer to a reader; `checksum` is that of the bytes that it gets. */
+export function addAttributeHeaders(
+  headers: OutgoingHttpHeaders,
+  attributes: FileAttributes,
+  checksum: Checksum | undefined,
+): void {
+  const { metadata = {}, tags = {} } = attributes;
+  let missingCount = 0;
+  // Former releases kept any name; S3 counts those that it cannot send.
+  for (const name in metadata)
+    if (headerNamePattern.test(name)) headers[metadataPrefix + name] = metadata[name];
+    else headers["x-amz-missing-meta"] = ++missingCount;
+  const tagCount = Object.keys(tags).length;
+  if (tagCount > 0) headers["x-amz-tagging-count"] = tagCount;
+  if (checksum === undefined) return;
+  headers[checksumHeader(checksum.algorithm)] = checksum.value;
+  headers["x-amz-checksum-type"] = checksum.of === "bytes" ? "FULL_OBJECT" : "COMPOSITE";
+}
+
+/** The count that a class asks for; undefined: the usual one. @throws {S3Error} `InvalidStorageClass` */
+export function replicasOfClass(name: string, { storageClasses }: S3Settings): number | undefined {
+  if (Object.hasOwn(storageClasses, name)) return storageClasses[name];
+  return name === "" || name === "STANDARD" ? undefined : parseReplicaCount(/^REPLICAS_(.*)$/.exec(name)?.[1] ?? "");
+}
+
+function parseReplicaCount(text: string): number {
+  if (/^\d{1,3}$/.test(text)) return Number(text);
+  const message =
+    "The storage class you specified is not valid: STANDARD or REPLICAS_<n> says how many replicas there are";
+  throw new S3Error("InvalidStorageClass", message);
+}

@@ -1,0 +1,165 @@
+import type { OutgoingHttpHeaders } from "node:http";
+import { hasCode } from "../../../base/errors.ts";
+import { type BlobId, newBlobId } from "../../../base/ids.ts";
+import type { FileAttributes } from "../../../catalog/model/attributes.ts";
+import { type FileName, originalName } from "../../../catalog/model/names.ts";
+import type { FileRecord } from "../../../catalog/model/types.ts";
+import type { Retrieval } from "../../../service/types.ts";
+import type { VersionEdit } from "../../../service/versions/s3-edit.ts";
+import { parseVersionId, type VersionId, versionIdOf } from "../../../service/versions/s3-version-id.ts";
+import { conditionHeaders } from "../../headers/conditions.ts";
+import { noSuchVersion, S3Error } from "../errors.ts";
+import { lookupNameOf, prefixOf, type S3Exchange, type S3Options } from "../exchange.ts";
+import { editConditions } from "../request/conditions.ts";
+import { idempotentContext, isSdkRetry } from "../request/idempotency.ts";
+
+const versionIdHeader = "x-amz-version-id";
+
+/** @throws {S3Error} `InvalidArgument`: no version ever had such an id */
+export function requireVersionId(text: string): VersionId {
+  const id = parseVersionId(text);
+  if (id === undefined) throw new S3Error("InvalidArgument", "Invalid version id specified");
+  return id;
+}
+
+/** The version that a request names; undefined: the object as it is, also where it never had versions. */
+export function requestedVersionId(
+  { service }: S3Options,
+  { grant, bucket, key, query }: S3Exchange,
+): string | undefined {
+  const versionId = query.get("versionId");
+  const isUnversioned =
+    versionId === "null" && service.versions.s3.versioning(grant, prefixOf(bucket) + key) === undefined;
+  return isUnversioned ? undefined : versionId;
+}
+
+/** What is known of the object, or of the version, that a request is about. @throws as `retrieveVersion` */
+export async function requestedRecord(options: S3Options, exchange: S3Exchange): Promise<FileRecord> {
+  const versionId = requestedVersionId(options, exchange);
+  return (await retrieveVersion(options, exchange, lookupNameOf(exchange), versionId)).record;
+}
+
+/**
+ * Changes what is said of it, where the request's own conditions hold.
+ * @throws as `retrieveVersion`; {S3Error} `PreconditionFailed`; {DepositoError} `forbidden`
+ */
+export async function editRequestedVersion(
+  options: S3Options,
+  exchange: S3Exchange,
+  attributes: FileAttributes,
+  editOptions: Pick<VersionEdit, "bypassesGovernance"> = {},
+): Promise<FileRecord> {
+  const { request, grant } = exchange;
+  const name = lookupNameOf(exchange);
+  const versionId = requestedVersionId(options, exchange);
+  const conditionsOf = (record: FileRecord) => editConditions(request.headers, record, options.clock.wallMs());
+  const context = idempotentContext(exchange, { name, operation: "edit", fingerprint: attributes });
+  if (versionId !== undefined) {
+    const id = requireVersionId(versionId);
+    if ((await options.service.versions.s3.find(grant, name, id))?.type === "marker") throw notAllowedOnDeleteMarker();
+    const edit = { ...context, ...editOptions, name, id, attributes, expect: conditionsOf };
+    const record = await options.service.versions.s3.edit(edit);
+    if (record === undefined) throw noSuchVersion();
+    return record;
+  }
+  const isConditional = conditionHeaders.some((field) => field in request.headers);
+  return await options.service.edit({
+    name,
+    metadata: { attributes },
+    preconditions: isConditional
+      ? conditionsOf(await options.service.record(grant, name))
+      : { ifMatch: undefined, ifNoneMatch: undefined },
+    ...context,
+  });
+}
+
+function notAllowedOnDeleteMarker(): S3Error {
+  return new S3Error("MethodNotAllowed", "The specified method is not allowed against this resource.");
+}
+
+/** Nothing where versions were never switched on. */
+export function versionIdHeaders(
+  { service }: S3Options,
+  { grant }: Pick<S3Exchange, "grant">,
+  record: FileRecord,
+): OutgoingHttpHeaders {
+  const isShown = service.versions.s3.versioning(grant, originalName(record.name) ?? record.name) !== undefined;
+  return isShown ? { [versionIdHeader]: versionIdOf(record) } : {};
+}
+
+/**
+ * Makes a new object whose answer may have to begin before it is there: the id of its version is chosen before.
+ * @throws what `create` throws; {S3Error} `ServiceUnavailable`: another attempt has made it, and the answer has begun with the wrong id
+ */
+export async function createVersion(
+  options: S3Options,
+  exchange: S3Exchange,
+  create: (blobId: BlobId) => Promise<FileRecord>,
+): Promise<FileRecord> {
+  const { response, grant, bucket, key } = exchange;
+  const blobId = newBlobId(options.random);
+  const setting = options.service.versions.s3.versioning(grant, prefixOf(bucket) + key);
+  if (setting !== undefined) response.setHeader(versionIdHeader, setting === "enabled" ? blobId : "null");
+  try {
+    const record = await create(blobId);
+    setVersionIdHeader(options, exchange, record);
+    return record;
+  } catch (error) {
+    if (!response.headersSent) response.removeHeader(versionIdHeader);
+    throw error;
+  }
+}
+
+/** Says which version was made, in an answer that may have begun. @throws likewise */
+export function setVersionIdHeader(options: S3Options, exchange: S3Exchange, record: FileRecord): void {
+  const { response } = exchange;
+  const { [versionIdHeader]: id } = versionIdHeaders(options, exchange, record);
+  if (response.getHeader(versionIdHeader) === id) return;
+  if (response.headersSent) throw new S3Error("ServiceUnavailable", "another attempt has made this object: ask again");
+  if (id === undefined) response.removeHeader(versionIdHeader);
+  else response.setHeader(versionIdHeader, id);
+}
+
+export function deleteMarkerHeaders(id: string): Readonly<Record<string, string>> {
+  return { "x-amz-delete-marker": "true", [versionIdHeader]: id };
+}
+
+/**
+ * The object, or the version of it that is asked for.
+ * @throws {DepositoError} `file-not-found`; {S3Error} `NoSuchVersion`, `MethodNotAllowed`: it is a delete marker
+ */
+export async function retrieveVersion(
+  { service }: S3Options,
+  { grant }: Pick<S3Exchange, "grant">,
+  name: FileName,
+  versionId: string | undefined,
+): Promise<Retrieval> {
+  if (versionId === undefined) return await service.retrieve(grant, name);
+  const { s3 } = service.versions;
+  const id = requireVersionId(versionId);
+  const found = await s3.find(grant, name, id);
+  if (found === undefined) throw noSuchVersion();
+  if (found.type === "version") return s3.retrieval(found.record);
+  throw notAllowedOnDeleteMarker();
+}
+
+/** The delete marker that stands for an object now, or that a repeated request has left. Undefined: there is none. */
+export async function findDeleteMarker({ service }: S3Options, exchange: S3Exchange): Promise<string | undefined> {
+  const { grant, bucket, key, request } = exchange;
+  const { s3 } = service.versions;
+  if (s3.versioning(grant, prefixOf(bucket) + key) === undefined) return undefined;
+  const isRetry = !/^(?:GET|HEAD)$/.test(request.method) && isSdkRetry(exchange);
+  return await ignoreNotFound(
+    async () => await s3.marker(grant, lookupNameOf(exchange), isRetry ? "newest" : "latest"),
+  );
+}
+
+/** Undefined: there is no such file. */
+export async function ignoreNotFound<T>(action: () => Promise<T>): Promise<T | undefined> {
+  try {
+    return await action();
+  } catch (error) {
+    if (hasCode(error, "file-not-found")) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,104 @@
+import type { WallMs } from "../../../../catalog/model/types.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
+import type { Service } from "../../../../service/types.ts";
+import { S3Error } from "../../errors.ts";
+import { allFilesBucket, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { clientUploads, readUploads, removeUpload } from "../../multipart/upload-store.ts";
+import { ownerOf } from "../../object/info.ts";
+import { idempotentBucketContext } from "../../request/idempotency.ts";
+import { decodeContinuationToken, encodeContinuationToken, parseNumberParam } from "../../request/pagination.ts";
+import { sendEmpty, sendXml } from "../../response/send.ts";
+import type { XmlFields } from "../../xml/writer.ts";
+
+const region = "us-east-1";
+const bucketName = /^(?!\d+\.\d+\.\d+\.\d+$)(?!.*(?:\.\.|-\.|\.-))[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
+const listPageSize = 1000;
+const maxBucketsPerPage = 10_000;
+
+/** ListBuckets: the folders that S3 clients can name. */
+export async function listBuckets(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { query, grant } = exchange;
+  const prefix = query.get("prefix") ?? "";
+  const max = parseNumberParam(query, "max-buckets", maxBucketsPerPage);
+  if (max < 1 || max > maxBucketsPerPage)
+    throw new S3Error("InvalidArgument", `max-buckets must be a number from 1 to ${maxBucketsPerPage}`);
+  const token = query.get("continuation-token");
+  const found: Bucket[] = [];
+  for await (const bucket of bucketsAfter(options, exchange, prefix, token && decodeContinuationToken(token))) {
+    found.push(bucket);
+    if (found.length > max) break;
+  }
+  const buckets = found.slice(0, max);
+  const last = found.length > max ? buckets.at(-1) : undefined;
+  sendXml(exchange, "ListAllMyBucketsResult", {
+    Owner: ownerOf(grant),
+    Buckets: { Bucket: buckets },
+    ContinuationToken: last && encodeContinuationToken(last.Name),
+    Prefix: prefix === "" ? undefined : prefix,
+  });
+}
+
+interface Bucket extends XmlFields {
+  readonly Name: string;
+  readonly CreationDate: string;
+}
+
+/** In the order of the folders. The whole depot is not among them: who copies all buckets wants each file once. */
+async function* bucketsAfter(
+  { service }: S3Options,
+  { grant }: S3Exchange,
+  prefix: string,
+  token: string | undefined,
+): AsyncGenerator<Bucket> {
+  let after = token && `${token}/`;
+  for (let isLast = false; !isLast; ) {
+    const page = await service.list({ grant, prefix, delimiter: "/", after, limit: listPageSize });
+    for (const folder of page.prefixes) {
+      const Name = folder.slice(0, -1);
+      const isBucket = bucketName.test(Name) && Name !== allFilesBucket;
+      const createdAt = isBucket ? await creationTimeOf(service, grant, folder) : undefined;
+      if (createdAt !== undefined) yield { Name, CreationDate: toIsoTime(createdAt) };
+    }
+    after = page.next;
+    isLast = after === undefined;
+  }
+}
+
+/** A bucket that S3 has not created is as old as its first file, or else as its client. Undefined: it is gone. */
+async function creationTimeOf(service: Service, grant: Grant, prefix: string): Promise<WallMs | undefined> {
+  const { createdAt } = service.buckets.row(grant, prefix) ?? {};
+  if (createdAt !== undefined) return createdAt;
+  const { records } = await service.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 1 });
+  return records[0]?.createdAt ?? (service.buckets.isConfigured(grant, prefix) ? grant.client.createdAt : undefined);
+}
+
+function toIsoTime(ms: number): string {
+  return new Date(ms).toISOString();
+}
+
+/** HeadBucket */
+export async function headBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireBucket(options, exchange);
+  sendEmpty(exchange, 200, { "x-amz-bucket-region": region });
+}
+
+/** DeleteBucket, which must be empty. */
+export async function deleteBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { bucket, grant } = exchange;
+  await requireBucket(options, exchange);
+  const uploads = clientUploads(options, exchange);
+  // Nobody would find them afterwards, and they take space.
+  const whenEmpty = async () => {
+    for (const { uploadId } of await readUploads(uploads, bucket)) await removeUpload(uploads, uploadId);
+  };
+  const context = { ...idempotentBucketContext(exchange, "deletion"), whenEmpty };
+  if (bucket === allFilesBucket || !(await options.service.buckets.remove(grant, prefixOf(bucket), context)))
+    throw new S3Error("BucketNotEmpty", "The bucket you tried to delete is not empty", { BucketName: bucket });
+  sendEmpty(exchange, 204);
+}
+
+/** GetBucketLocation. Any region is taken; the first one has no name there. */
+export async function getLocation(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireBucket(options, exchange);
+  sendXml(exchange, "LocationConstraint", {});
+}

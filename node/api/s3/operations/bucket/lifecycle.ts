@@ -1,0 +1,95 @@
+import type { OutgoingHttpHeaders } from "node:http";
+import { dueAt } from "../../../../catalog/folders/rule-actions.ts";
+import { ageStartOf } from "../../../../catalog/model/record-updates.ts";
+import type { FileRecord } from "../../../../catalog/model/types.ts";
+import type { FolderRules } from "../../../../catalog/tables/rules.ts";
+import { requireChangeRules } from "../../auth/rights.ts";
+import { S3Error } from "../../errors.ts";
+import { allFilesBucket, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { findConfiguration, type LifecycleConfiguration, parseConfiguration } from "../../lifecycle/configuration.ts";
+import { lifecycleDocument } from "../../lifecycle/document.ts";
+import { toS3Rules, withConfiguration } from "../../lifecycle/folder-rules.ts";
+import { parseLifecycleRules } from "../../lifecycle/parse-rules.ts";
+import { idempotentBucketContext } from "../../request/idempotency.ts";
+import { sendEmpty, sendXml } from "../../response/send.ts";
+import { readDocument } from "../../xml/read-document.ts";
+
+/** Terraform waits until it reads what it has sent. */
+const minSizeHeader = "x-amz-transition-default-minimum-object-size";
+
+/** GetBucketLifecycleConfiguration */
+export async function getLifecycle(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireBucket(options, exchange);
+  const { bucket, grant } = exchange;
+  const allRules = bucket === allFilesBucket ? [] : await options.service.rules.list(grant, prefixOf(bucket));
+  const Rule = toS3Rules(allRules, prefixOf(bucket));
+  if (Rule.length === 0)
+    throw new S3Error("NoSuchLifecycleConfiguration", "The lifecycle configuration does not exist", {
+      BucketName: bucket,
+    });
+  sendXml(exchange, "LifecycleConfiguration", { Rule }, minSizeHeaders(findConfiguration(allRules, prefixOf(bucket))));
+}
+
+/** PutBucketLifecycleConfiguration */
+export async function putLifecycle(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireLifecycleBucket(options, exchange);
+  const document = await readDocument(options, exchange, lifecycleDocument, requireChangeRules);
+  const leastSize = exchange.request.headers[minSizeHeader];
+  const configuration = {
+    rules: parseLifecycleRules(document, prefixOf(exchange.bucket), options.settings),
+    ...(typeof leastSize === "string" && { leastSize }),
+  };
+  await changeLifecycle(options, exchange, configuration);
+  sendEmpty(exchange, 200, minSizeHeaders(configuration));
+}
+
+/** DeleteBucketLifecycle */
+export async function deleteLifecycle(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireLifecycleBucket(options, exchange);
+  await changeLifecycle(options, exchange, undefined);
+  sendEmpty(exchange, 204);
+}
+
+async function requireLifecycleBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
+  if (exchange.bucket === allFilesBucket)
+    throw new S3Error(
+      "InvalidRequest",
+      `${allFilesBucket} has no lifecycle: put that of a bucket, or use deposito rule`,
+    );
+  await requireBucket(options, exchange);
+}
+
+async function changeLifecycle(
+  { service }: S3Options,
+  exchange: S3Exchange,
+  configuration: LifecycleConfiguration | undefined,
+): Promise<void> {
+  const { grant, bucket } = exchange;
+  const change = (allRules: readonly FolderRules[]) => withConfiguration(allRules, prefixOf(bucket), configuration);
+  await service.rules.replace(grant, prefixOf(bucket), change, idempotentBucketContext(exchange, configuration));
+}
+
+function minSizeHeaders(configuration: LifecycleConfiguration | undefined): OutgoingHttpHeaders {
+  return configuration?.leastSize === undefined ? {} : { [minSizeHeader]: configuration.leastSize };
+}
+
+/** Says when a rule will remove an object, and which. */
+export function expirationHeaders({ service }: Pick<S3Options, "service">, record: FileRecord): OutgoingHttpHeaders {
+  const { removeAfterMs = 0, lifecycle } = service.rules.of(record);
+  if (removeAfterMs === 0) return {};
+  const expiresAt = new Date(Math.ceil(dueAt(ageStartOf(record), removeAfterMs) / 1000) * 1000);
+  return {
+    "x-amz-expiration": `expiry-date="${expiresAt.toUTCString()}", rule-id="${encodeURIComponent(expiryRuleId(record, { lifecycle, removeAfterMs }))}"`,
+  };
+}
+
+/** The id of the rule that removes it, where S3 has made it. */
+function expiryRuleId(
+  { name }: FileRecord,
+  { lifecycle, removeAfterMs }: { readonly lifecycle: string | undefined; readonly removeAfterMs: number },
+): string {
+  const rule = parseConfiguration({ lifecycle })?.rules.find(
+    ({ asks }) => asks?.removeAfterMs === removeAfterMs && name.startsWith(asks.folder),
+  );
+  return rule?.told.ID ?? "deposito rule";
+}

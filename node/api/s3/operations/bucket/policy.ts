@@ -1,0 +1,50 @@
+import { maxAttributeLength } from "../../../../catalog/model/limits.ts";
+import type { PublicationSettings } from "../../../../catalog/tables/publications.ts";
+import { send } from "../../../response.ts";
+import { requirePublish } from "../../auth/rights.ts";
+import { S3Error } from "../../errors.ts";
+import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { formatBucketPolicy, parseBucketPolicy } from "../../public/bucket-policy.ts";
+import { changePublicationIdempotently, publicationOf, requireUnblocked } from "../../public/bucket-publication.ts";
+import { requestIdHeader, sendEmpty, sendXml } from "../../response/send.ts";
+import { readText } from "../../xml/read-document.ts";
+
+/** GetBucketPolicy */
+export async function getBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireBucket(options, exchange);
+  const { bucket } = exchange;
+  const publication = publicationOf(options, exchange);
+  if (publication === undefined || !hasPolicy(publication))
+    throw new S3Error("NoSuchBucketPolicy", "The bucket policy does not exist", { BucketName: bucket });
+  const headers = { "Content-Type": "application/json", ...requestIdHeader(exchange) };
+  send(exchange, { status: 200, headers, body: publication.policy ?? formatBucketPolicy(bucket, publication) });
+}
+
+/** PutBucketPolicy */
+export async function putBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireBucket(options, exchange);
+  const policy = await readText(options, exchange, maxAttributeLength, requirePublish);
+  const { reads, lists } = parseBucketPolicy(policy, exchange.bucket);
+  requireUnblocked(options, exchange, "BlockPublicPolicy");
+  await changePublicationIdempotently(options, exchange, { reads, lists, policy });
+  sendEmpty(exchange, 204);
+}
+
+/** DeleteBucketPolicy */
+export async function deleteBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireBucket(options, exchange);
+  if (hasPolicy(publicationOf(options, exchange)))
+    await changePublicationIdempotently(options, exchange, { reads: null, lists: null, policy: null });
+  sendEmpty(exchange, 204);
+}
+
+/** GetBucketPolicyStatus: whether anyone else than the client may do anything. */
+export async function getPolicyStatus(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireBucket(options, exchange);
+  const publication = publicationOf(options, exchange);
+  sendXml(exchange, "PolicyStatus", { IsPublic: hasPolicy(publication) || publication?.isListedByAcl === true });
+}
+
+function hasPolicy({ reads, lists }: Partial<PublicationSettings> = {}): boolean {
+  return reads !== undefined || lists !== undefined;
+}

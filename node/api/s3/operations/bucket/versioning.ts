@@ -1,0 +1,67 @@
+import type { VersioningChange } from "../../../../service/folders/buckets.ts";
+import { requireChangeBucket } from "../../auth/rights.ts";
+import { S3Error } from "../../errors.ts";
+import { allFilesBucket, prefixOf, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { idempotentBucketContext } from "../../request/idempotency.ts";
+import { sendEmpty, sendXml } from "../../response/send.ts";
+import { readDocument } from "../../xml/read-document.ts";
+import { documentShape, text, unsupported } from "../../xml/shape.ts";
+import { changeSettings, readSettings, requireRealBucket } from "./settings.ts";
+
+const mfaDelete = unsupported("use an add-only key", ["", "Disabled"]);
+const wholeBucketAdvice =
+  "versioning applies to the whole bucket; a lifecycle rule can expire the versions under a prefix";
+const versioningDocument = documentShape("VersioningConfiguration", {
+  Status: text(),
+  MfaDelete: mfaDelete,
+  // The rest is MinIO's: some of its libraries use this spelling.
+  MFADelete: mfaDelete,
+  ExcludedPrefixes: unsupported(wholeBucketAdvice),
+  ExcludeFolders: unsupported(wholeBucketAdvice, ["", "false"]),
+  PurgeOnDelete: unsupported("delete versions by their ids", ["", "false"]),
+});
+
+/** GetBucketVersioning */
+export async function getVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { isSuspended } = await readSettings(options, exchange);
+  const setting = versioningOf(options, exchange) ?? (isSuspended && "suspended");
+  sendXml(exchange, "VersioningConfiguration", { Status: setting && statusBySetting[setting] });
+}
+
+const statusBySetting = { enabled: "Enabled", suspended: "Suspended" } as const;
+
+function versioningOf({ service }: S3Options, { grant, bucket }: Pick<S3Exchange, "grant" | "bucket">) {
+  return bucket === allFilesBucket ? undefined : service.versions.s3.versioning(grant, prefixOf(bucket));
+}
+
+/** PutBucketVersioning: a rule of the bucket's folder. */
+export async function putVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { Status: status } = await readDocument(options, exchange, versioningDocument, requireChangeBucket);
+  if (status !== "Enabled" && status !== "Suspended")
+    throw new S3Error("MalformedXML", "Status must be Enabled or Suspended");
+  const s3Versions = status === "Enabled" ? "enabled" : "suspended";
+  if (s3Versions === "suspended" && versioningOf(options, exchange) === undefined)
+    await changeSettings(options, exchange, { isSuspended: true });
+  else if (!(await changeVersioning(options, exchange, { s3Versions })))
+    throw new S3Error(
+      "InvalidBucketState",
+      "An Object Lock configuration is present on this bucket, so the versioning state cannot be changed.",
+    );
+  sendEmpty(exchange, 200);
+}
+
+/** False: refused, since object lock needs versioning to be enabled. */
+export async function changeVersioning(
+  options: S3Options,
+  exchange: S3Exchange,
+  change: VersioningChange,
+): Promise<boolean> {
+  const { bucket, grant } = exchange;
+  await requireRealBucket(options, exchange);
+  return await options.service.buckets.setVersioning(
+    grant,
+    prefixOf(bucket),
+    change,
+    idempotentBucketContext(exchange, change),
+  );
+}

@@ -1,0 +1,51 @@
+import { requirePublish } from "../../auth/rights.ts";
+import { S3Error } from "../../errors.ts";
+import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { changePublicationIdempotently, publicationOf } from "../../public/bucket-publication.ts";
+import { sendEmpty, sendXml } from "../../response/send.ts";
+import { readDocument } from "../../xml/read-document.ts";
+import { documentShape, group, text, unsupported } from "../../xml/shape.ts";
+
+const maxKeyLength = 1024;
+const redirect = unsupported("let the proxy in front of the nodes redirect");
+const websiteDocument = documentShape("WebsiteConfiguration", {
+  IndexDocument: group({ Suffix: text(maxKeyLength) }),
+  ErrorDocument: group({ Key: text(maxKeyLength) }),
+  RedirectAllRequestsTo: redirect,
+  RoutingRules: redirect,
+});
+
+/** GetBucketWebsite */
+export async function getWebsite(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireBucket(options, exchange);
+  const { indexPage, errorPage } = publicationOf(options, exchange) ?? {};
+  if (indexPage === undefined)
+    throw new S3Error("NoSuchWebsiteConfiguration", "The specified bucket does not have a website configuration", {
+      BucketName: exchange.bucket,
+    });
+  sendXml(exchange, "WebsiteConfiguration", {
+    IndexDocument: { Suffix: indexPage },
+    ErrorDocument: errorPage === undefined ? undefined : { Key: errorPage },
+  });
+}
+
+/** PutBucketWebsite. Everyone sees the pages once they may read them. */
+export async function putWebsite(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireBucket(options, exchange);
+  const { IndexDocument, ErrorDocument } = await readDocument(options, exchange, websiteDocument, requirePublish);
+  const indexPage = IndexDocument?.Suffix;
+  if (!indexPage || indexPage.includes("/"))
+    throw new S3Error("InvalidArgument", "The IndexDocument Suffix is not well formed");
+  await changePublicationIdempotently(options, exchange, {
+    indexPage,
+    errorPage: ErrorDocument?.Key || null,
+  });
+  sendEmpty(exchange, 200);
+}
+
+/** DeleteBucketWebsite */
+export async function deleteWebsite(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireBucket(options, exchange);
+  await changePublicationIdempotently(options, exchange, { indexPage: null, errorPage: null });
+  sendEmpty(exchange, 204);
+}

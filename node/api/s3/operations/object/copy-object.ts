@@ -1,0 +1,228 @@
+import type { IncomingHttpHeaders } from "node:http";
+import type { BlobId } from "../../../../base/ids.ts";
+import { freeTransient } from "../../../../base/transient-buffers.ts";
+import type { Checksum } from "../../../../catalog/model/attributes.ts";
+import type { FileMetadata } from "../../../../catalog/model/file-metadata.ts";
+import type { FileName } from "../../../../catalog/model/names.ts";
+import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
+import type { FileRecord } from "../../../../catalog/model/types.ts";
+import type { Retrieval } from "../../../../service/types.ts";
+import { clearedAttributes, copiedAttributes, copyDepositFields, readSource } from "../../../transfer/copy-source.ts";
+import { checksumElements, createChecksum, fullObjectChecksum, parseAlgorithm } from "../../body/checksums.ts";
+import { S3Error } from "../../errors.ts";
+import {
+  allFilesBucket,
+  fileNameOf,
+  lookupNameOf,
+  requireBucket,
+  type S3Exchange,
+  type S3Options,
+} from "../../exchange.ts";
+import { parseObjectMetadata } from "../../object/attributes.ts";
+import { etagOf } from "../../object/info.ts";
+import { createVersion, retrieveVersion, setVersionIdHeader, versionIdHeaders } from "../../object/versions.ts";
+import { checkReadConditions, editConditions, preconditionFailed, writeConditions } from "../../request/conditions.ts";
+import { hasSourceVersionId, resolveCopySource } from "../../request/copy-source.ts";
+import { idempotentContext } from "../../request/idempotency.ts";
+import { sendXmlWithKeepAlive } from "../../response/send.ts";
+import type { XmlFields } from "../../xml/writer.ts";
+import { lastModified } from "./list-objects.ts";
+
+/** CopyObject. Onto itself it changes what is said of the object, or its count: one entry of the log, and no bytes. */
+export async function copyObject(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await sendXmlWithKeepAlive(exchange, "CopyObjectResult", copy(options, exchange));
+}
+
+async function copy(options: S3Options, exchange: S3Exchange): Promise<XmlFields> {
+  const { headers } = exchange.request;
+  const name = fileNameOf(exchange);
+  const context = idempotentContext(exchange, { name, operation: "deposit" });
+  // Its source may have changed since, or be gone.
+  const previous = (await options.service.storedDeposit({ name, ...context }))?.record;
+  if (previous !== undefined) {
+    setVersionIdHeader(options, exchange, previous);
+    return resultOf(previous);
+  }
+  await requireBucket(options, exchange);
+  const source = await openSource(options, exchange);
+  const isReplaced = isReplaceDirective(headers, "x-amz-metadata-directive");
+  const isRetagged = isReplaceDirective(headers, "x-amz-tagging-directive");
+  const { replicas, contentType, attributes } = parseObjectMetadata(headers, options.settings);
+  const { tags = {}, isPublic = false, retention, isHeld, ...others } = attributes ?? {};
+  // A source that is named by its id is restored, and never edited: also the current version.
+  const isSelfCopy = source.record.name === name && !hasSourceVersionId(headers);
+  const metadata: FileMetadata = {
+    replicas,
+    contentType: isReplaced ? contentType : undefined,
+    attributes: {
+      ...(isReplaced ? { ...clearedAttributes, ...others } : {}),
+      ...(isRetagged ? { tags } : {}),
+      ...(retention && { retention }),
+      ...(isHeld && { isHeld }),
+      // An ACL is never copied.
+      ...(isReplaced || isPublic || !isSelfCopy ? { isPublic } : {}),
+    },
+  };
+  if (isSelfCopy) requireChange(headers, metadata);
+  // For a checksum of another kind the bytes are read.
+  const isInPlace = isSelfCopy && headers["x-amz-checksum-algorithm"] === undefined;
+  if (isInPlace && !keepsOldVersion(options, exchange, source.record)) {
+    const record = await changeInPlace(options, exchange, source.record, metadata);
+    setVersionIdHeader(options, exchange, record);
+    return resultOf(record);
+  }
+  return resultOf(
+    await createVersion(options, exchange, (blobId) => copyBytes(options, exchange, { source, metadata, blobId })),
+  );
+}
+
+/** Whether the object is kept beside what the copy makes of it. */
+function keepsOldVersion({ service }: S3Options, { grant }: S3Exchange, { name, s3Version }: FileRecord): boolean {
+  const setting = service.versions.s3.versioning(grant, name);
+  return setting === "enabled" || (setting === "suspended" && s3Version === "own");
+}
+
+function resultOf(record: FileRecord): XmlFields {
+  return {
+    LastModified: lastModified(record),
+    ETag: `"${etagOf(record)}"`,
+    ...checksumElements(record.attributes?.checksum),
+  };
+}
+
+function isReplaceDirective(headers: IncomingHttpHeaders, field: string): boolean {
+  const directive = headers[field] ?? "COPY";
+  if (directive !== "COPY" && directive !== "REPLACE")
+    throw new S3Error("InvalidArgument", `${field} must be COPY or REPLACE`);
+  return directive === "REPLACE";
+}
+
+/** The object that `x-amz-copy-source` names, where its own conditions hold. */
+export async function openSource(options: S3Options, exchange: S3Exchange): Promise<Retrieval> {
+  const { headers } = exchange.request;
+  const { versionId, ...source } = await resolveCopySource(options, exchange);
+  const sourceExchange = { ...exchange, ...source };
+  await requireBucket(options, sourceExchange);
+  const name = lookupNameOf(sourceExchange);
+  // A program that moves an object deletes the source next, and would delete its copy.
+  if (sourceExchange.bucket !== exchange.bucket && name === fileNameOf(exchange))
+    throw new S3Error(
+      "InvalidRequest",
+      `${sourceExchange.bucket}/${sourceExchange.key} and ${exchange.bucket}/${exchange.key} are one object: ${allFilesBucket} shows the objects of all buckets`,
+    );
+  const retrieval = await retrieveSource(options, exchange, name, versionId);
+  const { record } = retrieval;
+  try {
+    checkReadConditions(sourceConditions(headers), record, modifiedAtOf(record), options.clock.wallMs());
+  } catch (error) {
+    if (!(error instanceof S3Error)) throw error;
+    // A copy has no reader that could go on with what it has, so `NotModified` is a failed condition too.
+    const unchanged = "x-amz-copy-source-if-none-match" in headers ? "If-None-Match" : "If-Modified-Since";
+    throw preconditionFailed(`x-amz-copy-source-${error.details["Condition"] ?? unchanged}`);
+  }
+  return retrieval;
+}
+
+async function retrieveSource(
+  options: S3Options,
+  exchange: S3Exchange,
+  name: FileName,
+  versionId: string | undefined,
+): Promise<Retrieval> {
+  try {
+    const retrieval = await retrieveVersion(options, exchange, name, versionId);
+    const { "x-amz-version-id": id } = versionIdHeaders(options, exchange, retrieval.record);
+    if (id !== undefined) exchange.response.setHeader("x-amz-copy-source-version-id", id);
+    return retrieval;
+  } catch (error) {
+    if (!(error instanceof S3Error && error.code === "MethodNotAllowed")) throw error;
+    const message = "The source of a copy request may not specifically refer to a delete marker by version id.";
+    throw new S3Error("InvalidRequest", message);
+  }
+}
+
+function sourceConditions(headers: IncomingHttpHeaders): IncomingHttpHeaders {
+  const names = ["if-match", "if-none-match", "if-modified-since", "if-unmodified-since"];
+  return Object.fromEntries(names.map((name) => [name, headers[`x-amz-copy-source-${name}`]]));
+}
+
+/** @throws {S3Error} `InvalidRequest` */
+function requireChange(headers: IncomingHttpHeaders, { attributes = {}, replicas }: FileMetadata): void {
+  const hasStorageClass = headers["x-amz-storage-class"] !== undefined || replicas !== undefined;
+  if (Object.keys(attributes).length === 0 && !hasStorageClass && headers["x-amz-checksum-algorithm"] === undefined)
+    throw new S3Error(
+      "InvalidRequest",
+      "This copy request is illegal because it is trying to copy an object to itself without changing the object's metadata, storage class, website redirect location or encryption attributes.",
+    );
+}
+
+async function changeInPlace(
+  options: S3Options,
+  exchange: S3Exchange,
+  record: FileRecord,
+  metadata: FileMetadata,
+): Promise<FileRecord> {
+  return options.service.edit({
+    name: record.name,
+    metadata,
+    // Programs renew the time of an object by what is said of it already.
+    isNewVersion: metadata.contentType === undefined ? undefined : true,
+    preconditions: editConditions(exchange.request.headers, record, options.clock.wallMs()),
+    ...idempotentContext(exchange, { name: record.name, operation: "edit" }),
+  });
+}
+
+async function copyBytes(
+  options: S3Options,
+  exchange: S3Exchange,
+  {
+    source,
+    metadata,
+    blobId,
+  }: { readonly source: Retrieval; readonly metadata: FileMetadata; readonly blobId: BlobId },
+): Promise<FileRecord> {
+  const { headers } = exchange.request;
+  const { attributes: sourceAttributes, contentType } = source.record;
+  const name = fileNameOf(exchange);
+  // The parts do not come with the copy, and nothing could be held against a checksum of theirs.
+  const compositeAlgorithm =
+    sourceAttributes?.checksum?.of === "parts" ? sourceAttributes.checksum.algorithm : undefined;
+  const wanted = headers["x-amz-checksum-algorithm"] ?? compositeAlgorithm;
+  const checksum =
+    wanted === undefined ? undefined : await checksumOf(exchange, source, parseAlgorithm(String(wanted)));
+  const { record } = await options.service.deposit({
+    name,
+    ...copyDepositFields(exchange.response, source),
+    metadata: {
+      ...metadata,
+      contentType: metadata.contentType ?? contentType,
+      attributes: {
+        ...copiedAttributes(source.record),
+        partSizes: undefined,
+        partChecksums: undefined,
+        ...(checksum && { checksum }),
+        ...metadata.attributes,
+      },
+    },
+    preconditions: await writeConditions(options, exchange),
+    isNewVersion: true,
+    blobId,
+    ...idempotentContext(exchange, { name, operation: "deposit" }),
+  });
+  return record;
+}
+
+async function checksumOf(
+  exchange: S3Exchange,
+  source: Retrieval,
+  algorithm: Checksum["algorithm"],
+): Promise<Checksum> {
+  const { blob, attributes } = source.record;
+  const stored = attributes?.checksum;
+  if (stored?.algorithm === algorithm && stored.of === "bytes") return stored;
+  const running = createChecksum(algorithm);
+  const range = { start: 0, end: blob.sizeBytes };
+  const chunks = readSource(exchange.response, source, range, (chunk) => running.update(chunk));
+  for await (const chunk of chunks) freeTransient([chunk]);
+  return fullObjectChecksum(algorithm, running);
+}

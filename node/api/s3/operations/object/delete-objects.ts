@@ -1,0 +1,295 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { hasCode } from "../../../../base/errors.ts";
+import type { FileName } from "../../../../catalog/model/names.ts";
+import { fileTag } from "../../../../catalog/model/preconditions.ts";
+import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
+import type { FileRecord } from "../../../../catalog/model/types.ts";
+import type { FileChange } from "../../../../service/batch/types.ts";
+import type { RemoveResult } from "../../../../service/types.ts";
+import { uniqueIdOf } from "../../../../service/versions/s3-find.ts";
+import { markerIdOf, parseVersionId, type VersionId } from "../../../../service/versions/s3-version-id.ts";
+import { floorToSecondMs } from "../../../headers/conditions.ts";
+import { requireAnyWrite } from "../../auth/rights.ts";
+import { noSuchVersion, S3Error, toS3Error } from "../../errors.ts";
+import {
+  lookupNameOf,
+  prefixOf,
+  requestContextOf,
+  requireBucket,
+  type S3Exchange,
+  type S3Options,
+} from "../../exchange.ts";
+import { bypassesGovernance } from "../../object/lock.ts";
+import {
+  deleteMarkerHeaders,
+  findDeleteMarker,
+  ignoreNotFound,
+  requestedVersionId,
+  requireVersionId,
+} from "../../object/versions.ts";
+import { editConditions, preconditionFailed, writeConditions } from "../../request/conditions.ts";
+import { headerValue } from "../../request/header-value.ts";
+import { idempotentBatchContext, idempotentContext, isSdkRetry } from "../../request/idempotency.ts";
+import { sendEmpty, sendXmlWithKeepAlive } from "../../response/send.ts";
+import { readDocument } from "../../xml/read-document.ts";
+import { documentShape, flag, group, list, type Parsed, text } from "../../xml/shape.ts";
+import { escapeXml, type XmlFields } from "../../xml/writer.ts";
+
+const maxKeys = 1000;
+/** The elements around the key and the id of the version, and why it could not be deleted. */
+const maxErrorEntryBytes = 512;
+
+/** Several times the longest real value. Conditions go into the log, so those of all objects together must stay small. */
+const shortText = text(256);
+const objectShape = group({
+  Key: text(),
+  VersionId: shortText,
+  ETag: shortText,
+  Size: shortText,
+  LastModifiedTime: shortText,
+});
+const deleteDocument = documentShape("Delete", { Object: list(objectShape, maxKeys), Quiet: flag });
+type ObjectElement = Parsed<typeof objectShape>;
+
+/** What must be so of an object for its deletion, besides the usual conditions; undefined: anything. */
+interface DeleteConditions {
+  readonly sizeBytes: string | undefined;
+  readonly modifiedAt: string | undefined;
+}
+
+/** DeleteObject. What is not there is deleted already. */
+export async function deleteObject(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { headers } = exchange.request;
+  const expected = {
+    sizeBytes: headerValue(headers["x-amz-if-match-size"]),
+    modifiedAt: headerValue(headers["x-amz-if-match-last-modified-time"]),
+  };
+  const versionId = requestedVersionId(options, exchange);
+  if (versionId !== undefined) return await deleteVersion(options, exchange, versionId, expected);
+  const removed = await remove(options, exchange, headers, expected);
+  // A bucket may end with its last object, whose deletion may be asked for again.
+  if (removed === undefined) await requireBucket(options, exchange);
+  const marker = await resultingMarkerId(options, exchange, removed);
+  sendEmpty(exchange, 204, marker === undefined ? {} : deleteMarkerHeaders(marker));
+}
+
+async function resultingMarkerId(
+  options: S3Options,
+  exchange: S3Exchange,
+  removed: RemoveResult | undefined,
+): Promise<string | undefined> {
+  return removed?.marker === undefined ? await findDeleteMarker(options, exchange) : markerIdOf(removed.marker);
+}
+
+/** Ends a version for good, or takes a delete marker away. */
+async function deleteVersion(
+  options: S3Options,
+  exchange: S3Exchange,
+  versionId: string,
+  expected: DeleteConditions,
+): Promise<void> {
+  const { s3 } = options.service.versions;
+  const id = requireVersionId(versionId);
+  await requireBucket(options, exchange);
+  const isMarker = await ignoreNotFound(async () => {
+    const name = lookupNameOf(exchange);
+    const target = await resolveVersion(options, exchange, id, exchange.request.headers, expected);
+    const { idempotency, ...context } = idempotentContext(exchange, { name, operation: "remove" });
+    const removals = [{ name, id: target.id, idempotency }];
+    const [refusal] = (await s3.remove({ ...context, removals, mayShorten: bypassesGovernance(exchange) })).values();
+    if (refusal !== undefined) throw refusal;
+    return target.isMarker;
+  });
+  sendEmpty(exchange, 204, isMarker === true ? deleteMarkerHeaders(versionId) : { "x-amz-version-id": versionId });
+}
+
+/**
+ * What a version is does not change, but for what is said of it: so its conditions can be looked at before. Returns an id that names no
+ * other one later. @throws {S3Error} `PreconditionFailed`
+ */
+async function resolveVersion(
+  { service, clock }: S3Options,
+  exchange: S3Exchange,
+  id: VersionId,
+  conditions: IncomingHttpHeaders,
+  expected: DeleteConditions,
+): Promise<{ readonly id: VersionId; readonly isMarker: boolean }> {
+  const entry = await service.versions.s3.find(exchange.grant, lookupNameOf(exchange), id);
+  if (entry?.type === "version") {
+    editConditions(conditions, entry.record, clock.wallMs());
+    checkDeleteConditions(entry.record, expected);
+  }
+  const seen = entry === undefined ? "none" : uniqueIdOf(entry);
+  return { id: id.type === "null" ? { ...id, seen } : id, isMarker: (entry ?? id).type === "marker" };
+}
+
+/** Undefined: there was nothing, and no earlier attempt of this request has removed it. */
+async function remove(
+  options: S3Options,
+  exchange: S3Exchange,
+  conditions: IncomingHttpHeaders,
+  expected: DeleteConditions,
+): Promise<RemoveResult | undefined> {
+  return await ignoreNotFound(async () => {
+    const { name, preconditions, needsNoFile } = await prepareRemoval(options, exchange, conditions, expected);
+    const context = idempotentContext(exchange, {
+      name,
+      operation: "remove",
+      fingerprint: [conditions["if-match"], expected],
+    });
+    return await options.service.remove(name, { ...preconditions, ...context, needsNoFile });
+  });
+}
+
+/** @throws {DepositoError} `file-not-found`; {S3Error} `PreconditionFailed` */
+async function prepareRemoval(
+  options: S3Options,
+  exchange: S3Exchange,
+  conditions: IncomingHttpHeaders,
+  { sizeBytes, modifiedAt }: DeleteConditions,
+): Promise<Extract<FileChange, { type: "remove" }>> {
+  const name = lookupNameOf(exchange);
+  const preconditions = await writeConditions(options, exchange, conditions);
+  let { ifMatch } = preconditions;
+  const isConditional = ifMatch?.type === "tags" || sizeBytes !== undefined || modifiedAt !== undefined;
+  // A first attempt has left no delete marker itself; and nothing that is said of an object holds of one.
+  if (isConditional && !isSdkRetry(exchange) && (await findDeleteMarker(options, exchange)) !== undefined)
+    throw preconditionFailed("If-Match");
+  if (sizeBytes !== undefined || modifiedAt !== undefined) {
+    const record = await options.service.record(exchange.grant, name);
+    checkDeleteConditions(record, { sizeBytes, modifiedAt });
+    // The log knows tags only: what was looked at here must still stand there.
+    if (ifMatch?.type !== "tags") ifMatch = { type: "tags", tags: [fileTag(record.blob.sha256)] };
+  }
+  const needsNoFile = options.service.versions.s3.versioning(exchange.grant, name) === undefined ? undefined : true;
+  return { type: "remove", name, preconditions: { ...preconditions, ifMatch }, needsNoFile };
+}
+
+/** @throws {S3Error} `PreconditionFailed` */
+function checkDeleteConditions(record: FileRecord, { sizeBytes, modifiedAt }: DeleteConditions): void {
+  const sizeDiffers = Number(sizeBytes ?? record.blob.sizeBytes) !== record.blob.sizeBytes;
+  const changedMs = floorToSecondMs(modifiedAtOf(record));
+  const timeDiffers = modifiedAt !== undefined && floorToSecondMs(Date.parse(modifiedAt)) !== changedMs;
+  if (sizeDiffers || timeDiffers) throw preconditionFailed(sizeDiffers ? "Size" : "LastModifiedTime");
+}
+
+/** DeleteObjects: up to 1,000 keys of a bucket, of which the answer says each that could not be deleted. */
+export async function deleteObjects(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const document = await readDocument(options, exchange, deleteDocument, requireAnyWrite);
+  const { Object: objects = [], Quiet: isQuiet = false } = document;
+  if (objects.length === 0) throw new S3Error("MalformedXML", `a request deletes 1 to ${maxKeys} objects`);
+  const echoed = objects.map(({ Key = "", VersionId = "" }) => Key + VersionId);
+  const echoedBytes = echoed.reduce((sum, echo) => sum + escapeXml(echo).length * 3, 0);
+  const maxResponseBytes = echoedBytes + objects.length * maxErrorEntryBytes;
+  await sendXmlWithKeepAlive(
+    exchange,
+    "DeleteResult",
+    deleteEach(options, exchange, objects, isQuiet),
+    maxResponseBytes,
+  );
+}
+
+async function deleteEach(
+  options: S3Options,
+  exchange: S3Exchange,
+  objects: readonly ObjectElement[],
+  isQuiet: boolean,
+): Promise<XmlFields> {
+  const deletions: Deletion[] = [];
+  for (const object of objects)
+    deletions.push(await prepareDeletion(options, { ...exchange, key: object.Key ?? "" }, object));
+  const fingerprint = objects.map((object) => [object.Key, object.ETag, conditionsOf(object)]);
+  const results = await executeDeletions(options, exchange, deletions, fingerprint);
+  const errors: XmlFields[] = [];
+  const deleted: XmlFields[] = [];
+  let anyExisted = false;
+  for (const [index, object] of objects.entries()) {
+    const Key = object.Key ?? "";
+    const VersionId = object.VersionId || undefined;
+    const name = prefixOf(exchange.bucket) + Key;
+    const result = results[index];
+    const error = result instanceof Error ? result : undefined;
+    anyExisted ||= error === undefined;
+    if (error === undefined || hasCode(error, "file-not-found")) {
+      const deletion = deletions[index];
+      const removed = result instanceof Error ? undefined : result;
+      const marker =
+        deletion?.type === "version"
+          ? deletion.isMarker && VersionId
+          : await resultingMarkerId(options, { ...exchange, key: Key }, removed);
+      deleted.push({ Key, VersionId, ...(marker && { DeleteMarker: true, DeleteMarkerVersionId: marker }) });
+      continue;
+    }
+    const s3Error = toS3Error(error);
+    if (s3Error === undefined) throw error;
+    errors.push({ Key, VersionId, Code: s3Error.code, Message: s3Error.message });
+    exchange.response.locals.audit?.logUnchanged(name, s3Error.status >= 500 ? "failed" : "refused");
+  }
+  if (!anyExisted) await requireBucket(options, exchange);
+  return { Deleted: isQuiet ? [] : deleted, Error: errors };
+}
+
+/** What a request asks for one of its objects, or why it does not happen. */
+type Deletion =
+  | Extract<FileChange, { type: "remove" }>
+  | { readonly type: "version"; readonly name: FileName; readonly id: VersionId; readonly isMarker: boolean }
+  | { readonly type: "refused"; readonly refusal: Error };
+
+async function prepareDeletion(options: S3Options, exchange: S3Exchange, object: ObjectElement): Promise<Deletion> {
+  const query = new Map(object.VersionId ? [["versionId", object.VersionId]] : []);
+  const conditions = { "if-match": object.ETag };
+  try {
+    const versionId = requestedVersionId(options, { ...exchange, query });
+    if (versionId === undefined) return await prepareRemoval(options, exchange, conditions, conditionsOf(object));
+    const id = parseVersionId(versionId);
+    if (id === undefined) throw noSuchVersion();
+    const target = await resolveVersion(options, exchange, id, conditions, conditionsOf(object));
+    return { type: "version", name: lookupNameOf(exchange), ...target };
+  } catch (error) {
+    if (!(error instanceof Error) || toS3Error(error) === undefined) throw error;
+    return { type: "refused", refusal: error };
+  }
+}
+
+/** Returns what came of each, or why it was refused, in the order of the wishes. */
+async function executeDeletions(
+  { service }: S3Options,
+  exchange: S3Exchange,
+  deletions: readonly Deletion[],
+  fingerprint: unknown,
+): Promise<readonly (Error | RemoveResult | undefined)[]> {
+  const removals = deletions.filter((deletion) => deletion.type === "remove");
+  const removed = (await service.changeBatch(idempotentBatchContext(exchange, fingerprint), removals)).values();
+  const { s3 } = service.versions;
+  const batchCommands = idempotentBatchContext(exchange, [fingerprint, "versions"]).idempotency;
+  const byId = deletions.flatMap((deletion) => {
+    if (deletion.type !== "version") return [];
+    // Another object may be `null` when the request is repeated.
+    const needsIdempotency =
+      deletion.id.type === "null" && s3.versioning(exchange.grant, deletion.name) === "suspended";
+    return {
+      ...deletion,
+      idempotency: needsIdempotency ? batchCommands?.forFile({ name: deletion.name, operation: "remove" }) : undefined,
+    };
+  });
+  const refusals = await s3.remove({
+    ...requestContextOf(exchange),
+    removals: byId,
+    mayShorten: bypassesGovernance(exchange),
+  });
+  const refused = byId.map((removal) => refusals.get(removal)).values();
+  return deletions.map((deletion) => {
+    if (deletion.type === "refused") return deletion.refusal;
+    if (deletion.type === "version") return refused.next().value;
+    const result = removed.next().value;
+    if (result === undefined || "refusal" in result) return result?.refusal;
+    return result.value.type === "removed" ? result.value : undefined;
+  });
+}
+
+function conditionsOf(object: ObjectElement): DeleteConditions {
+  return {
+    sizeBytes: object.Size,
+    modifiedAt: object.LastModifiedTime,
+  };
+}

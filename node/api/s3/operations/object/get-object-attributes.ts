@@ -1,0 +1,69 @@
+import type { FileAttributes } from "../../../../catalog/model/attributes.ts";
+import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
+import { floorToSecondMs } from "../../../headers/conditions.ts";
+import { checksumElement, checksumElements, partChecksum } from "../../body/checksums.ts";
+import { S3Error } from "../../errors.ts";
+import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { etagOf, storageClassOf } from "../../object/info.ts";
+import { requestedRecord, versionIdHeaders } from "../../object/versions.ts";
+import { sendXml } from "../../response/send.ts";
+import type { XmlFields } from "../../xml/writer.ts";
+
+const maxPartsPerPage = 1000;
+
+function describeParts({ request }: S3Exchange, attributes: FileAttributes, sizes: readonly number[]): XmlFields {
+  const parseNumberHeader = (field: string, fallback: number) => {
+    const text = String(request.headers[field] ?? fallback);
+    if (!/^\d{1,5}$/.test(text)) throw new S3Error("InvalidArgument", `${field} must be a number`);
+    return Number(text);
+  };
+  const after = parseNumberHeader("x-amz-part-number-marker", 0);
+  const max = Math.min(parseNumberHeader("x-amz-max-parts", maxPartsPerPage), maxPartsPerPage);
+  const page = sizes.slice(after, after + max).map((Size, index) => {
+    const PartNumber = after + index + 1;
+    const checksum = partChecksum(attributes, PartNumber);
+    const checksumFields = checksum &&
+      attributes.checksum && { [checksumElement(attributes.checksum.algorithm)]: checksum };
+    return { ...checksumFields, PartNumber, Size };
+  });
+  return {
+    PartsCount: sizes.length,
+    PartNumberMarker: after,
+    NextPartNumberMarker: after + page.length,
+    MaxParts: max,
+    IsTruncated: after + page.length < sizes.length,
+    Part: page,
+  };
+}
+
+const attributeNames = ["ETag", "Checksum", "ObjectParts", "StorageClass", "ObjectSize"];
+
+/** GetObjectAttributes: those that the request names. */
+export async function getObjectAttributes(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const field = exchange.request.headers["x-amz-object-attributes"];
+  const requested = String(field ?? "")
+    .split(",")
+    .map((name) => name.trim());
+  if (requested.some((name) => !attributeNames.includes(name)))
+    throw new S3Error("InvalidArgument", `x-amz-object-attributes must name some of ${attributeNames.join(", ")}`);
+  await requireBucket(options, exchange);
+  const record = await requestedRecord(options, exchange);
+  const { attributes = {} } = record;
+  const { checksum, partSizes } = attributes;
+  const fields = {
+    ETag: etagOf(record),
+    Checksum: checksum && checksumElements(checksum),
+    ObjectParts: partSizes && describeParts(exchange, attributes, partSizes),
+    StorageClass: storageClassOf(record, options.defaultReplicas),
+    ObjectSize: record.blob.sizeBytes,
+  };
+  sendXml(
+    exchange,
+    "GetObjectAttributesResponse",
+    Object.fromEntries(Object.entries(fields).filter(([name]) => requested.includes(name))),
+    {
+      "Last-Modified": new Date(floorToSecondMs(modifiedAtOf(record))).toUTCString(),
+      ...versionIdHeaders(options, exchange, record),
+    },
+  );
+}

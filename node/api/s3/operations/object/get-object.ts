@@ -1,0 +1,160 @@
+import type { OutgoingHttpHeader, OutgoingHttpHeaders } from "node:http";
+import type { Checksum } from "../../../../catalog/model/attributes.ts";
+import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
+import type { FileRecord } from "../../../../catalog/model/types.ts";
+import type { Retrieval } from "../../../../service/types.ts";
+import type { Exchange } from "../../../exchange.ts";
+import { linkSecurityPolicyOf } from "../../../headers/browser-display.ts";
+import { floorToSecondMs } from "../../../headers/conditions.ts";
+import { cacheHeadersOf, fileHeadersOf, storedHeaders } from "../../../headers/file-headers.ts";
+import { type SelectedRange, selectRange, sendFile } from "../../../transfer/send-file.ts";
+import { partChecksum } from "../../body/checksums.ts";
+import { S3Error } from "../../errors.ts";
+import { lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { taggingHeader } from "../../minio-compat.ts";
+import { addAttributeHeaders, toHeaderValue } from "../../object/attributes.ts";
+import { etagOf, storageClassOf } from "../../object/info.ts";
+import { lockHeaders } from "../../object/lock.ts";
+import { deleteMarkerHeaders, findDeleteMarker, retrieveVersion, versionIdHeaders } from "../../object/versions.ts";
+import { checkReadConditions, etagsOf } from "../../request/conditions.ts";
+import { requestIdHeader, sendEmpty } from "../../response/send.ts";
+import { expirationHeaders } from "../bucket/lifecycle.ts";
+
+/** Header fields that a link may set for whoever follows it. */
+const responseOverrides = ["Content-Type", ...Object.values(storedHeaders)].map(
+  (field) => [`response-${field.toLowerCase()}`, field] as const,
+);
+
+/** Whether a parameter of the query sets such a field. */
+export function isResponseOverride(name: string): boolean {
+  return responseOverrides.some(([parameter]) => parameter === name);
+}
+
+/** GetObject and HeadObject. */
+export async function getObject(options: S3Options, exchange: S3Exchange): Promise<void> {
+  if (exchange.request.headers["x-amz-server-side-encryption-customer-algorithm"] !== undefined)
+    throw new S3Error("InvalidRequest", "Objects are not encrypted by the nodes. Leave out the customer key (SSE-C).");
+  const startMs = options.clock.monotonicMs();
+  const retrieval = await retrieve(options, exchange);
+  const { record } = retrieval;
+  if (sendIfNotModified(options, exchange, record)) return;
+  const { checksum, partsCount, ...bytes } = selectBytes(exchange, retrieval);
+  const headerMap = {
+    ...objectHeaders(options, exchange, record, checksum),
+    ...versionIdHeaders(options, exchange, record),
+  };
+  if (partsCount !== undefined) headerMap["x-amz-mp-parts-count"] = partsCount;
+  const headers = flattenHeaders({ ...headerMap, ...requestIdHeader(exchange) });
+  await sendFile(options, options.httpMetrics, exchange, { retrieval, bytes, headers, startMs });
+}
+
+/** Answers a reader that has these very bytes. @throws {S3Error} `PreconditionFailed` */
+export function sendIfNotModified(options: S3Options, exchange: Exchange, record: FileRecord): boolean {
+  try {
+    checkReadConditions(exchange.request.headers, record, modifiedAtOf(record), options.clock.wallMs());
+    return false;
+  } catch (error) {
+    // What a cache has to go on with (RFC 9110 §15.4.5).
+    if (!(error instanceof S3Error && error.code === "NotModified")) throw error;
+    sendEmpty(exchange, 304, { ...validatorHeaders(record), ...cacheHeadersOf(record) });
+    return true;
+  }
+}
+
+/** What tells these bytes from others under the same name. */
+export function validatorHeaders(record: FileRecord): { readonly ETag: string; readonly "Last-Modified": string } {
+  const modifiedAt = new Date(floorToSecondMs(modifiedAtOf(record)));
+  return { ETag: `"${etagOf(record)}"`, "Last-Modified": modifiedAt.toUTCString() };
+}
+
+async function retrieve(options: S3Options, exchange: S3Exchange): Promise<Retrieval> {
+  const versionId = exchange.query.get("versionId");
+  try {
+    return await retrieveVersion(options, exchange, lookupNameOf(exchange), versionId);
+  } catch (error) {
+    // Which of both is missing matters to those who make buckets by themselves.
+    if (exchange.request.method === "GET") await requireBucket(options, exchange);
+    const isMarker = error instanceof S3Error && error.code === "MethodNotAllowed";
+    const marker = isMarker
+      ? versionId
+      : versionId === undefined
+        ? await findDeleteMarker(options, exchange)
+        : undefined;
+    if (marker !== undefined) exchange.response.setHeaders(new Map(Object.entries(deleteMarkerHeaders(marker))));
+    if (isMarker) exchange.response.setHeader("Allow", "DELETE");
+    throw error;
+  }
+}
+
+/** What describes an object. */
+function objectHeaders(
+  options: S3Options,
+  { request, query }: S3Exchange,
+  record: FileRecord,
+  checksum: Checksum | undefined,
+): OutgoingHttpHeaders {
+  const storageClass = storageClassOf(record, options.defaultReplicas);
+  const wantsChecksum = String(request.headers["x-amz-checksum-mode"]).toUpperCase() === "ENABLED";
+  const headers: OutgoingHttpHeaders = {
+    ...fileHeadersOf(record),
+    ...validatorHeaders(record),
+    ...expirationHeaders(options, record),
+    // What lets a reader in is the link itself, which may stand in any page.
+    "Cross-Origin-Resource-Policy": "cross-origin",
+  };
+  if (storageClass !== "STANDARD") headers["x-amz-storage-class"] = storageClass;
+  if (record.attributes !== undefined) {
+    addAttributeHeaders(headers, record.attributes, wantsChecksum ? checksum : undefined);
+    Object.assign(headers, taggingHeader(request.headers, record.attributes), lockHeaders(record.attributes));
+  }
+  for (const [parameter, field] of responseOverrides) {
+    const value = query.get(parameter);
+    if (value !== undefined) headers[field] = toHeaderValue(parameter, value);
+  }
+  headers["Content-Security-Policy"] = linkSecurityPolicyOf(String(headers["Content-Type"]));
+  return headers;
+}
+
+interface ObjectBytes extends SelectedRange {
+  /** Of these very bytes; undefined: none is kept. */
+  readonly checksum: Checksum | undefined;
+  /** Where one of several was asked for. */
+  readonly partsCount?: number;
+}
+
+/** A part by its number, a range, or all. @throws {S3Error} `InvalidRange`, `InvalidPart`, `InvalidRequest` */
+export function selectBytes({ request, query }: S3Exchange, { record }: Retrieval): ObjectBytes {
+  const { sizeBytes } = record.blob;
+  const partNumber = query.get("partNumber");
+  if (partNumber !== undefined && request.headers.range !== undefined)
+    throw new S3Error("InvalidRequest", "Send either Range or partNumber, not both.");
+  if (partNumber !== undefined) return selectPart(record, partNumber);
+  const bytes = selectRange(request.headers, etagsOf(record), sizeBytes);
+  if (bytes !== undefined)
+    return { ...bytes, checksum: bytes.status === 200 ? record.attributes?.checksum : undefined };
+  throw new S3Error("InvalidRange", "The requested range is not satisfiable", {
+    RangeRequested: request.headers.range ?? "",
+    ActualObjectSize: String(sizeBytes),
+  });
+}
+
+function selectPart({ blob, attributes }: FileRecord, text: string): ObjectBytes {
+  const sizes = attributes?.partSizes ?? [blob.sizeBytes];
+  const number = /^\d{1,5}$/.test(text) ? Number(text) : 0;
+  const sizeBytes = sizes[number - 1];
+  if (number < 1 || sizeBytes === undefined)
+    throw new S3Error("InvalidPart", "The requested partnumber is not satisfiable");
+  const start = sizes.slice(0, number - 1).reduce((sum, size) => sum + size, 0);
+  const bytes = { status: sizeBytes === blob.sizeBytes ? 200 : 206, start, end: start + sizeBytes } as const;
+  if (attributes?.partSizes === undefined) return { ...bytes, checksum: attributes?.checksum };
+  const value = partChecksum(attributes, number);
+  const checksum = value && attributes.checksum ? { ...attributes.checksum, value } : undefined;
+  return { ...bytes, checksum, partsCount: sizes.length };
+}
+
+/** Names and values in turn, as `startResponse` wants them. */
+export function flattenHeaders(headers: OutgoingHttpHeaders): OutgoingHttpHeader[] {
+  const list: OutgoingHttpHeader[] = [];
+  for (const name in headers) if (headers[name] !== undefined) list.push(name, headers[name]);
+  return list;
+}

@@ -1,0 +1,160 @@
+import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
+import type { FileRecord } from "../../../../catalog/model/types.ts";
+import type { ListPage } from "../../../../service/types.ts";
+import { floorToSecondMs } from "../../../headers/conditions.ts";
+import { isoTime } from "../../../iso-time.ts";
+import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { ownerOf } from "../../object/info.ts";
+import {
+  decodeContinuationToken,
+  encodeContinuationToken,
+  type NameEncoding,
+  parseEncodingType,
+  parseNumberParam,
+} from "../../request/pagination.ts";
+import { writeObjectList } from "../../response/list-writer.ts";
+import { sendXmlBytes } from "../../response/send.ts";
+import type { XmlFields } from "../../xml/writer.ts";
+
+const maxKeysPerPage = 1000;
+
+/** What all lists have in common. */
+export interface ListParams extends NameEncoding {
+  readonly prefix: string;
+  readonly delimiter: string | undefined;
+  readonly maxKeys: number;
+  /** Whether the header fields of each object are told, too. */
+  readonly withMetadata: boolean;
+}
+
+/** ListObjectsV2 */
+export async function listObjectsV2(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { query } = exchange;
+  const params = parseListParams(query);
+  const token = query.get("continuation-token");
+  const startAfter = query.get("start-after");
+  const after = token === undefined || token === "" ? startAfter : decodeContinuationToken(token);
+  const page = await listPage(options, exchange, params, after);
+  sendList(
+    options,
+    exchange,
+    page,
+    params,
+    { withOwner: query.get("fetch-owner") === "true" },
+    {
+      KeyCount: page.records.length + page.prefixes.length,
+      ContinuationToken: token,
+      NextContinuationToken: page.next === undefined ? undefined : encodeContinuationToken(keyOf(exchange, page.next)),
+      StartAfter: startAfter === undefined ? undefined : params.encode(startAfter),
+    },
+  );
+}
+
+/** ListObjects, as older clients ask for it. */
+export async function listObjects(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const params = parseListParams(exchange.query);
+  const marker = exchange.query.get("marker") ?? "";
+  const page = await listPage(options, exchange, params, marker === "" ? undefined : marker);
+  // Without a delimiter the last key stands for it; some clients look for this element all the same.
+  const next = page.next === undefined ? undefined : params.encode(keyOf(exchange, page.next));
+  const fields = { Marker: params.encode(marker), NextMarker: next };
+  sendList(options, exchange, page, params, { withOwner: true }, fields);
+}
+
+export function parseListParams(query: ReadonlyMap<string, string>): ListParams {
+  return {
+    prefix: query.get("prefix") ?? "",
+    delimiter: query.get("delimiter") || undefined,
+    maxKeys: Math.min(parseNumberParam(query, "max-keys", maxKeysPerPage), maxKeysPerPage),
+    ...parseEncodingType(query),
+    withMetadata: query.get("metadata") === "true",
+  };
+}
+
+async function listPage(
+  options: S3Options,
+  exchange: S3Exchange,
+  params: ListParams,
+  after: string | undefined,
+): Promise<ListPage> {
+  const { prefix, delimiter, maxKeys } = params;
+  const { grant, bucket, response } = exchange;
+  const bucketPrefix = prefixOf(bucket);
+  const page =
+    maxKeys === 0
+      ? { records: [], prefixes: [], next: undefined }
+      : await options.service.list({
+          grant,
+          prefix: bucketPrefix + prefix,
+          delimiter,
+          // The empty file that marks the bucket has this very name, and is no object of it.
+          after:
+            bucketPrefix === "" && after === undefined
+              ? undefined
+              : bucketPrefix + truncateToCommonPrefix(after ?? "", params),
+          limit: maxKeys,
+          isAborted: () => response.destroyed,
+        });
+  if (page.records.length === 0 && page.prefixes.length === 0) await requireBucket(options, exchange);
+  return page;
+}
+
+/** A group of keys is listed before each of them, so who goes on from one has seen it. */
+function truncateToCommonPrefix(after: string, { prefix, delimiter }: ListParams): string {
+  const index = delimiter === undefined || !after.startsWith(prefix) ? -1 : after.indexOf(delimiter, prefix.length);
+  return index === -1 ? after : after.slice(0, index + (delimiter ?? "").length);
+}
+
+function sendList(
+  { defaultReplicas }: S3Options,
+  exchange: S3Exchange,
+  page: ListPage,
+  params: ListParams,
+  { withOwner }: { readonly withOwner: boolean },
+  fields: XmlFields,
+): void {
+  const { grant, bucket } = exchange;
+  const { escaping, withMetadata } = params;
+  const isOwner = grant.anonymous === undefined;
+  const body = writeObjectList({
+    root: "ListBucketResult",
+    before: { ...commonListFields(exchange, params, page.next !== undefined), ...fields },
+    after: commonPrefixFields(exchange, params, page.prefixes),
+    objects: page.records,
+    extraFields: { Owner: withOwner && isOwner ? ownerOf(grant) : undefined },
+    withMetadata: withMetadata && isOwner,
+    keyOffset: Buffer.byteLength(prefixOf(bucket)),
+    escaping,
+    defaultReplicas,
+  });
+  sendXmlBytes(exchange, body);
+}
+
+/** What each list repeats of its request. */
+export function commonListFields({ grant, bucket }: S3Exchange, params: ListParams, IsTruncated: boolean): XmlFields {
+  const { prefix, delimiter, maxKeys, encode, encodingType } = params;
+  return {
+    Name: grant.anonymous?.name ?? bucket,
+    Prefix: encode(prefix),
+    Delimiter: delimiter === undefined ? undefined : encode(delimiter),
+    MaxKeys: maxKeys,
+    EncodingType: encodingType,
+    IsTruncated,
+  };
+}
+
+export function commonPrefixFields(
+  exchange: S3Exchange,
+  { encode }: ListParams,
+  prefixes: readonly string[],
+): XmlFields {
+  return { CommonPrefixes: prefixes.map((name) => ({ Prefix: encode(keyOf(exchange, name)) })) };
+}
+
+export function lastModified(record: FileRecord): string {
+  return isoTime(floorToSecondMs(modifiedAtOf(record)));
+}
+
+export function keyOf({ bucket }: S3Exchange, name: string): string {
+  return name.slice(prefixOf(bucket).length);
+}

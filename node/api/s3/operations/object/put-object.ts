@@ -1,0 +1,56 @@
+import { fileBody } from "../../../transfer/file-body.ts";
+import { checksumHeader } from "../../body/checksums.ts";
+import { extraDigests, ObjectBody } from "../../body/object-body.ts";
+import { fileNameOf, refineIfMatchError, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { parseObjectMetadata } from "../../object/attributes.ts";
+import { etagOf } from "../../object/info.ts";
+import { versionIdHeaders } from "../../object/versions.ts";
+import { writeConditions } from "../../request/conditions.ts";
+import { idempotentContext } from "../../request/idempotency.ts";
+import { sendEmpty } from "../../response/send.ts";
+import { expirationHeaders } from "../bucket/lifecycle.ts";
+
+/** PutObject. */
+export async function putObject(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { request, payload, signing } = exchange;
+  const { headers } = request;
+  const name = fileNameOf(exchange);
+  const context = idempotentContext(exchange, { name, operation: "deposit", isIdentifiedByBytes: true });
+  await requireBucket(options, exchange).catch(async (missing: unknown) => {
+    // What an earlier attempt has deposited may have been taken away since, and its bucket with it.
+    if ((await options.service.storedDeposit({ name, ...context })) === undefined) throw missing;
+  });
+  const startMs = options.clock.monotonicMs();
+  const requestBody = fileBody(options, exchange, extraDigests(headers));
+  const body = new ObjectBody({ headers, payload, signing, bytes: requestBody });
+  const metadata = parseObjectMetadata(headers, options.settings);
+  try {
+    const { record } = await options.service.deposit({
+      name,
+      body,
+      declaredBytes: body.sizeBytes,
+      declaredSha256: body.sha256,
+      metadata,
+      computedAttributes: () => body.computedAttributes,
+      preconditions: await writeConditions(options, exchange),
+      isNewVersion: true,
+      expectsContinue: false,
+      ...context,
+      requestBody: () => requestBody.sendContinue(),
+    });
+    options.tally.recordDeposit(options.clock.monotonicMs() - startMs - requestBody.clientWaitMs);
+    const checksum = record.attributes?.checksum; // of a repeated request the body is not read
+    sendEmpty(exchange, 200, {
+      ETag: `"${etagOf(record)}"`,
+      ...expirationHeaders(options, record),
+      ...versionIdHeaders(options, exchange, record),
+      ...(checksum === undefined
+        ? {}
+        : { [checksumHeader(checksum.algorithm)]: checksum.value, "x-amz-checksum-type": "FULL_OBJECT" }),
+    });
+  } catch (error) {
+    throw await refineIfMatchError(options, exchange, error);
+  } finally {
+    options.httpMetrics.countFileBytes("in", requestBody.receivedBytes);
+  }
+}

@@ -1,0 +1,90 @@
+import type { Retention } from "../../../../catalog/model/attributes.ts";
+import { versionIdOf } from "../../../../service/versions/s3-version-id.ts";
+import { requireChangeObject } from "../../auth/rights.ts";
+import { noSuchVersion, S3Error } from "../../errors.ts";
+import { lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import {
+  bypassesGovernance,
+  eventHoldAdvice,
+  type Lock,
+  parseIsoTime,
+  parseLockMode,
+  requireObjectLock,
+} from "../../object/lock.ts";
+import { requestedRecord, requireVersionId } from "../../object/versions.ts";
+import { idempotentContext } from "../../request/idempotency.ts";
+import { sendEmpty, sendXml } from "../../response/send.ts";
+import { readDocument } from "../../xml/read-document.ts";
+import { documentShape, type Parsed, text, unsupported } from "../../xml/shape.ts";
+
+const retentionDocument = documentShape("Retention", {
+  Mode: text(),
+  RetainUntilDate: text(),
+  EventHold: unsupported(eventHoldAdvice, ["", "OFF"]),
+  EventHoldDuration: unsupported(eventHoldAdvice),
+});
+const legalHoldDocument = documentShape("LegalHold", { Status: text() });
+
+/** GetObjectRetention */
+export async function getRetention(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { retention } = await lockOf(options, exchange);
+  if (retention === undefined)
+    throw new S3Error("NoSuchObjectLockConfiguration", "The specified object does not have a ObjectLock configuration");
+  const { mode, until } = retention;
+  sendXml(exchange, "Retention", { Mode: mode.toUpperCase(), RetainUntilDate: new Date(until).toISOString() });
+}
+
+/** GetObjectLegalHold */
+export async function getLegalHold(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { isHeld = false } = await lockOf(options, exchange);
+  sendXml(exchange, "LegalHold", { Status: isHeld ? "ON" : "OFF" });
+}
+
+async function lockOf(options: S3Options, exchange: S3Exchange): Promise<Lock> {
+  await requireBucket(options, exchange);
+  requireObjectLock(options, exchange);
+  return (await requestedRecord(options, exchange)).attributes ?? {};
+}
+
+/** PutObjectRetention. Without a mode and a time it takes the retention away. */
+export async function putRetention(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const retention = parseRetention(await readDocument(options, exchange, retentionDocument, requireChangeObject));
+  await requireBucket(options, exchange);
+  requireObjectLock(options, exchange, retention);
+  await changeLock(options, exchange, { retention: retention ?? { mode: "governance", until: 0 } });
+}
+
+/** @throws {S3Error} `MalformedXML` */
+function parseRetention({ Mode, RetainUntilDate }: Parsed<typeof retentionDocument>): Retention | undefined {
+  if (!Mode && !RetainUntilDate) return undefined;
+  const [mode, until] = [parseLockMode(Mode), parseIsoTime(RetainUntilDate)];
+  if (mode === undefined || until === undefined)
+    throw new S3Error("MalformedXML", "Mode must be GOVERNANCE or COMPLIANCE, and RetainUntilDate a time in ISO 8601");
+  return { mode, until };
+}
+
+/** PutObjectLegalHold */
+export async function putLegalHold(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { Status: status } = await readDocument(options, exchange, legalHoldDocument, requireChangeObject);
+  if (status !== "ON" && status !== "OFF") throw new S3Error("MalformedXML", "Status must be ON or OFF");
+  await requireBucket(options, exchange);
+  requireObjectLock(options, exchange);
+  await changeLock(options, exchange, { isHeld: status === "ON" });
+}
+
+/** Of the very version that was asked for or is there now: the next one may have come since. */
+async function changeLock(options: S3Options, exchange: S3Exchange, attributes: Lock): Promise<void> {
+  const id = requireVersionId(versionIdOf(await requestedRecord(options, exchange)));
+  if (id.type === "marker") throw noSuchVersion();
+  const name = lookupNameOf(exchange);
+  const context = { ...idempotentContext(exchange, { name, operation: "edit", fingerprint: attributes }), name, id };
+  if (
+    (await options.service.versions.s3.edit({
+      ...context,
+      bypassesGovernance: bypassesGovernance(exchange),
+      attributes,
+    })) === undefined
+  )
+    throw noSuchVersion();
+  sendEmpty(exchange, 200);
+}

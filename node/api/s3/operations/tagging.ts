@@ -1,0 +1,77 @@
+import type { OutgoingHttpHeaders } from "node:http";
+import { requireChangeBucket, requireChangeObject } from "../auth/rights.ts";
+import { S3Error } from "../errors.ts";
+import { requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
+import { checkTags } from "../object/attributes.ts";
+import { editRequestedVersion, requestedRecord, versionIdHeaders } from "../object/versions.ts";
+import { sendEmpty, sendXml } from "../response/send.ts";
+import { readDocument } from "../xml/read-document.ts";
+import { documentShape, group, list, type Parsed, text } from "../xml/shape.ts";
+import { changeSettings, readSettings, removeSetting } from "./bucket/settings.ts";
+
+export type Tags = Readonly<Record<string, string>>;
+
+/** S3's limit for a bucket; `checkTags` has the lower one for an object. */
+const maxTags = 50;
+export const tagSet = group({ Tag: list(group({ Key: text(), Value: text() }), maxTags, "InvalidTag") });
+export const taggingDocument = documentShape("Tagging", { TagSet: tagSet });
+
+/** GetObjectTagging */
+export async function getTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await requireBucket(options, exchange);
+  const record = await requestedRecord(options, exchange);
+  sendTags(exchange, record.attributes?.tags ?? {}, versionIdHeaders(options, exchange, record));
+}
+
+function sendTags(exchange: S3Exchange, tagMap: Tags, headers: OutgoingHttpHeaders = {}): void {
+  const sorted = Object.entries(tagMap).toSorted(([one], [other]) => (one < other ? -1 : 1));
+  const tags = sorted.map(([Key, Value]) => ({ Key, Value }));
+  sendXml(exchange, "Tagging", { TagSet: { Tag: tags } }, headers);
+}
+
+/** PutObjectTagging */
+export async function putTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { TagSet } = await readDocument(options, exchange, taggingDocument, requireChangeObject);
+  await changeTags(options, exchange, parseTagSet(TagSet), 200);
+}
+
+/** @throws {S3Error} `InvalidTag` */
+export function parseTagSet({ Tag = [] }: Parsed<typeof tagSet> = {}, target?: "bucket"): Tags {
+  return checkTags(
+    Tag.map(({ Key = "", Value = "" }) => [Key, Value]),
+    target,
+  );
+}
+
+/** DeleteObjectTagging */
+export async function deleteTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await changeTags(options, exchange, {}, 204);
+}
+
+/** GetBucketTagging */
+export async function getBucketTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { tags = {} } = await readSettings(options, exchange);
+  if (Object.keys(tags).length > 0) return sendTags(exchange, tags);
+  throw new S3Error("NoSuchTagSet", "The TagSet does not exist", { BucketName: exchange.bucket });
+}
+
+/** PutBucketTagging */
+export async function putBucketTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
+  const { TagSet } = await readDocument(options, exchange, taggingDocument, requireChangeBucket);
+  const tags = parseTagSet(TagSet, "bucket");
+  await changeSettings(options, exchange, { tags: Object.keys(tags).length > 0 ? tags : null });
+  // Not 204: MinIO's library for JavaScript accepts nothing else.
+  sendEmpty(exchange, 200);
+}
+
+/** DeleteBucketTagging */
+export async function deleteBucketTagging(options: S3Options, exchange: S3Exchange): Promise<void> {
+  await removeSetting(options, exchange, "tags");
+  sendEmpty(exchange, 204);
+}
+
+async function changeTags(options: S3Options, exchange: S3Exchange, tags: Tags, status: number): Promise<void> {
+  await requireBucket(options, exchange);
+  const record = await editRequestedVersion(options, exchange, { tags });
+  sendEmpty(exchange, status, versionIdHeaders(options, exchange, record));
+}

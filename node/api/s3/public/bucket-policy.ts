@@ -1,0 +1,138 @@
+import { z } from "zod";
+import { maxNameBytes } from "../../../catalog/model/names.ts";
+import type { Publication } from "../../../catalog/tables/publications.ts";
+import { S3Error } from "../errors.ts";
+import { parseStrictJson } from "../request/strict-json.ts";
+
+/** What a bucket policy lets everyone do; nothing else can be said by one. */
+export interface PolicyPermissions {
+  /** As `PublicationSettings` has them. */
+  readonly reads: readonly string[];
+  readonly lists: readonly string[];
+}
+
+/** One value or a list. Never an empty list: every check of its values would pass. */
+function oneOrMore<Value>(value: z.ZodType<Value>): z.ZodType<readonly Value[]> {
+  return z.preprocess((input) => (Array.isArray(input) ? input : [input]), z.array(value).min(1));
+}
+
+const texts = oneOrMore(z.string().max(maxNameBytes));
+const conditionKeys = z.record(z.string(), texts).refine((keys) => Object.keys(keys).length > 0, "it is empty");
+const statementSchema = z.strictObject({
+  Sid: z.string().optional(),
+  Effect: z.literal("Allow"),
+  Principal: z.union(
+    [z.string().transform((name) => [name]), z.strictObject({ AWS: texts }).transform(({ AWS }) => AWS)],
+    {
+      error: 'it must be "*" or {"AWS": "*"}, which mean everyone. For anyone else, add a key (deposito key add)',
+    },
+  ),
+  Action: texts,
+  Resource: texts,
+  Condition: z.record(z.string(), conditionKeys).optional(),
+});
+const policySchema = z.strictObject({
+  Version: z.string().optional(),
+  Id: z.string().optional(),
+  Statement: oneOrMore(statementSchema),
+});
+const effectsSchema = z.object({ Statement: oneOrMore(z.object({ Effect: z.string() })) });
+type Statement = z.infer<typeof statementSchema>;
+
+/** @throws {S3Error} `MalformedPolicy`; `NotImplemented`: it says what cannot be done */
+export function parseBucketPolicy(text: string, bucket: string): PolicyPermissions {
+  const json = parseStrictJson(text, (reason) => new S3Error("MalformedPolicy", `The policy is not valid: ${reason}`));
+  // Before any other fault of the statement, whose correction would be in vain.
+  if (effectsSchema.safeParse(json).data?.Statement.some(({ Effect }) => Effect === "Deny") === true)
+    throw unsupportedRestriction("Deny", "Narrow each Allow to the prefixes that everyone may read");
+  const { data, error } = policySchema.safeParse(json);
+  if (data === undefined) {
+    const [issue] = error.issues;
+    throw new S3Error("MalformedPolicy", `${issue?.path.join(".") || "the policy"}: ${issue?.message}`);
+  }
+  const permissions = data.Statement.map((statement) => parseStatement(statement, bucket));
+  return {
+    reads: [...new Set(permissions.flatMap(({ reads }) => reads))],
+    lists: [...new Set(permissions.flatMap(({ lists }) => lists))],
+  };
+}
+
+function parseStatement({ Principal, Action, Resource, Condition = {} }: Statement, bucket: string): PolicyPermissions {
+  const unsupported = Principal.find((name) => name !== "*");
+  if (unsupported !== undefined)
+    throw notSupported(`the Principal ${unsupported}`, "give others a key of their own (deposito key add)");
+  const patterns = Resource.map((resource) => patternOf(resource, bucket));
+  const objectPatterns = patterns.flatMap((pattern) => pattern ?? []);
+  const prefixes = prefixesOf(Condition, Action);
+  const permissions: { reads: string[]; lists: string[] } = { reads: [], lists: [] };
+  for (const action of Action) {
+    if (action === "s3:GetObject") permissions.reads.push(...objectPatterns);
+    else if (action === "s3:ListBucket" && patterns.includes(undefined)) permissions.lists.push(...prefixes);
+    else if (action !== "s3:GetBucketLocation" && action !== "s3:ListBucket")
+      throw notSupported(`the Action ${action}`, "everyone may have s3:GetObject and s3:ListBucket");
+  }
+  return permissions;
+}
+
+/** The names of objects in the bucket; undefined: the bucket itself. */
+function patternOf(resource: string, bucket: string): string | undefined {
+  const [, path = ""] = /^arn:aws:s3:[^:]*:[^:]*:(.+)$/.exec(resource) ?? [];
+  if (path === bucket) return undefined;
+  const pattern = path.startsWith(`${bucket}/`) ? path.slice(bucket.length + 1) : path === `${bucket}*` ? "*" : "";
+  if (pattern === "") throw new S3Error("MalformedPolicy", `Policy has invalid resource: ${resource}`);
+  if (pattern.split("*").length > 2 || pattern.includes("?") || pattern.includes("${"))
+    throw notSupported(`the Resource ${resource}`, "it may have one *, and no other wildcard");
+  return pattern;
+}
+
+/** What the listed names may begin with: mc's way of making a folder public. */
+function prefixesOf(condition: NonNullable<Statement["Condition"]>, actions: readonly string[]): readonly string[] {
+  const conditions = Object.entries(condition).flatMap(([operator, keys]) =>
+    Object.entries(keys).map(([key, values]) => ({ operator, key, values })),
+  );
+  const [only] = conditions;
+  if (only === undefined) return [""];
+  const { operator, key, values } = only;
+  const isPrefix = /^String(?:Equals|Like)$/.test(operator) && key === "s3:prefix" && !actions.includes("s3:GetObject");
+  const prefixes = values.map((value) => value.replace(/\*$/, ""));
+  if (conditions.length === 1 && isPrefix && !prefixes.some((prefix) => /[*?]/.test(prefix))) return prefixes;
+  throw unsupportedRestriction(
+    `The Condition ${operator} ${key}`,
+    "The only one is a single StringEquals or StringLike s3:prefix, for lists. For limited access, use a key or a presigned link",
+  );
+}
+
+/** The obvious way to get such a policy accepted is the dangerous one. */
+function unsupportedRestriction(what: string, advice: string): S3Error {
+  const warning = "Do not just remove it: the rest of the policy could then open to everyone what it protects";
+  return new S3Error(
+    "NotImplemented",
+    `${what} is not supported, and the policy was not applied. ${warning}. ${advice}.`,
+  );
+}
+
+function notSupported(what: string, reason: string): S3Error {
+  return new S3Error("NotImplemented", `${what} is not there: ${reason}`);
+}
+
+/** The same in S3's words, for a folder that was published by another door. */
+export function formatBucketPolicy(
+  bucket: string,
+  { reads = [], lists = [] }: Pick<Publication, "reads" | "lists">,
+): string {
+  const arn = `arn:aws:s3:::${bucket}`;
+  const common = { Effect: "Allow", Principal: "*" };
+  // Without the first action `mc anonymous` says that nobody may read.
+  const listStatement = lists.includes("")
+    ? { Action: ["s3:GetBucketLocation", "s3:ListBucket"] }
+    : { Action: "s3:ListBucket", Condition: { StringEquals: { "s3:prefix": lists } } };
+  return JSON.stringify({
+    Version: "2012-10-17",
+    Statement: [
+      ...(reads.length > 0
+        ? [{ ...common, Action: "s3:GetObject", Resource: reads.map((pattern) => `${arn}/${pattern}`) }]
+        : []),
+      ...(lists.length > 0 ? [{ ...common, ...listStatement, Resource: arn }] : []),
+    ],
+  });
+}

@@ -1,0 +1,176 @@
+import { hasCode } from "../../../base/errors.ts";
+import { matchesPublicReads, mayList, type PublicAccess } from "../../../catalog/folders/public-access.ts";
+import { parseFileName } from "../../../catalog/model/names.ts";
+import { parsePublicName } from "../../../catalog/tables/publications.ts";
+import type { Grant } from "../../../service/request/grant.ts";
+import type { Retrieval } from "../../../service/types.ts";
+import { AttemptLimit } from "../../admission/attempt-limit.ts";
+import type { ClientAccess } from "../../admission/client-access.ts";
+import { largeResponseBytes } from "../../admission/request-queue.ts";
+import type { Exchange } from "../../exchange.ts";
+import type { AdmissionControl } from "../../options.ts";
+import { unsignedPayload } from "../auth/signature-v4.ts";
+import { S3Error } from "../errors.ts";
+import { type Operation, requireOwner, type S3Exchange, type S3Options } from "../exchange.ts";
+import { getLocation, headBucket } from "../operations/bucket/buckets.ts";
+import { applyCorsRules, preflightFromRules } from "../operations/bucket/cors.ts";
+import { isResponseOverride } from "../operations/object/get-object.ts";
+import { listObjects, listObjectsV2 } from "../operations/object/list-objects.ts";
+import { type Address, parseAddress } from "../request/address.ts";
+import { sendEmpty } from "../response/send.ts";
+import { isSubresource } from "../router.ts";
+import { isUnsigned, parseS3Parameters, wantsList } from "./public-query.ts";
+import { sendPublicFile } from "./send-public-file.ts";
+
+/** What everyone may ask of a bucket, by method and subresource. */
+const bucketOperations: Readonly<Record<string, Operation>> = {
+  "GET ": listObjects,
+  "GET list-type": listObjectsV2,
+  "GET location": getLocation,
+  "HEAD ": headBucket,
+};
+
+/**
+ * Shows the files that clients have published to those who sign nothing. What is not public looks like what is not there.
+ *
+ *   /<public name>/<name in the folder>     or <public name>.<domain>/<name in the folder>, an origin of its own
+ */
+export class PublicHandler {
+  readonly #options: S3Options;
+  readonly #shares: AdmissionControl;
+  readonly #access: ClientAccess;
+  readonly #rateLimit: AttemptLimit;
+
+  constructor(options: S3Options, shares: AdmissionControl, access: ClientAccess) {
+    this.#options = options;
+    this.#shares = shares;
+    this.#access = access;
+    const perMinute = options.limits.publicReadsPerMinute;
+    this.#rateLimit = new AttemptLimit({
+      description: "requests without a signature",
+      perMinute,
+      clock: options.clock,
+    });
+  }
+
+  async serve(exchange: Exchange, address: Address): Promise<void> {
+    const { request, response, target } = exchange;
+    const query = parseS3Parameters(target.query);
+    const { key } = address;
+    const subresource = [...query.keys()].find(isSubresource) ?? "";
+    response.locals.route = `s3 public ${request.method} ${key === "" ? "/{bucket}" : "/{bucket}/{key}"}`;
+    await this.#rateLimit.count(request, response);
+    const grant = await this.#admit(address.bucket, exchange);
+    const { anonymous: access } = grant;
+    if (access === undefined) throw notPublic();
+    requireOwner(request, grant);
+    const s3Exchange = this.#toS3Exchange(exchange, { grant, access, query, key });
+    if (request.headers.origin !== undefined) applyCorsRules(this.#options, s3Exchange);
+    const isList = wantsList(query, mayList(access, query.get("prefix") ?? ""));
+    const isPage = access.indexPage !== undefined && subresource === "" && !isList;
+    if (key === "" && !isPage)
+      return await this.#list(s3Exchange, access, bucketOperations[`${request.method} ${subresource}`]);
+    if (subresource !== "" || (query.get("versionId") ?? "null") !== "null") throw notPublic();
+    refuseOverrides(query);
+    // A cache may keep the page for others, so only a proxy that is trusted may name the host in another field.
+    const { bucketOfHost } = parseAddress(target, { host: request.hostname }, this.#options.settings.domains);
+    await this.#serveFile(s3Exchange, access, bucketOfHost !== undefined);
+  }
+
+  /**
+   * The answer to what a browser asks before an unsigned read; undefined: no rules are known for it, or it is to be signed, and may be for
+   * another client's bucket of this name.
+   */
+  async preflight(exchange: Exchange, address: Address): Promise<Readonly<Record<string, string>> | undefined> {
+    const { request, response } = exchange;
+    const { "access-control-request-method": method, "access-control-request-headers": fields = "" } = request.headers;
+    const isRead = /^(?:GET|HEAD)$/.test(String(method)) && !/\bauthorization\b/i.test(fields);
+    const publicName = parsePublicName(address.bucket);
+    if (!isRead || !isUnsigned(exchange) || publicName === undefined) return undefined;
+    await this.#rateLimit.count(request, response);
+    const grant = await this.#options.service.publications.anonymousGrant(publicName);
+    if (grant?.anonymous === undefined) return undefined;
+    const { anonymous: access } = grant;
+    const query = parseS3Parameters(exchange.target.query);
+    return preflightFromRules(this.#options, this.#toS3Exchange(exchange, { grant, access, query, key: address.key }));
+  }
+
+  #toS3Exchange(
+    exchange: Exchange,
+    { access, ...rest }: Pick<S3Exchange, "grant" | "query" | "key"> & { readonly access: PublicAccess },
+  ): S3Exchange {
+    const bucket = access.folder.slice(0, -1);
+    const { largeRequests } = this.#shares;
+    return { ...exchange, ...rest, bucket, signing: undefined, payload: unsignedPayload, largeRequests };
+  }
+
+  async #admit(name: string, { response }: Exchange): Promise<Grant> {
+    const publicName = parsePublicName(name);
+    const find = async () => {
+      const grant = publicName && (await this.#options.service.publications.anonymousGrant(publicName));
+      if (grant === undefined) throw notPublic();
+      return grant;
+    };
+    const grant = await find();
+    await this.#access.throttleAfterBarrier();
+    this.#access.admit(grant, response, find);
+    return grant;
+  }
+
+  async #list(exchange: S3Exchange, access: PublicAccess, operation: Operation | undefined): Promise<void> {
+    if (operation === undefined || !mayList(access, exchange.query.get("prefix") ?? "")) throw notPublic();
+    await this.#shares.largeRequests.acquire(access.name, exchange.response, largeResponseBytes);
+    await this.#shares.transfers.next();
+    await operation(this.#options, exchange);
+  }
+
+  /** A file; of a folder its index page, where there is one. */
+  async #serveFile(exchange: S3Exchange, access: PublicAccess, hasOwnOrigin: boolean): Promise<void> {
+    const { key, target, request } = exchange;
+    const { indexPage, errorPage } = access;
+    const startMs = this.#options.clock.monotonicMs();
+    const send = (retrieval: Retrieval, isErrorPage = false) =>
+      sendPublicFile(this.#options, exchange, { retrieval, hasOwnOrigin, isErrorPage, startMs });
+    const file = key === "" ? undefined : await this.#find(exchange, key);
+    if (file !== undefined && !key.endsWith("/")) return await send(file);
+    const folder = key === "" || key.endsWith("/") ? key : `${key}/`;
+    const page = indexPage === undefined ? undefined : await this.#find(exchange, folder + indexPage);
+    if (page !== undefined) {
+      if (target.path.endsWith("/") || request.method === "HEAD") return await send(page);
+      // The links in the page begin at its folder.
+      const location = `./${target.path.slice(target.path.lastIndexOf("/") + 1)}/`;
+      return sendEmpty(exchange, 302, { Location: target.query === "" ? location : `${location}?${target.query}` });
+    }
+    if (file !== undefined) return await send(file);
+    const missing = errorPage === undefined ? undefined : await this.#find(exchange, errorPage);
+    if (missing !== undefined) return await send(missing, true);
+    // Who may read or list all names learns nothing by that.
+    const mayRevealMissing =
+      matchesPublicReads(access, key) || (mayList(access, key) && !(await this.#exists(exchange)));
+    throw mayRevealMissing ? new S3Error("NoSuchKey", "The specified key does not exist.", { Key: key }) : notPublic();
+  }
+
+  /** Also a file that only its client may read. */
+  async #exists({ grant, key }: S3Exchange): Promise<boolean> {
+    return (await this.#find({ grant: grant.ofClient() }, grant.folder + key)) !== undefined;
+  }
+
+  /** Undefined: there is none, or not everyone may read it. */
+  async #find({ grant }: Pick<S3Exchange, "grant">, key: string): Promise<Retrieval | undefined> {
+    try {
+      return await this.#options.service.retrieve(grant, parseFileName(grant.folder + key));
+    } catch (error) {
+      if (hasCode(error, "file-not-found") || hasCode(error, "invalid-name")) return undefined;
+      throw error;
+    }
+  }
+}
+
+function notPublic(): S3Error {
+  return new S3Error("AccessDenied", "Access Denied: the request is not signed, and this is not public");
+}
+
+function refuseOverrides(query: ReadonlyMap<string, string>): void {
+  if ([...query.keys()].some(isResponseOverride))
+    throw new S3Error("InvalidRequest", "Request specific response headers cannot be used for anonymous GET requests.");
+}

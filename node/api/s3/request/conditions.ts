@@ -1,0 +1,88 @@
+import type { IncomingHttpHeaders } from "node:http";
+import { fileTag, recordTag } from "../../../catalog/model/preconditions.ts";
+import { modifiedAtOf } from "../../../catalog/model/record-updates.ts";
+import type { FileRecord, Preconditions } from "../../../catalog/model/types.ts";
+import { evaluateReadConditions, floorToSecondMs, resolveUnmodifiedSince } from "../../headers/conditions.ts";
+import { parseIfMatch, parsePreconditions } from "../../headers/entity-tags.ts";
+import { preconditionFailedMessage, S3Error } from "../errors.ts";
+import { fileNameOf, type S3Exchange, type S3Options } from "../exchange.ts";
+import { etagOf } from "../object/info.ts";
+import { isSdkRetry } from "./idempotency.ts";
+
+/** Some clients leave the quotes out. */
+function quoted(value: string | undefined): string | undefined {
+  if (value === undefined || value.trim() === "*" || value.includes('"')) return value;
+  return value
+    .split(",")
+    .map((tag) => `"${tag.trim()}"`)
+    .join(",");
+}
+
+/** The header fields of a request, with the quotes that some clients leave out. */
+function withQuotes(headers: IncomingHttpHeaders): IncomingHttpHeaders {
+  return { ...headers, "if-match": quoted(headers["if-match"]), "if-none-match": quoted(headers["if-none-match"]) };
+}
+
+/** Whether a reader gets the object. @throws {S3Error} `PreconditionFailed`, `NotModified` */
+export function checkReadConditions(
+  headers: IncomingHttpHeaders,
+  record: FileRecord,
+  changedMs: number,
+  nowMs: number,
+): void {
+  const validators = { tags: etagsOf(record), changedMs, modifiedMs: floorToSecondMs(changedMs) };
+  switch (evaluateReadConditions(withQuotes(headers), validators, nowMs)) {
+    case "send":
+      return;
+    case "not-modified":
+      throw new S3Error("NotModified", "Not Modified");
+    case "precondition-failed":
+      throw preconditionFailed(headers["if-match"] === undefined ? "If-Unmodified-Since" : "If-Match");
+  }
+}
+
+/** Either tag stands for the object: S3's, and that of the other door. */
+export function etagsOf(record: FileRecord): readonly string[] {
+  return [`"${etagOf(record)}"`, fileTag(record.blob.sha256)];
+}
+
+/**
+ * The preconditions of a write, which the log decides.
+ * @throws {DepositoError} `invalid-header`, `precondition-failed`
+ */
+export async function writeConditions(
+  options: S3Options,
+  exchange: S3Exchange,
+  headers = exchange.request.headers,
+): Promise<Preconditions> {
+  const pinned = await resolveUnmodifiedSince(options, withQuotes(headers), {
+    grant: exchange.grant,
+    name: fileNameOf(exchange),
+    tagOf: ({ blob }) => fileTag(blob.sha256),
+    changedMs: modifiedAtOf,
+    mayBeRetry: isSdkRetry(exchange),
+  });
+  return parsePreconditions(pinned);
+}
+
+/**
+ * The same for a change that brings no bytes: what holds of `record` is bound to its version, also as the source of a copy onto itself.
+ * @throws {S3Error} `PreconditionFailed`
+ */
+export function editConditions(headers: IncomingHttpHeaders, record: FileRecord, nowMs: number): Preconditions {
+  const names = Object.keys(headers);
+  const isConditional = names.some((name) =>
+    /^(?:x-amz-copy-source-)?if-(?:none-)?match$|if-(?:un)?modified-since$/.test(name),
+  );
+  try {
+    checkReadConditions({ ...headers, "if-modified-since": undefined }, record, modifiedAtOf(record), nowMs);
+  } catch (error) {
+    if (error instanceof S3Error && error.code === "NotModified") throw preconditionFailed("If-None-Match");
+    throw error;
+  }
+  return { ifMatch: isConditional ? parseIfMatch(recordTag(record.version)) : undefined, ifNoneMatch: undefined };
+}
+
+export function preconditionFailed(condition: string): S3Error {
+  return new S3Error("PreconditionFailed", preconditionFailedMessage, { Condition: condition });
+}

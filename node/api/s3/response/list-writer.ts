@@ -1,0 +1,136 @@
+import { checksumAlgorithms } from "../../../catalog/model/attributes.ts";
+import { originalNameBytes } from "../../../catalog/model/names.ts";
+import { modifiedAtOf } from "../../../catalog/model/record-updates.ts";
+import type { FileRecord } from "../../../catalog/model/types.ts";
+import { asListed, type ListedFile } from "../../../catalog/tables/listed-file.ts";
+import { DocumentWriter, type Escaping } from "../../document-writer.ts";
+import { floorToSecondMs } from "../../headers/conditions.ts";
+import { listedMetadata } from "../minio-compat.ts";
+import { storageClassOf } from "../object/info.ts";
+import { type XmlFields, xmlBegin, xmlEnd } from "../xml/writer.ts";
+
+interface ListEnvelope {
+  readonly root: string;
+  /** The elements before and after the objects. */
+  readonly before: XmlFields;
+  readonly after: XmlFields;
+}
+interface ObjectFormat {
+  readonly withMetadata: boolean;
+  /** Where the key begins in the UTF-8 of a name. */
+  readonly keyOffset: number;
+  readonly escaping: Escaping;
+  readonly defaultReplicas: number;
+}
+export interface ObjectList extends ListEnvelope, ObjectFormat {
+  readonly objects: readonly FileRecord[];
+  /** The last fields of each object. */
+  readonly extraFields: XmlFields;
+}
+/** One line of a list of versions. */
+export type VersionListEntry = {
+  /** Its last fields. */
+  readonly extraFields: XmlFields;
+} & (
+  | { readonly element: "Version"; readonly record: FileRecord }
+  | { readonly element: "DeleteMarker"; readonly name: string }
+);
+export interface VersionList extends ListEnvelope, ObjectFormat {
+  readonly entries: readonly VersionListEntry[];
+}
+
+/** The size of a usual object, or more. */
+const estimatedEntryBytes = 512;
+
+const xml = (text: string): Buffer => Buffer.from(text);
+const afterKey = xml("</Key><LastModified>");
+const beforeTag = xml("</LastModified><ETag>&quot;");
+const afterSha256 = xml("-1");
+const afterTag = xml("&quot;</ETag><Size>");
+const afterTagWith = new Map(
+  checksumAlgorithms.map((algorithm) => [
+    algorithm,
+    xml(`&quot;</ETag><ChecksumAlgorithm>${algorithm.toUpperCase()}</ChecksumAlgorithm><Size>`),
+  ]),
+);
+
+/** Writes a list of objects. For speed, their fields are copied from their rows without being decoded. */
+export function writeObjectList({ root, before, after, objects, extraFields, ...format }: ObjectList): Buffer {
+  const list = new DocumentWriter(estimatedEntryBytes * objects.length + 4096, format.escaping);
+  const writer = new ObjectWriter(list, format);
+  const begin = xml("<Contents><Key>");
+  const end = xml(xmlEnd("Contents", extraFields));
+  list.raw(xml(xmlBegin(root, before)));
+  for (const object of objects) {
+    list.raw(begin);
+    writer.write(asListed(object));
+    list.raw(end);
+  }
+  list.raw(xml(xmlEnd(root, after)));
+  return list.written;
+}
+
+/** The same of versions and delete markers. */
+export function writeVersionList({ root, before, after, entries, ...format }: VersionList): Buffer {
+  const list = new DocumentWriter(estimatedEntryBytes * entries.length + 4096, format.escaping);
+  const writer = new ObjectWriter(list, format);
+  list.raw(xml(xmlBegin(root, before)));
+  for (const entry of entries) {
+    const { element, extraFields } = entry;
+    list.raw(xml(`<${element}><Key>`));
+    if (entry.element === "Version") writer.write(asListed(entry.record));
+    else writer.writeKey(Buffer.from(entry.name));
+    list.raw(xml(element === "Version" ? xmlEnd(element, extraFields) : `</Key>${xmlEnd(element, extraFields)}`));
+  }
+  list.raw(xml(xmlEnd(root, after)));
+  return list.written;
+}
+
+class ObjectWriter {
+  readonly #list: DocumentWriter;
+  readonly #format: ObjectFormat;
+  readonly #classes = new Map<number, Buffer>();
+
+  constructor(list: DocumentWriter, format: ObjectFormat) {
+    this.#list = list;
+    this.#format = format;
+  }
+
+  writeKey(bytes: Buffer, from = 0, to = bytes.length): void {
+    this.#list.text({ bytes, from: from + this.#format.keyOffset, to });
+  }
+
+  /** Everything behind the beginning of the key. */
+  write(file: ListedFile): void {
+    const list = this.#list;
+    const { bytes, from, to } = originalNameBytes(file.rawName);
+    this.writeKey(bytes, from, to);
+    list.raw(afterKey);
+    list.time(floorToSecondMs(modifiedAtOf(file)));
+    list.raw(beforeTag);
+    writeEtag(list, file);
+    const algorithm = file.checksumAlgorithm;
+    list.raw((algorithm && afterTagWith.get(algorithm)) ?? afterTag);
+    list.integer(file.sizeBytes);
+    list.raw(this.#classOf(file));
+    if (this.#format.withMetadata) list.raw(xml(listedMetadata(file)));
+  }
+
+  #classOf(file: ListedFile): Buffer {
+    let storageClass = this.#classes.get(file.replicas);
+    if (storageClass === undefined) {
+      const name = storageClassOf(file, this.#format.defaultReplicas);
+      storageClass = xml(`</Size><StorageClass>${name}</StorageClass>`);
+      this.#classes.set(file.replicas, storageClass);
+    }
+    return storageClass;
+  }
+}
+
+/** Writes what `tagOf` returns. */
+function writeEtag(list: DocumentWriter, { rawS3Tag, rawSha256 }: ListedFile): void {
+  if (rawS3Tag !== undefined) return list.text(rawS3Tag);
+  const { bytes, from } = rawSha256;
+  list.hex({ bytes, from, to: from + 16 });
+  list.raw(afterSha256);
+}

@@ -1,0 +1,200 @@
+import type { IncomingMessage } from "node:http";
+import { invalidBucketName, S3Error } from "./errors.ts";
+import type { Operation, S3Exchange } from "./exchange.ts";
+import { completeUpload } from "./multipart/complete.ts";
+import { copyPart, getParts, putPart } from "./multipart/parts.ts";
+import { abortUpload, createUpload, listUploads } from "./multipart/uploads.ts";
+import { checkLockHeaders } from "./object/lock.ts";
+import { getAcl, prepareObjectAcl, putAcl } from "./operations/acl.ts";
+import { deleteBucket, getLocation, headBucket, listBuckets } from "./operations/bucket/buckets.ts";
+import { deleteBucketCors, getBucketCors, putBucketCors } from "./operations/bucket/cors.ts";
+import { createBucket } from "./operations/bucket/create-bucket.ts";
+import { deleteLifecycle, getLifecycle, putLifecycle } from "./operations/bucket/lifecycle.ts";
+import { getBucketLock, putBucketLock } from "./operations/bucket/lock.ts";
+import { deleteBucketPolicy, getBucketPolicy, getPolicyStatus, putBucketPolicy } from "./operations/bucket/policy.ts";
+import { fixedSettings, ownershipControls, publicAccessBlock } from "./operations/bucket/simple-settings.ts";
+import { deleteMissingSetting, getDefaultSetting, getMissingSetting } from "./operations/bucket/stubs.ts";
+import { getVersioning, putVersioning } from "./operations/bucket/versioning.ts";
+import { deleteWebsite, getWebsite, putWebsite } from "./operations/bucket/website.ts";
+import { copyObject } from "./operations/object/copy-object.ts";
+import { deleteObject, deleteObjects } from "./operations/object/delete-objects.ts";
+import { getObject } from "./operations/object/get-object.ts";
+import { getObjectAttributes } from "./operations/object/get-object-attributes.ts";
+import { listObjects, listObjectsV2 } from "./operations/object/list-objects.ts";
+import { listVersions } from "./operations/object/list-versions.ts";
+import { putObject } from "./operations/object/put-object.ts";
+import { getLegalHold, getRetention, putLegalHold, putRetention } from "./operations/object/retention.ts";
+import {
+  deleteBucketTagging,
+  deleteTagging,
+  getBucketTagging,
+  getTagging,
+  putBucketTagging,
+  putTagging,
+} from "./operations/tagging.ts";
+import { refuseUnsupportedHeaders, unsupportedSubresource } from "./operations/unsupported.ts";
+import { findSubresource } from "./request/subresource.ts";
+
+/**
+ * Operations by method and subresource: a parameter of the query that asks for another thing than the bucket or the object itself. What is
+ * not here is refused; it must never be taken for a plain read or write.
+ */
+type Operations = Readonly<Record<string, Operation>>;
+
+interface RoutedOperation {
+  /** What metrics call it. */
+  readonly route: string;
+  readonly run: Operation;
+}
+
+/** Headers that `refuseUnsupportedHeaders` refuses everywhere else. */
+const supportedHeaders: Readonly<Record<string, readonly string[]>> = {
+  "s3 DELETE /{bucket}/{key}": ["x-amz-if-match-size", "x-amz-if-match-last-modified-time"],
+  "s3 PUT /{bucket}/{key}?uploadId": ["x-amz-copy-source-range"],
+};
+
+const bucketRoutes = buildRoutes("/{bucket}", {
+  "GET ": listObjects,
+  "GET list-type": listObjectsV2,
+  "GET versions": listVersions,
+  "GET location": getLocation,
+  "GET uploads": listUploads,
+  "HEAD ": headBucket,
+  "PUT ": createBucket,
+  "DELETE ": deleteBucket,
+  "POST delete": deleteObjects,
+  "GET acl": getAcl,
+  "PUT acl": putAcl,
+  "GET versioning": getVersioning,
+  "PUT versioning": putVersioning,
+  "GET logging": getDefaultSetting("BucketLoggingStatus"),
+  "GET notification": getDefaultSetting("NotificationConfiguration"),
+  "GET accelerate": getDefaultSetting("AccelerateConfiguration"),
+  "GET requestPayment": getDefaultSetting("RequestPaymentConfiguration", { Payer: "BucketOwner" }),
+  "GET tagging": getBucketTagging,
+  "PUT tagging": putBucketTagging,
+  "DELETE tagging": deleteBucketTagging,
+  "GET lifecycle": getLifecycle,
+  "PUT lifecycle": putLifecycle,
+  "DELETE lifecycle": deleteLifecycle,
+  "GET policy": getBucketPolicy,
+  "PUT policy": putBucketPolicy,
+  "DELETE policy": deleteBucketPolicy,
+  "GET policyStatus": getPolicyStatus,
+  "GET cors": getBucketCors,
+  "PUT cors": putBucketCors,
+  "DELETE cors": deleteBucketCors,
+  "GET encryption": getMissingSetting(
+    "ServerSideEncryptionConfigurationNotFoundError",
+    "The server side encryption configuration was not found",
+  ),
+  "GET website": getWebsite,
+  "PUT website": putWebsite,
+  "DELETE website": deleteWebsite,
+  "GET replication": getMissingSetting(
+    "ReplicationConfigurationNotFoundError",
+    "The replication configuration was not found",
+  ),
+  "GET object-lock": getBucketLock,
+  "PUT object-lock": putBucketLock,
+  ...publicAccessBlock,
+  ...ownershipControls,
+  ...fixedSettings,
+  ...Object.fromEntries(["encryption", "replication"].map((name) => [`DELETE ${name}`, deleteMissingSetting])),
+});
+
+const objectRoutes = buildRoutes("/{bucket}/{key}", {
+  "GET ": getObject,
+  "HEAD ": getObject,
+  "PUT ": withLockAndAclChecks((options, exchange) =>
+    exchange.request.headers["x-amz-copy-source"] === undefined
+      ? putObject(options, exchange)
+      : copyObject(options, exchange),
+  ),
+  "DELETE ": deleteObject,
+  "POST uploads": withLockAndAclChecks(createUpload),
+  "PUT uploadId": (options, exchange) =>
+    exchange.request.headers["x-amz-copy-source"] === undefined
+      ? putPart(options, exchange)
+      : copyPart(options, exchange),
+  "GET uploadId": getParts,
+  "POST uploadId": completeUpload,
+  "DELETE uploadId": abortUpload,
+  "GET acl": getAcl,
+  "PUT acl": putAcl,
+  "GET attributes": getObjectAttributes,
+  "GET tagging": getTagging,
+  "PUT tagging": putTagging,
+  "DELETE tagging": deleteTagging,
+  "GET retention": getRetention,
+  "PUT retention": putRetention,
+  "GET legal-hold": getLegalHold,
+  "PUT legal-hold": putLegalHold,
+});
+
+function buildRoutes(path: string, operations: Operations): ReadonlyMap<string, RoutedOperation> {
+  return new Map(
+    Object.entries(operations).map(([routeKey, run]) => {
+      const [method, subresource] = routeKey.split(" ");
+      const route = `s3 ${method} ${path}${subresource === "" ? "" : `?${subresource}`}`;
+      const checked: Operation = async (options, exchange) => {
+        refuseUnsupportedHeaders(exchange.request.headers, supportedHeaders[route]);
+        await run(options, exchange);
+      };
+      return [routeKey, { route, run: method === "GET" || method === "HEAD" ? run : checked }];
+    }),
+  );
+}
+
+/** Of objects, those that take the id of a version. */
+const versionedRoutes = new Set([
+  "GET ",
+  "HEAD ",
+  "DELETE ",
+  "GET attributes",
+  "DELETE tagging",
+  ...["tagging", "acl", "retention", "legal-hold"].flatMap((name) => [`GET ${name}`, `PUT ${name}`]),
+]);
+
+const subresources = new Set(
+  [...bucketRoutes.keys(), ...objectRoutes.keys()].map((routeKey) => routeKey.split(" ")[1]),
+);
+
+/** Whether a parameter of the query asks for another thing than the bucket or the object itself. */
+export function isSubresource(name: string): boolean {
+  return subresources.has(name);
+}
+
+function withLockAndAclChecks(operation: Operation): Operation {
+  return async (options, exchange) => {
+    checkLockHeaders(options, exchange, exchange.request.headers);
+    await prepareObjectAcl(options, exchange, exchange.request.headers);
+    await operation(options, exchange);
+  };
+}
+
+/** @throws {S3Error} `NotImplemented`, `MethodNotAllowed`, `InvalidArgument`, `InvalidBucketName` */
+export function routeRequest({
+  request: { method = "" },
+  query,
+  bucket,
+  key,
+}: Pick<S3Exchange, "query" | "bucket" | "key"> & {
+  readonly request: Pick<IncomingMessage, "method">;
+}): RoutedOperation {
+  // Programs that were told no bucket ask so, and must not take a list of buckets for their object.
+  if (bucket === "" && key !== "") throw invalidBucketName(bucket);
+  if (bucket === "") {
+    if (method === "GET" || method === "HEAD") return { route: "s3 GET /", run: listBuckets };
+    throw new S3Error("MethodNotAllowed", "The specified method is not allowed against this resource.");
+  }
+  const subresource = findSubresource(query);
+  const routeKey = `${method} ${subresource}`;
+  // What is asked of another version must not happen to this one.
+  if (key !== "" && (query.get("versionId") ?? "null") !== "null" && !versionedRoutes.has(routeKey))
+    throw new S3Error("InvalidArgument", "This operation does not accept a version-id.");
+  const operation = (key === "" ? bucketRoutes : objectRoutes).get(routeKey);
+  if (operation !== undefined) return operation;
+  const description = subresource === "" ? method : `${method} ?${subresource}`;
+  throw unsupportedSubresource(`${description} of ${key === "" ? "/{bucket}" : "/{bucket}/{key}"}`, subresource);
+}

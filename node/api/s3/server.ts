@@ -1,0 +1,182 @@
+import type { Server } from "node:http";
+import express from "express";
+import { DepositoError } from "../../base/errors.ts";
+import type { Grant } from "../../service/request/grant.ts";
+import { AttemptLimit } from "../admission/attempt-limit.ts";
+import { ClientAccess } from "../admission/client-access.ts";
+import type { Protocol } from "../admission/request-pipeline.ts";
+import { largeResponseBytes } from "../admission/request-queue.ts";
+import type { ApiResponse, Exchange } from "../exchange.ts";
+import { type AdmissionControl, createAdmissionControl } from "../options.ts";
+import { parseQuery } from "../request-target.ts";
+import { varyBy } from "../response.ts";
+import { createApiServer } from "../server/server.ts";
+import { parseSignatureV2, verifySignatureV2 } from "./auth/signature-v2.ts";
+import { parseSignatureV4, type SignedRequest, verifySignatureV4 } from "./auth/signature-v4.ts";
+import { S3Error } from "./errors.ts";
+import { prefixOf, requireOwner, type S3Exchange, type S3Options } from "./exchange.ts";
+import { isFormUpload, postObject } from "./form/post-object.ts";
+import { handleHealthProbe, isHealthProbe, mapAdminApiError, refuseWatch } from "./minio-compat.ts";
+import { toHeaders } from "./object/attributes.ts";
+import { applyCorsRules } from "./operations/bucket/cors.ts";
+import { PublicHandler } from "./public/public-handler.ts";
+import { isUnsigned } from "./public/public-query.ts";
+import { parseAddress, parseUnsignedAddress } from "./request/address.ts";
+import { isPreflight, preflightHeaders, setCorsHeaders } from "./response/default-cors.ts";
+import { sendEmpty } from "./response/send.ts";
+import { describeRefusal, sendError } from "./response/send-error.ts";
+import { routeRequest } from "./router.ts";
+import { isStsCall, refuseStsCall } from "./sts.ts";
+
+/**
+ * Header fields that SDKs move into the query when they make a link. Checksums among them are of the empty body that the SDK had then, and the
+ * rest belongs to the signature.
+ */
+const presignedHeaderPattern =
+  /^x-amz-(?!(?:algorithm|credential|date|expires|signedheaders|signature|security-token|content-sha256|checksum-(?:crc|md5|sha|xxhash).*|sdk-.*)$)/i;
+
+/**
+ * The door for programs that speak S3, over the same depot as the other one: it keeps nothing itself.
+ *
+ *   Requests ─► signature ─► a place of its client ─► operation ─► Depot
+ *
+ * The server does not listen yet.
+ */
+export function createS3Server(options: S3Options): Server {
+  const admission = options.admission ?? createAdmissionControl(options);
+  const protocol = new S3Protocol(options, admission);
+  return createApiServer({ ...options, app: express(), protocol, admission });
+}
+
+class S3Protocol implements Protocol {
+  readonly formatRawError = describeRefusal;
+  readonly refusesExpectations = false;
+  readonly setCorsHeaders = setCorsHeaders;
+  readonly #options: S3Options;
+  readonly #shares: AdmissionControl;
+  readonly #access: ClientAccess;
+  readonly #publicHandler: PublicHandler;
+  /** Of signatures that are wrong. Whoever has the right secret gets in, however many of them came from the same address. */
+  readonly #authFailures: AttemptLimit;
+
+  constructor(options: S3Options, admission: AdmissionControl) {
+    this.#options = options;
+    this.#shares = admission;
+    this.#access = new ClientAccess({ ...options, admission });
+    this.#publicHandler = new PublicHandler(options, admission, this.#access);
+    const perMinute = options.limits.failedAuthenticationsPerMinute;
+    this.#authFailures = new AttemptLimit({ description: "wrong signatures", perMinute, clock: options.clock });
+  }
+
+  checkHeaders(): undefined {
+    return undefined;
+  }
+
+  isHealthCheck(exchange: Exchange): boolean {
+    return isHealthProbe(exchange) && !exchange.target.path.includes("/cluster");
+  }
+
+  admitOverLimit(): Promise<never> {
+    return Promise.reject(new S3Error("SlowDown", "Please reduce your request rate."));
+  }
+
+  serve(exchange: Exchange): void {
+    this.#serve(exchange)
+      .catch((error: unknown) => this.#countAuthFailure(error, exchange))
+      .catch((error: unknown) => this.refuse(error, exchange));
+  }
+
+  refuse(error: unknown, exchange: Exchange): void {
+    sendError(this.#options, exchange, mapAdminApiError(exchange, error));
+  }
+
+  /** Counts a wrong signature, of a form too, against the address that it came from. @throws `error`, or that there are too many */
+  async #countAuthFailure(error: unknown, { request, response }: Exchange): Promise<never> {
+    const isAuthFailure = error instanceof S3Error && /^(?:InvalidAccessKeyId|SignatureDoesNotMatch)$/.test(error.code);
+    if (isAuthFailure) await this.#authFailures.count(request, response);
+    throw error;
+  }
+
+  async #serve(exchange: Exchange): Promise<void> {
+    const { request, response, target } = exchange;
+    if (isPreflight(request)) return await this.#handlePreflight(exchange);
+    if (isHealthProbe(exchange)) {
+      response.locals.route = "s3 GET /minio/health";
+      return handleHealthProbe(this.#options, exchange);
+    }
+    refuseWatch(exchange);
+    const isRead = /^(?:GET|HEAD)$/.test(request.method);
+    const isPublic = isRead && isUnsigned(exchange);
+    const { domains } = this.#options.settings;
+    const address = isPublic ? parseUnsignedAddress(exchange, domains) : parseAddress(target, request.headers, domains);
+    const { bucket, key } = address;
+    if (bucket === "" && isStsCall(exchange)) {
+      response.locals.route = "s3 STS";
+      return refuseStsCall(exchange);
+    }
+    if (bucket !== "") response.locals.files = () => [{ name: prefixOf(bucket) + key }];
+    // The same address names another bucket for each client, and another for everyone.
+    if (isRead) varyBy(response, "Authorization");
+    if (isPublic) return await this.#publicHandler.serve(exchange, address);
+    const query = parseQuery(target.query);
+    if (isFormUpload(request, key)) {
+      response.locals.route = "s3 POST /{bucket}";
+      return postObject(this.#options, exchange, bucket, (grant) => this.#admit(grant, response));
+    }
+    const operation = routeRequest({ request, query, bucket, key });
+    response.locals.route = operation.route;
+    const { grant, signing, payload } = await this.#authenticate({ request, target, query, ...address });
+    await this.#access.throttleAfterBarrier();
+    this.#admit(grant, response);
+    Object.assign(request.headers, toHeaders(query, presignedHeaderPattern));
+    requireOwner(request, grant);
+    if (key === "" && request.method === "GET") {
+      await this.#shares.largeRequests.acquire(grant.clientId, response, largeResponseBytes);
+      await this.#shares.transfers.next();
+    }
+    const s3Exchange = {
+      ...exchange,
+      grant,
+      query,
+      bucket,
+      key,
+      signing,
+      payload,
+      largeRequests: this.#shares.largeRequests,
+    };
+    if (request.headers.origin !== undefined) applyCorsRules(this.#options, s3Exchange);
+    await operation.run(this.#options, s3Exchange);
+  }
+
+  async #handlePreflight(exchange: Exchange): Promise<void> {
+    const address = parseUnsignedAddress(exchange, this.#options.settings.domains);
+    const ruleHeaders = await this.#publicHandler.preflight(exchange, address);
+    sendEmpty(exchange, 200, ruleHeaders ?? preflightHeaders(exchange.request));
+  }
+
+  #admit(grant: Grant, response: ApiResponse): void {
+    this.#access.admit(grant, response, async () => {
+      const current = await this.#options.service.signer(grant.keyId);
+      if (current?.grant.provenBy !== grant.provenBy)
+        throw new DepositoError("unauthenticated", "the secret was replaced meanwhile");
+    });
+  }
+
+  /** Passes the read barrier: what was acknowledged before is seen, and a secret that was replaced opens nothing. */
+  async #authenticate(signed: SignedRequest): Promise<Pick<S3Exchange, "grant" | "signing" | "payload">> {
+    const nowMs = this.#options.clock.wallMs();
+    const v2 = parseSignatureV2(signed, nowMs);
+    const parsed = v2 ?? parseSignatureV4(signed, nowMs);
+    if (parsed === undefined) throw new S3Error("AccessDenied", "Access Denied: the request is not signed");
+    const { accessKey, payload } = parsed;
+    const signer = await this.#options.service.signer(accessKey);
+    if (signer === undefined)
+      throw new S3Error("InvalidAccessKeyId", "The AWS Access Key Id you provided does not exist in our records.", {
+        AWSAccessKeyId: accessKey,
+      });
+    const { grant, secret } = signer;
+    if ("scope" in parsed) return { grant, signing: verifySignatureV4(parsed, signed, secret), payload };
+    verifySignatureV2(parsed, signed, secret);
+    return { grant, signing: undefined, payload };
+  }
+}

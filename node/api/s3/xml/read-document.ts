@@ -1,0 +1,105 @@
+import { createHash } from "node:crypto";
+import { freeTransient } from "../../../base/transient-buffers.ts";
+import { UploadBody } from "../../transfer/upload-body.ts";
+import type { RightsCheck } from "../auth/rights.ts";
+import { extraDigests, ObjectBody } from "../body/object-body.ts";
+import { S3Error } from "../errors.ts";
+import type { S3Exchange, S3Options } from "../exchange.ts";
+import { xmlReader } from "./reader.ts";
+import type { DocumentShape, Parsed } from "./shape.ts";
+
+const maxDocumentBytes = 4 * 1024 * 1024;
+
+/** A shorter document waits for no memory. */
+const smallDocumentBytes = 64 * 1024;
+
+export function hasBody({ headers }: S3Exchange["request"]): boolean {
+  return (headers["content-length"] ?? "0") !== "0" || headers["transfer-encoding"] !== undefined;
+}
+
+/**
+ * The XML of a request. Rights are checked before any of it is read, and its shape while it arrives.
+ * @throws what `requireRights`, `xmlReader` and the body fail with
+ */
+export async function readDocument<S extends DocumentShape>(
+  options: S3Options,
+  exchange: S3Exchange,
+  shape: S,
+  requireRights: RightsCheck,
+): Promise<Parsed<S>> {
+  requireRights(exchange);
+  const { grant, response, largeRequests } = exchange;
+  const bytes = estimateMemoryBytes(exchange.request);
+  if (bytes > 0) await largeRequests.acquire(grant.clientId, response, bytes);
+  const reader = xmlReader(shape);
+  for await (const text of streamText(options, exchange)) {
+    await exchange.throttle.next();
+    reader.write(text);
+  }
+  return reader.end();
+}
+
+/** The text that a request brings where S3 takes no XML. @throws likewise */
+export async function readText(
+  options: S3Options,
+  exchange: S3Exchange,
+  maxLength: number,
+  requireRights: RightsCheck,
+): Promise<string> {
+  requireRights(exchange);
+  let text = "";
+  for await (const chunk of streamText(options, exchange)) {
+    text += chunk;
+    if (text.length > maxLength)
+      throw new S3Error("InvalidRequest", `the document may have at most ${maxLength} characters`);
+  }
+  return text;
+}
+
+/** What a long document takes: it is there as it came, as text, and parsed. */
+function estimateMemoryBytes({ headers }: S3Exchange["request"]): number {
+  const declaredBytes = headers["transfer-encoding"] === undefined ? Number(headers["content-length"] ?? 0) : Infinity;
+  return declaredBytes <= smallDocumentBytes ? 0 : 4 * Math.min(declaredBytes, maxDocumentBytes);
+}
+
+/** Its text in pieces of 64 KiB at most, none where the request has no body. It ends well only where the whole document is what was signed. */
+async function* streamText({ config, clock }: S3Options, exchange: S3Exchange): AsyncGenerator<string, void, void> {
+  const { request, response, payload, signing, query } = exchange;
+  const isEmpty = request.headers["content-length"] === undefined && request.headers["transfer-encoding"] === undefined;
+  if (isEmpty) return;
+  const bytes = new UploadBody({
+    request,
+    response,
+    clock,
+    access: response.locals.access,
+    idleMs: config.limits.uploadIdleMs,
+    digests: extraDigests(request.headers),
+    limit: {
+      maxBytes: maxDocumentBytes,
+      tooLarge: () => new S3Error("MalformedXML", "the document is larger than 4 MiB").toServiceError(),
+    },
+  });
+  // What completes an upload says the checksum of its object, and not of the document.
+  const isObjectChecksum = (name: string) => query.has("uploadId") && name.startsWith("x-amz-checksum-");
+  const headers = Object.fromEntries(Object.entries(request.headers).filter(([name]) => !isObjectChecksum(name)));
+  const body = new ObjectBody({ headers, payload, signing, bytes });
+  const sha256 = createHash("sha256");
+  const utf8 = new TextDecoder("utf-8", { fatal: true });
+  for await (const chunk of body) {
+    sha256.update(chunk);
+    const text = decodeOrThrow(() => utf8.decode(chunk, { stream: true }));
+    freeTransient([chunk]);
+    yield text;
+  }
+  if (body.sha256 !== undefined && body.sha256 !== sha256.digest("hex"))
+    throw new S3Error("XAmzContentSHA256Mismatch", "the document is not the one whose sha256 was signed");
+  yield decodeOrThrow(() => utf8.decode());
+}
+
+function decodeOrThrow(decode: () => string): string {
+  try {
+    return decode();
+  } catch {
+    throw new S3Error("MalformedXML", "the document is not UTF-8");
+  }
+}

@@ -1,0 +1,83 @@
+import { type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from "node:http";
+import type { Duplex } from "node:stream";
+import type { ProblemCode } from "../../base/errors.ts";
+import { newRequestId } from "../observability/request-id.ts";
+
+/** The answer to a request that could not be parsed. */
+export interface RawErrorResponse {
+  readonly status: number;
+  readonly mediaType: string;
+  readonly body: string;
+}
+export type FormatRawError = (code: ProblemCode, detail: string, requestId: string) => RawErrorResponse;
+
+/**
+ * Answers requests that the HTTP parser refuses. They have no request object, so the answer is written to the bare
+ * socket, after the answers to earlier requests on it.
+ */
+export function handleParserErrors(server: Server, formatError: FormatRawError): void {
+  const inFlight = new WeakMap<Duplex, { request: IncomingMessage; response: ServerResponse }>();
+  const refused = new WeakSet<Duplex>();
+  const track = (request: IncomingMessage, response: ServerResponse): void => {
+    inFlight.set(request.socket, { request, response });
+  };
+  server.prependListener("request", track).prependListener("checkContinue", track);
+
+  server.on("clientError", (error: ParserError, socket) => {
+    const code = problemCodeOf(error.code);
+    const current = inFlight.get(socket);
+    const hasResponded = current === undefined || current.response.writableFinished;
+    if (code === undefined || (refused.has(socket) && hasResponded)) return void socket.destroy();
+    // Further packets cause further errors, which must not cut off the answer.
+    if (refused.has(socket)) return;
+    refused.add(socket);
+    const refuse = (): void => endWithError(socket, formatError, code, detailOf(code, error));
+    if (hasResponded) return refuse();
+    if (current.request.complete) return void current.response.once("finish", refuse);
+    // The body of the present request is malformed: refuse it, unless its answer has begun or waits behind an earlier one.
+    if (current.response.headersSent || current.response.socket === null) socket.destroy();
+    else refuse();
+  });
+}
+
+/** `reason` is a fixed text of the parser, without any part of the request. */
+interface ParserError extends NodeJS.ErrnoException {
+  readonly reason?: unknown;
+}
+
+function problemCodeOf(code: string | undefined): ProblemCode | undefined {
+  if (code === "HPE_HEADER_OVERFLOW") return "headers-too-large";
+  if (code === "ERR_HTTP_REQUEST_TIMEOUT") return "upload-timeout";
+  return code?.startsWith("HPE_") === true ? "invalid-request" : undefined;
+}
+
+function detailOf(code: ProblemCode, error: ParserError): string {
+  if (code === "headers-too-large") return "the request line and header fields may have 16 KiB together";
+  if (code === "upload-timeout") return "the header fields did not arrive in time";
+  if (error.code === "HPE_INVALID_EOF_STATE") return "the connection ended in the middle of the request";
+  const reason = typeof error.reason === "string" ? error.reason : "the request cannot be parsed";
+  return error.code === "HPE_INVALID_URL" ? `${reason}: percent-encode what is not printable ASCII` : reason;
+}
+
+/** Writes a refusal to a bare socket, and ends it. */
+export function endWithError(socket: Duplex, formatError: FormatRawError, code: ProblemCode, detail: string): void {
+  if (!socket.writable) return void socket.destroy();
+  socket.on("error", () => socket.destroy());
+  const requestId = newRequestId();
+  socket.end(serializeResponse(formatError(code, detail, requestId), requestId), () => socket.destroy());
+}
+
+/** A whole HTTP/1.1 reply, which ends the connection. */
+function serializeResponse({ status, mediaType, body }: RawErrorResponse, requestId: string): string {
+  return [
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
+    "Connection: close",
+    "Cache-Control: no-store",
+    `Content-Type: ${mediaType}`,
+    `Content-Length: ${Buffer.byteLength(body)}`,
+    `X-Request-Id: ${requestId}`,
+    "X-Content-Type-Options: nosniff",
+    "",
+    body,
+  ].join("\r\n");
+}

@@ -1,0 +1,90 @@
+import type { ClientId } from "../../base/ids.ts";
+import { refuse } from "../model/preconditions.ts";
+import { type SecretFingerprint, secretFingerprint } from "../model/secret-fingerprint.ts";
+import type { CatalogView, ClientRecord, Command, Outcome } from "../model/types.ts";
+import { readAccessKey } from "../tables/access-keys.ts";
+import type { Draft } from "../tables/draft.ts";
+import { clientTombstoneKey } from "../tables/keys.ts";
+import { readClient } from "../tables/read-rows.ts";
+import { addToClient, noClientTotals } from "../tables/totals.ts";
+
+export function decideRegisterClient(
+  draft: Draft,
+  { clientId, secretHash, label, at, sealedSecret }: Extract<Command, { type: "register-client" }>,
+): Outcome {
+  // A second client with the same id would take over the first one's files.
+  if (isClientIdTaken(draft, clientId) || readAccessKey(draft, clientId) !== undefined)
+    return refuse("unauthenticated", "this client id is taken: register again");
+  const empty = { files: 0, bytes: 0, replicaBytes: 0, createdAt: at };
+  draft.putClient({ clientId, secretHash, label, ...empty, sealedSecret });
+  return { type: "done" };
+}
+
+export function decideRotateSecret(draft: Draft, rotation: Extract<Command, { type: "rotate-secret" }>): Outcome {
+  const { clientId, secretHash, sealedSecret } = rotation;
+  const client = readClient(draft, clientId);
+  const refusal = refuseByClient(client, rotation);
+  if (client === undefined || refusal !== undefined) return refusal ?? refuseUnknownClient();
+  draft.putClient({ ...client, secretHash, sealedSecret });
+  return { type: "done" };
+}
+
+export function decideSealSecret(
+  draft: Draft,
+  { clientId, secretHash, sealedSecret }: Extract<Command, { type: "seal-secret" }>,
+): Outcome {
+  const client = readClient(draft, clientId);
+  if (client?.secretHash === secretHash) draft.putClient({ ...client, sealedSecret });
+  const key = readAccessKey(draft, clientId);
+  if (key?.secretHash === secretHash) draft.putAccessKey({ ...key, sealedSecret });
+  return { type: "done" };
+}
+
+export function decideEditClient(draft: Draft, edit: Extract<Command, { type: "edit-client" }>): Outcome {
+  const client = readClient(draft, edit.clientId);
+  if (client === undefined) return refuseUnknownClient();
+  const { label = client.label, quotaBytes = client.quotaBytes, isDisabled = client.isDisabled } = edit;
+  draft.putClient({
+    ...client,
+    label: label === "" ? undefined : label,
+    quotaBytes: quotaBytes === 0 ? undefined : quotaBytes,
+    isDisabled: isDisabled ? true : undefined,
+  });
+  return { type: "done" };
+}
+
+/** Its keys were removed before; one that is left opens nothing, since no client gets this id again. */
+export function decideRemoveClient(
+  draft: Draft,
+  { clientId, at }: Extract<Command, { type: "remove-client" }>,
+): Outcome {
+  const client = readClient(draft, clientId);
+  if (client === undefined) return { type: "done" };
+  const { files, noncurrent } = addToClient(client, draft.totalsDelta.clients.get(clientId) ?? noClientTotals, 1);
+  const totalFiles = files + (noncurrent?.files ?? 0);
+  if (totalFiles > 0) return refuse("precondition-failed", `the client has ${totalFiles} files: remove them first`);
+  if ((client.folders?.count ?? 0) > 0)
+    return refuse("precondition-failed", "the client has buckets: remove them first");
+  draft.removeClient(client, at);
+  return { type: "done" };
+}
+
+/** Whether a client has this id, or it was that of a removed client or key: old secrets and links would open things again. */
+export function isClientIdTaken(view: CatalogView, id: ClientId): boolean {
+  return readClient(view, id) !== undefined || view.get(clientTombstoneKey(id)) !== undefined;
+}
+
+/** Refuses requests of unknown and disabled clients, and of those whose secret was replaced since they proved it. */
+export function refuseByClient(
+  client: ClientRecord | undefined,
+  { provenBy }: { readonly provenBy?: SecretFingerprint | undefined },
+): Outcome | undefined {
+  if (client === undefined) return refuseUnknownClient();
+  if (provenBy === undefined) return undefined;
+  const isProven = secretFingerprint(client.secretHash) === provenBy && client.isDisabled !== true;
+  return isProven ? undefined : refuseUnknownClient();
+}
+
+function refuseUnknownClient(): Outcome {
+  return refuse("unauthenticated", "give the id and the secret of a registered client");
+}

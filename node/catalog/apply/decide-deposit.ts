@@ -1,0 +1,158 @@
+/** Deposits, from level 4 on. */
+
+import { hasPublicAcl } from "../folders/public-access.ts";
+import { isSameForReaders, withAttributes } from "../model/attributes.ts";
+import { mergeMetadata, pickMetadata, pickReplicaCount, type StoredMetadata } from "../model/file-metadata.ts";
+import { expiryTime, isLocked } from "../model/locks.ts";
+import { refuseByFile } from "../model/preconditions.ts";
+import { updateRecord } from "../model/record-updates.ts";
+import type { FileContext, FileRecord, Outcome } from "../model/types.ts";
+import { countPresent, isReadable } from "../placement/holders.ts";
+import { recountHolders, refuseByCount } from "../placement/replica-count.ts";
+import type { Draft } from "../tables/draft.ts";
+import { refuseByClient } from "./decide-client.ts";
+import { withAclEpoch } from "./decide-edit.ts";
+import {
+  blobInfoOf,
+  type Deposit,
+  type DepositWithBytes,
+  defaultContentType,
+  depositOutcomeOf,
+  discardCopies,
+  hasSameBytes,
+  isWithBytes,
+  placeCopies,
+  refuseByUpload,
+  replacesCopies,
+  withRenewedAge,
+} from "./deposit-copies.ts";
+import { refuseWeakening } from "./destruction-guards.ts";
+import {
+  initialReplicaCount,
+  makeCurrent,
+  refuseLossyRevert,
+  refuseOverQuota,
+  type WriteTarget,
+  writeTargetOf,
+} from "./make-current.ts";
+
+/**
+ * What would be refused whatever the name has comes before the preconditions (RFC 9110 §13.2.1). The bytes that the name has
+ * already are no new version, unless S3 or a lock demands one: the current version is edited, and keeps its replicas unless the
+ * deposit brings fresher ones.
+ */
+export function decideDeposit(draft: Draft, context: FileContext, deposit: Deposit): Outcome {
+  const target = writeTargetOf(draft, context, deposit, deposit.name);
+  const { current, client } = target;
+  const { cluster } = draft;
+  const refusal =
+    refuseByClient(client, deposit) ??
+    refuseByUpload(draft, deposit) ??
+    refuseByCount(deposit.replicas, cluster.members) ??
+    refuseByFile(deposit.preconditions, current, cluster.level);
+  if (refusal !== undefined) return refusal;
+  const isSame = current !== undefined && hasSameBytes(current, deposit) && !makesVersion(target, deposit, current);
+  if (isSame) {
+    if (isReadable(current.holders, cluster.members) && !replacesCopies(deposit, current, cluster))
+      return keepBytes(draft, target, deposit, current);
+    if (!isWithBytes(deposit)) return { type: "bytes-needed" };
+    // The id of an S3 version is that of its blob, so fresher copies make a new version. Lost bytes are restored in any case.
+    if (!isProtected(target, current) || (deposit.isNewVersion !== true && countPresent(current.holders) === 0))
+      return replaceCopies(draft, target, deposit, current);
+  }
+  const incoming = { sizeBytes: deposit.sizeBytes, partsBytes: deposit.completes?.partsBytes };
+  const refused =
+    (deposit.isRevert && refuseLossyRevert(target)) ??
+    refuseOverQuota(target, incoming, draft.totalsDelta.clients.get(deposit.clientId));
+  if (refused !== undefined) return refused;
+  return isWithBytes(deposit) ? storeVersion(draft, target, deposit, isSame) : { type: "bytes-needed" };
+}
+
+/** Whether the current version stays as it is beside whatever replaces it. */
+function isProtected({ rules, time }: WriteTarget, current: FileRecord): boolean {
+  return rules.s3Versions === "enabled" || current.s3Version === "own" || isLocked(current, expiryTime(time));
+}
+
+function makesVersion(target: WriteTarget, deposit: Deposit, current: FileRecord): boolean {
+  if (deposit.isRevert === true) return true;
+  if (!isProtected(target, current)) return false;
+  const metadata = metadataForSameBytes(deposit, current);
+  const isUnchangedForReaders =
+    metadata.contentType === current.contentType && isSameForReaders(metadata.attributes, current.attributes);
+  return (
+    deposit.isNewVersion === true || !isUnchangedForReaders || refuseWeakening(current, metadata, deposit) !== undefined
+  );
+}
+
+/** S3 names all attributes of an object at once; any other deposit keeps those that it does not name. */
+function metadataForSameBytes(deposit: Deposit, current: FileRecord): StoredMetadata {
+  const namesAll = deposit.isNewVersion === true && deposit.attributes !== undefined;
+  return mergeMetadata(
+    { ...pickMetadata(current), ...pickReplicaCount(current), ...(namesAll && { attributes: undefined }) },
+    deposit,
+  );
+}
+
+function redeposited(draft: Draft, { index, rules }: WriteTarget, deposit: Deposit, current: FileRecord): FileRecord {
+  const { at, isNewVersion = false } = deposit;
+  const change = { index, at, level: draft.cluster.level, isNewVersion };
+  const updated = updateRecord(current, metadataForSameBytes(deposit, current), change);
+  return withRenewedAge(rules, at, withAclEpoch(draft, index, updated, deposit.attributes));
+}
+
+function keepBytes(draft: Draft, target: WriteTarget, deposit: Deposit, current: FileRecord): Outcome {
+  if (isWithBytes(deposit)) discardCopies(draft, deposit, []);
+  const updated = redeposited(draft, target, deposit, current);
+  if (updated === current) return { type: "deposited", how: "unchanged", record: current };
+  const record = { ...updated, holders: recountHolders(current, updated.replicas, deposit.ranking, draft.cluster) };
+  draft.changeFile(current, record);
+  return { type: "deposited", how: depositOutcomeOf(current, record), record };
+}
+
+/** The same version with another blob. */
+function replaceCopies(draft: Draft, target: WriteTarget, deposit: DepositWithBytes, current: FileRecord): Outcome {
+  const updated = redeposited(draft, target, deposit, current);
+  const holders = placeCopies(deposit, updated.replicas, draft.cluster.members);
+  if ("type" in holders) return holders;
+  const record = { ...updated, blob: blobInfoOf(deposit), holders };
+  const wasLost = !isReadable(current.holders, draft.cluster.members);
+  draft.changeFile(current, record);
+  discardCopies(draft, deposit, holders);
+  return { type: "deposited", how: wasLost ? "replaced" : depositOutcomeOf(current, record), record };
+}
+
+function storeVersion(draft: Draft, target: WriteTarget, deposit: DepositWithBytes, isSame: boolean): Outcome {
+  const { current, clientId, name } = target;
+  const { members } = draft.cluster;
+  const keepsAttributes = current !== undefined && hasSameBytes(current, deposit) && deposit.isNewVersion !== true;
+  // A lock and an ACL belong to one version, and pass only to one that differs in nothing but its copies.
+  const versionAttributes =
+    isSame && current !== undefined
+      ? { isPublic: hasPublicAcl(draft, clientId, name, current) }
+      : { retention: undefined, isHeld: undefined, isPublic: undefined };
+  const { replicas, hasDefaultCount } = initialReplicaCount(target, current, deposit.defaultReplicas, members);
+  const before: StoredMetadata = {
+    replicas,
+    hasDefaultCount,
+    contentType: current?.contentType ?? defaultContentType,
+    attributes: keepsAttributes ? withAttributes(current.attributes, versionAttributes) : undefined,
+  };
+  const metadata = mergeMetadata(before, deposit);
+  const holders = placeCopies(deposit, metadata.replicas, members);
+  if ("type" in holders) return holders;
+  const record = makeCurrent(
+    draft,
+    target,
+    {
+      blob: blobInfoOf(deposit),
+      holders,
+      replicas: metadata.replicas,
+      hasDefaultCount: metadata.hasDefaultCount,
+      contentType: metadata.contentType,
+      attributes: metadata.attributes,
+    },
+    { requested: deposit.attributes },
+  );
+  discardCopies(draft, deposit, holders);
+  return { type: "deposited", how: current === undefined ? "created" : "replaced", record };
+}

@@ -1,0 +1,187 @@
+/** Edits, moves and restores, from level 4 on. */
+import type { LogIndex, NodeId, ReplicaCount } from "../../base/ids.ts";
+import { epochForAcl, staysPublic } from "../folders/public-access.ts";
+import { rulesOfClient } from "../folders/read-folders.ts";
+import { dueRuleAction } from "../folders/rule-actions.ts";
+import { type FileAttributes, withAttributes } from "../model/attributes.ts";
+import { type FileMetadata, mergeMetadata, pickReplicaCount, type StoredMetadata } from "../model/file-metadata.ts";
+import { expiryTime } from "../model/locks.ts";
+import { originalName } from "../model/names.ts";
+import { refuse, refuseByRecord, refuseMissingFile, refuseOutdatedCommand } from "../model/preconditions.ts";
+import { originOf, updateRecord } from "../model/record-updates.ts";
+import type { CatalogView, ClientTotals, CommandOf, FileContext, FileRecord, Outcome } from "../model/types.ts";
+import { countPresent } from "../placement/holders.ts";
+import { storingMembers } from "../placement/members.ts";
+import { recountHolders, refuseByCount } from "../placement/replica-count.ts";
+import type { Draft } from "../tables/draft.ts";
+import { readClient, readFile, readFileByBlob } from "../tables/read-rows.ts";
+import { staysInHistory } from "../versions/write-history.ts";
+import { refuseByClient } from "./decide-client.ts";
+import { blobInfoOf, type DepositWithBytes, discardCopies, hasSameBytes, placeCopies } from "./deposit-copies.ts";
+import { refuseDestruction, refuseWeakening } from "./destruction-guards.ts";
+import {
+  initialReplicaCount,
+  keepsCountOnMove,
+  makeCurrent,
+  refuseLossyRevert,
+  refuseOverQuota,
+  type WriteTarget,
+  writeTargetOf,
+} from "./make-current.ts";
+import { migrateVersion } from "./migrate.ts";
+
+type Edit = CommandOf<"edit">;
+
+/**
+ * Changes a version's count, type or attributes, or moves a file. A missing file and an impossible count are refused before the
+ * preconditions (RFC 9110 §13.2.1); an edit that changes nothing leaves the record's version as it is.
+ */
+export function decideEdit(draft: Draft, context: FileContext, edit: Edit): Outcome {
+  const { clientId, name, newName = name } = edit;
+  const client = readClient(draft, clientId);
+  const clientRefusal = refuseByClient(client, edit);
+  if (clientRefusal !== undefined) return clientRefusal;
+  const file = readFile(draft, clientId, name);
+  if (file === undefined) return refuseMissingFile();
+  if (edit.countsAs !== undefined || (file.ended !== undefined && newName !== name)) return refuseOutdatedCommand();
+  const { members, level } = draft.cluster;
+  const refusal =
+    refuseByCount(edit.replicas, members) ??
+    refuseByRecord(edit.preconditions, file, level) ??
+    refuseByNewName(draft, edit);
+  if (refusal !== undefined) return refusal;
+  if (newName !== name) return move(draft, writeTargetOf(draft, context, edit, newName), file, edit);
+  if (edit.isByRule !== true) return editInPlace(draft, context.index, file, edit);
+  // The rule may have been changed since it was read, or another count have been asked for.
+  const now = { nowMs: expiryTime(edit), maxReplicas: storingMembers(members).length };
+  const work = dueRuleAction(rulesOfClient(draft, client, name), file, now);
+  const isDue = work?.type === "recount" && work.replicas === edit.replicas;
+  return isDue ? editInPlace(draft, context.index, file, edit) : { type: "edited", record: file };
+}
+
+function editInPlace(draft: Draft, index: LogIndex, file: FileRecord, edit: Edit): Outcome {
+  const metadata = { ...mergeMetadata(file, edit), ...(edit.isByRule && { hasDefaultCount: edit.isByRule }) };
+  const refusal = refuseWeakening(file, metadata, edit);
+  if (refusal !== undefined) return refusal;
+  const changeInfo = { index, at: edit.at, level: draft.cluster.level, isNewVersion: edit.isNewVersion ?? false };
+  const updated = withAclEpoch(draft, index, updateRecord(file, metadata, changeInfo), edit.attributes);
+  if (updated === file) return { type: "edited", record: file };
+  const record = { ...updated, holders: recountHolders(file, updated.replicas, edit.ranking, draft.cluster) };
+  draft.changeFile(file, record);
+  return { type: "edited", record };
+}
+
+/** An ACL that is set to public counts in the bucket's present epoch, also where the file had one from an earlier epoch. */
+export function withAclEpoch(
+  view: CatalogView,
+  index: LogIndex,
+  file: FileRecord,
+  requested: FileAttributes | undefined,
+): FileRecord {
+  if (requested?.isPublic !== true) return file;
+  const aclEpoch = epochForAcl(view, index, file.clientId, originalName(file.name) ?? file.name);
+  return aclEpoch === file.aclEpoch ? file : { ...file, aclEpoch };
+}
+
+/**
+ * Makes a version the current file of a name without copying its bytes. It is named by its blob, so that the restores of one
+ * batch can swap files. A version of S3 never moves this way: it is copied.
+ */
+export function decideRestore(draft: Draft, context: FileContext, restore: CommandOf<"restore">): Outcome {
+  const { clientId, name, blobId } = restore;
+  const target = writeTargetOf(draft, context, { ...restore, isRevert: true }, name);
+  const { client, current } = target;
+  const clientRefusal = refuseByClient(client, restore);
+  if (clientRefusal !== undefined) return clientRefusal;
+  const source = readFileByBlob(draft, blobId);
+  if (source?.clientId !== clientId) return refuse("file-not-found", "this version is not kept any more");
+  if (source.name === name) return { type: "edited", record: source };
+  const sourceName = originalName(source.name) ?? source.name;
+  if (sourceName !== name && (restore.within === undefined || !sourceName.startsWith(restore.within)))
+    return refuse("precondition-failed", "this version was moved meanwhile");
+  if (staysInHistory(source, rulesOfClient(draft, client, sourceName), restore))
+    return refuse("precondition-failed", "this has become a version of S3 meanwhile");
+  if (restore.seen !== undefined && current !== undefined && originOf(current).version > restore.seen)
+    return refuse("precondition-failed", "the file was changed meanwhile");
+  return (
+    refuseLossyRevert(target) ??
+    refuseMove(target, source, { isCopied: false, pendingTotals: draft.totalsDelta.clients.get(clientId) }) ??
+    relocate(draft, target, source, restore)
+  );
+}
+
+interface Relocation extends FileMetadata<ReplicaCount> {
+  readonly ranking: readonly NodeId[];
+  readonly defaultReplicas?: ReplicaCount | undefined;
+}
+
+/**
+ * A version that stays in the history of its name is deleted there, and the new name gets the copy that the command brings.
+ * Without a copy of the file's present bytes nothing changes, and the proposer has to make one.
+ */
+function move(draft: Draft, target: WriteTarget, source: FileRecord, edit: Edit): Outcome {
+  const isCopied = staysInHistory(source, rulesOfClient(draft, target.client, source.name), edit);
+  const refusal = refuseMove(target, source, { isCopied, pendingTotals: draft.totalsDelta.clients.get(edit.clientId) });
+  if (refusal !== undefined) return refusal;
+  if (!isCopied) return relocate(draft, target, source, edit);
+  const { copy, defaultReplicas = source.replicas } = edit;
+  if (copy === undefined) return { type: "bytes-needed" };
+  const deposit: DepositWithBytes = { ...edit, ...copy, type: "deposit", name: target.name, defaultReplicas };
+  if (!hasSameBytes(source, deposit)) return { type: "bytes-needed" };
+  const metadata = metadataAfterMove(draft, target, source, edit);
+  const holders = placeCopies(deposit, metadata.replicas, draft.cluster.members);
+  if ("type" in holders) return holders;
+  const content = { ...metadata, blob: blobInfoOf(deposit), holders, createdAt: source.createdAt };
+  const record = makeCurrent(draft, target, content, { source, requested: edit.attributes });
+  discardCopies(draft, deposit, holders);
+  return { type: "edited", record };
+}
+
+/** `isCopied`: the source stays, so the bytes count twice. `pendingTotals`: as for `refuseOverQuota`. */
+export function refuseMove(
+  target: WriteTarget,
+  source: FileRecord,
+  { isCopied, pendingTotals }: { readonly isCopied: boolean; readonly pendingTotals?: ClientTotals | undefined },
+): Outcome | undefined {
+  if (target.current !== undefined && countPresent(source.holders) === 0)
+    return refuse("precondition-failed", "no node has the bytes of this file any more, so it replaces no other");
+  const incoming = { sizeBytes: source.blob.sizeBytes, source: isCopied ? undefined : source };
+  return refuseDestruction(source, target.time) ?? refuseOverQuota(target, incoming, pendingTotals);
+}
+
+function relocate(draft: Draft, target: WriteTarget, source: FileRecord, change: Relocation): Outcome {
+  const metadata = metadataAfterMove(draft, target, source, change);
+  const holders = recountHolders(source, metadata.replicas, change.ranking, draft.cluster);
+  const content = { ...metadata, blob: source.blob, holders, createdAt: source.createdAt };
+  const migrated = migrateVersion(draft, source);
+  return {
+    type: "edited",
+    record: makeCurrent(draft, target, content, { source: migrated, requested: change.attributes }),
+  };
+}
+
+function metadataAfterMove(draft: Draft, target: WriteTarget, source: FileRecord, change: Relocation): StoredMetadata {
+  const isPublic = staysPublic(draft, source, target.name);
+  // Only an unlocked version gets here, so a retention that it has is over.
+  const attributes = withAttributes(source.attributes, { isPublic, retention: undefined });
+  return mergeMetadata(
+    { ...countAfterMove(draft, target, source, change), contentType: source.contentType, attributes },
+    change,
+  );
+}
+
+function countAfterMove(draft: Draft, target: WriteTarget, source: FileRecord, { defaultReplicas }: Relocation) {
+  const from = rulesOfClient(draft, target.client, originalName(source.name) ?? source.name);
+  if (keepsCountOnMove(source, from, target.rules)) return pickReplicaCount(source);
+  return initialReplicaCount(target, undefined, defaultReplicas ?? source.replicas, draft.cluster.members);
+}
+
+/** Where an edit may replace no other file. */
+export function refuseByNewName(
+  view: CatalogView,
+  { clientId, name, newName = name, noOverwrite }: Pick<Edit, "clientId" | "name" | "newName" | "noOverwrite">,
+): Outcome | undefined {
+  const mayConflict = noOverwrite === true && newName !== name;
+  if (!mayConflict || readFile(view, clientId, newName) === undefined) return undefined;
+  return refuse("precondition-failed", `a file of the new name is there already: ${newName}`);
+}

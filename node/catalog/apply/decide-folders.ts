@@ -1,0 +1,162 @@
+/** The commands that change the settings of folders, from level 4 on. */
+import type { ClientId, LogIndex } from "../../base/ids.ts";
+import { applyPatch, bucketOf, type Folder } from "../folders/folder.ts";
+import { withHistorySince } from "../folders/history-completeness.ts";
+import { exposes } from "../folders/public-access.ts";
+import { foldersIn, readFolder, rulesIn } from "../folders/read-folders.ts";
+import { cancelBucketDeletion, putFolders } from "../folders/write-folders.ts";
+import type { FileName } from "../model/names.ts";
+import { refuse } from "../model/preconditions.ts";
+import type { Command, CommandOf, Outcome } from "../model/types.ts";
+import { refuseByCount } from "../placement/replica-count.ts";
+import type { Draft } from "../tables/draft.ts";
+import { type PublicationChange, type PublicationSettings, readPublicNameOwner } from "../tables/publications.ts";
+import { readClient, readFile, readMembers } from "../tables/read-rows.ts";
+import { type Rules, type RulesChange, rulesDigest, withVersionsKept } from "../tables/rules.ts";
+import { refuseByClient } from "./decide-client.ts";
+import { refuseDestruction } from "./destruction-guards.ts";
+import { migrateBucket } from "./migrate.ts";
+
+export type FolderCommand = Extract<
+  Command,
+  {
+    readonly type:
+      | "set-rules"
+      | "set-publication"
+      | "set-bucket"
+      | "set-bucket-rules"
+      | "create-bucket"
+      | "delete-bucket";
+  }
+>;
+
+/** The rows to write, or why none is. */
+type Decision = readonly Folder[] | Outcome;
+
+export function decideFolders(draft: Draft, index: LogIndex, command: FolderCommand): Outcome {
+  const { clientId, folder } = command;
+  const decision = refuseByClient(readClient(draft, clientId), command) ?? decisionOf(draft, index, command);
+  if ("type" in decision) return decision;
+  const rows = withHistory(draft, command, decision);
+  migrateBucket(draft, index, clientId, bucketOf(folder));
+  putFolders(draft, index, clientId, rows);
+  if (command.type !== "delete-bucket") cancelBucketDeletion(draft, index, clientId, folder);
+  // The empty file that earlier releases made for a bucket goes with it.
+  const marker = command.type === "delete-bucket" && command.emptyAt !== undefined && markerFile(draft, command);
+  if (marker) draft.changeFile(marker, undefined);
+  return { type: "done" };
+}
+
+function withHistory(draft: Draft, command: FolderCommand, rows: readonly Folder[]): readonly Folder[] {
+  if (command.type === "set-publication" || command.at === undefined) return rows;
+  const buckets = [...new Set(["", bucketOf(command.folder)])];
+  const before = buckets.flatMap((bucket) => foldersIn(draft, command.clientId, bucket));
+  return withHistorySince(before, rows, command.at);
+}
+
+function decisionOf(draft: Draft, index: LogIndex, command: FolderCommand): Decision {
+  const before = readFolder(draft, command.clientId, command.folder) ?? { prefix: command.folder };
+  switch (command.type) {
+    case "set-rules":
+      return setRules(draft, before, command);
+    case "set-bucket-rules":
+      return setBucketRules(draft, command);
+    case "set-publication": {
+      const { type: _, clientId, folder: __, provenBy: ___, storesResponse: ____, blocks: _____, ...change } = command;
+      return change.name === null ? unpublish(draft, clientId, before) : publish(draft, index, before, change);
+    }
+    case "set-bucket": {
+      const { createdAt = command.at } = before;
+      return [{ ...before, createdAt, settings: applyPatch(before.settings, command.change) }];
+    }
+    case "create-bucket":
+      return createBucket(draft, index, command);
+    case "delete-bucket":
+      return deleteBucket(draft, index, before, command);
+  }
+}
+
+function setRules(draft: Draft, before: Folder, command: CommandOf<"set-rules">): Decision {
+  const { type: _, clientId: __, folder: ___, provenBy: ____, storesResponse: _____, at: ______, ...change } = command;
+  const members = readMembers(draft);
+  const rules = applyPatch<Rules>(before.rules, change);
+  return (
+    refuseByCount(change.replicas ?? undefined, members) ??
+    refuseByCount(change.later?.replicas, members) ??
+    refuseByVersioning(rules, change) ?? [{ ...before, rules: rules && withVersionsKept(rules) }]
+  );
+}
+
+/** Object lock needs versioning to be enabled, and to stay so. `after`: the folder's rules with the change. */
+export function refuseByVersioning(after: Rules | undefined, change: RulesChange): Outcome | undefined {
+  if (after?.hasLocks !== true || after.s3Versions === "enabled") return undefined;
+  if (change.hasLocks === undefined && change.s3Versions === undefined) return undefined;
+  return refuse("precondition-failed", "object lock needs versioning to be enabled, and to stay so");
+}
+
+/** A lifecycle configuration is the rules of several folders, which change together. */
+function setBucketRules(draft: Draft, { clientId, folder, seen, rules }: CommandOf<"set-bucket-rules">): Decision {
+  const before = foldersIn(draft, clientId, folder);
+  if (rulesDigest(rulesIn(before)) !== seen)
+    return refuse("precondition-failed", "the rules were changed meanwhile: read them again");
+  const after = new Map<string, Folder>(before.map((row) => [row.prefix, { ...row, rules: undefined }]));
+  for (const { folder: prefix, ...folderFields } of rules) {
+    if (bucketOf(prefix) !== folder) return refuse("forbidden", `${prefix} is not in the bucket ${folder}`);
+    after.set(prefix, { ...after.get(prefix), prefix, rules: folderFields });
+  }
+  return [...after.values()];
+}
+
+/** The first client that asks for a public name has it. */
+function publish(draft: Draft, index: LogIndex, before: Folder, change: PublicationChange): Decision {
+  const { name } = change;
+  if (typeof name === "string" && name !== before.publication?.name && readPublicNameOwner(draft, name) !== undefined)
+    return refuse("precondition-failed", `the public name ${name} is taken`);
+  const { name: publicName, ...access }: Partial<PublicationSettings> =
+    applyPatch<PublicationSettings>(before.publication, change) ?? {};
+  // Where nothing is public any more, the name is free again.
+  const publication =
+    publicName === undefined || Object.keys(access).length === 0 ? undefined : { name: publicName, ...access };
+  if (publication?.readsMarked !== true) return [{ ...before, publication, aclEpoch: undefined }];
+  return [{ ...before, publication, aclEpoch: before.publication?.readsMarked === true ? before.aclEpoch : index }];
+}
+
+/** Afterwards nothing in the folder is public, so this ends the publications below it too. */
+function unpublish(draft: Draft, clientId: ClientId, { prefix }: Folder): Decision {
+  const published = foldersIn(draft, clientId, bucketOf(prefix)).filter(({ publication }) => publication !== undefined);
+  const above = published.find((row) => !row.prefix.startsWith(prefix) && exposes(row, prefix));
+  if (above !== undefined)
+    return refuse("forbidden", `${prefix} is public because ${above.prefix} is: unpublish that, or move the files out`);
+  return published
+    .filter((row) => row.prefix.startsWith(prefix))
+    .map((row) => ({ ...row, publication: undefined, aclEpoch: undefined }));
+}
+
+/** A bucket that has settings already stays as it is. */
+function createBucket(draft: Draft, index: LogIndex, command: CommandOf<"create-bucket">): Decision {
+  const { clientId, folder: prefix, at, settings, hasLocks, listedAs } = command;
+  if (foldersIn(draft, clientId, prefix).length > 0) return [];
+  const rules = hasLocks && withVersionsKept({ s3Versions: "enabled", hasLocks });
+  const bucket: Folder = { prefix, createdAt: at, settings, rules };
+  return listedAs === undefined ? [bucket] : publish(draft, index, bucket, { name: listedAs, isListedByAcl: true });
+}
+
+/**
+ * `decide` cannot scan a bucket, so the proposer does. Without `emptyAt` the command only marks the bucket, and every arrival
+ * or change of a setting removes the mark. If the mark from before the scan is still there, the bucket is still empty.
+ */
+function deleteBucket(draft: Draft, index: LogIndex, bucket: Folder, command: CommandOf<"delete-bucket">): Decision {
+  const { clientId, folder, emptyAt } = command;
+  if (emptyAt === undefined) return [{ ...bucket, unchangedSince: bucket.unchangedSince ?? index }];
+  const rows = foldersIn(draft, clientId, folder);
+  const marker = markerFile(draft, command);
+  if (rows.length === 0 && marker === undefined) return [];
+  if ((bucket.unchangedSince ?? Number.POSITIVE_INFINITY) > emptyAt)
+    return refuse("precondition-failed", "the bucket is not empty: something has arrived in it meanwhile");
+  return (marker && refuseDestruction(marker, command)) ?? rows.map(({ prefix }) => ({ prefix }));
+}
+
+function markerFile(draft: Draft, { clientId, folder }: CommandOf<"delete-bucket">) {
+  const file = folder === "" ? undefined : readFile(draft, clientId, folder as FileName);
+  return file?.blob.sizeBytes === 0 ? file : undefined;
+}

@@ -1,0 +1,129 @@
+import type { NodeId } from "../../base/ids.ts";
+import { staged } from "../../base/ids.ts";
+import { isVoter } from "../../raft/configuration.ts";
+import { hasFeature } from "../model/level.ts";
+import { refuse } from "../model/preconditions.ts";
+import type { Command, DecisionContext, MemberRecord, Outcome } from "../model/types.ts";
+import { isStaying, memberInEpoch, nodesInTransition, stayingMembers, storingMembers } from "../placement/members.ts";
+import type { Draft } from "../tables/draft.ts";
+import { readCluster, readMembers, readTask } from "../tables/read-rows.ts";
+
+/** Adds a node, which first catches up, whatever its role. A former incarnation of the id must be removed before. */
+export function decideAddMember(
+  draft: Draft,
+  { index, configuration }: DecisionContext,
+  { member: facts }: Extract<Command, { type: "add-member" }>,
+): Outcome {
+  const { members, level } = readCluster(draft);
+  const known = members.find(({ id }) => id === facts.id);
+  if (known !== undefined && isStaying(known))
+    return refuse("already-a-member", alreadyMemberMessage(known, facts.incarnation));
+  // A removal may wait for the very room that this node brings.
+  const isBlocking = (node: NodeId) =>
+    !hasFeature(level, "addDuringRemoval") || node === facts.id || isStayingNode(members, node);
+  const busy = refuseWhileBusy(members, nodesInTransition(members, configuration).filter(isBlocking));
+  if (busy !== undefined) return busy;
+  const added: MemberRecord = { ...facts, state: "member", away: false, life: index, collectionFence: staged(0) };
+  draft.putMembers([...members, added].sort((a, b) => (a.id < b.id ? -1 : 1)));
+  return { type: "done" };
+}
+
+function alreadyMemberMessage({ id, incarnation }: MemberRecord, other: MemberRecord["incarnation"]): string {
+  if (incarnation === other) return `node ${id} is a member already: there is nothing to do`;
+  return `node ${id} is a member with another data directory: remove it first, then add it again`;
+}
+
+/** Removes a node for an operator. If it is still being added, that ends here. */
+export function decideRemoveMember(
+  draft: Draft,
+  { configuration }: DecisionContext,
+  { node, acceptLoss }: Extract<Command, { type: "remove-member" }>,
+): Outcome {
+  const { members, level } = readCluster(draft);
+  const member = members.find(({ id }) => id === node);
+  if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the group`);
+  const state = acceptLoss || member.state === "lost" ? "lost" : "leaving";
+  if (member.state === state) return { type: "done" };
+  const isLastVoter = !stayingMembers(members).some(({ id, role }) => role === "voter" && id !== node);
+  if (isLastVoter) return refuse("last-voter", `node ${node} is the last voter: add another one first`);
+  if (!hasOtherStoringMember(members, node)) return refuseLastStoring(node);
+  const unsettled = nodesInTransition(members, configuration);
+  // One that never comes to take part must not stand in the way of the next.
+  const isAbandonedJoin = hasFeature(level, "addDuringRemoval") && isStaying(member) && unsettled.includes(node);
+  const busy = refuseWhileBusy(members, isAbandonedJoin ? [] : unsettled.filter((other) => other !== node));
+  if (busy !== undefined) return busy;
+  draft.changeMember(members, member, { state });
+  return { type: "done" };
+}
+
+/** Starts or cancels the emptying of a node. Consensus does not change, so other changes may be under way. */
+export function decideDrainMember(
+  draft: Draft,
+  { node, life, cancel }: Extract<Command, { type: "drain-member" }>,
+): Outcome {
+  const members = readMembers(draft);
+  const member = memberInEpoch(members, node, life);
+  if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the group`);
+  if (!isStaying(member)) return refuse("node-busy", `node ${node} is being removed`);
+  if (!cancel && !hasOtherStoringMember(members, node)) return refuseLastStoring(node);
+  draft.changeMember(members, member, { state: cancel ? "member" : "draining" });
+  return { type: "done" };
+}
+
+/** Notes whether a node is away; ignored for a membership that has ended. */
+export function decideNoteAway(draft: Draft, { node, life, away }: Extract<Command, { type: "note-away" }>): Outcome {
+  const members = readMembers(draft);
+  const member = memberInEpoch(members, node, life);
+  if (member !== undefined) draft.changeMember(members, member, { away });
+  return { type: "done" };
+}
+
+/** Whether another member may take replicas, because every file needs one. */
+function hasOtherStoringMember(members: readonly MemberRecord[], node: NodeId): boolean {
+  return storingMembers(members).some(({ id }) => id !== node);
+}
+
+function refuseLastStoring(node: NodeId): Outcome {
+  return refuse("node-busy", `no other node than ${node} takes replicas: add one, or cancel the drain of one, first`);
+}
+
+/** Refuses while these nodes are being added or removed. */
+function refuseWhileBusy(members: readonly MemberRecord[], others: readonly NodeId[]): Outcome | undefined {
+  if (others.length === 0) return undefined;
+  const reasons = others.map((node) => `node ${node} is being ${isStayingNode(members, node) ? "added" : "removed"}`);
+  return refuse("node-busy", `${reasons.join(", ")}: wait until GET /v1/cluster shows that it has ended`);
+}
+
+function isStayingNode(members: readonly MemberRecord[], node: NodeId): boolean {
+  return stayingMembers(members).some(({ id }) => id === node);
+}
+
+/** Removes pending deletions of a leaving node that will not report them any more. */
+export function decideForgetReplicas(
+  draft: Draft,
+  { node, life, blobIds }: Extract<Command, { type: "forget-replicas" }>,
+): Outcome {
+  const member = memberInEpoch(readMembers(draft), node, life);
+  if (member === undefined || isStaying(member)) return { type: "done" };
+  for (const blobId of blobIds) {
+    const task = readTask(draft, node, blobId);
+    if (task?.state === "doomed") draft.removeTask(task);
+  }
+  return { type: "done" };
+}
+
+/** Ends a removal, once consensus does not count the node any more. */
+export function decideForgetMember(
+  draft: Draft,
+  { configuration }: DecisionContext,
+  { node, life }: Extract<Command, { type: "forget-member" }>,
+): Outcome {
+  const members = readMembers(draft);
+  const member = memberInEpoch(members, node, life);
+  if (member === undefined) return { type: "done" };
+  if (isStaying(member) || isVoter(configuration, node))
+    return refuse("node-busy", `node ${node} still votes, or is not to be removed`);
+  draft.putMembers(members.filter(({ id }) => id !== node));
+  draft.putLastReport(node, undefined);
+  return { type: "done" };
+}

@@ -1,0 +1,40 @@
+import { hasFeature } from "../model/level.ts";
+import type { Command, FileRecord, Outcome, Reassignment } from "../model/types.ts";
+import { moveHolder, reconcileHolders } from "../placement/holders.ts";
+import type { Draft } from "../tables/draft.ts";
+import { readCluster, readFile, readMembers } from "../tables/read-rows.ts";
+
+/** Gives files other holders, one by one. Their versions do not change, because clients see the same files. */
+export function decideReassign(draft: Draft, { files }: Extract<Command, { type: "reassign-replicas" }>): Outcome {
+  const cluster = readCluster(draft);
+  for (const file of files) {
+    const record = recordOf(draft, file);
+    if (record === undefined) continue;
+    const holders = reconcileHolders(record, file.ranking, cluster);
+    // Without any row, a node that still has the bytes would remove them as an orphaned blob.
+    if (holders.length === 0 && hasFeature(cluster.level, "keepLastHolder")) continue;
+    draft.changeFile(record, { ...record, holders });
+  }
+  return { type: "done" };
+}
+
+/** Moves replicas between nodes, file by file. */
+export function decideMoveReplicas(draft: Draft, { files }: Extract<Command, { type: "move-replicas" }>): Outcome {
+  const members = readMembers(draft);
+  for (const file of files) {
+    const record = recordOf(draft, file);
+    if (record === undefined) continue;
+    const holders = moveHolder(record, file, members);
+    if (holders !== undefined) draft.changeFile(record, { ...record, holders });
+  }
+  return { type: "done" };
+}
+
+/** The file with these bytes; undefined if it was replaced or removed meanwhile. */
+function recordOf(
+  draft: Draft,
+  { clientId, name, blobId }: Pick<Reassignment, "clientId" | "name" | "blobId">,
+): FileRecord | undefined {
+  const record = readFile(draft, clientId, name);
+  return record?.blob.blobId === blobId ? record : undefined;
+}

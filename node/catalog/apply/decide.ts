@@ -1,0 +1,140 @@
+import type { LogIndex } from "../../base/ids.ts";
+import { encodeFields } from "../codec/fields.ts";
+import { hasFolderAndVersionRows, requireKnownLevel } from "../model/level.ts";
+import { refuseOutdatedCommand } from "../model/preconditions.ts";
+import type { Command, DecisionContext, Outcome } from "../model/types.ts";
+import { memberInEpoch } from "../placement/members.ts";
+import type { Draft } from "../tables/draft.ts";
+import { migrationKey } from "../tables/keys.ts";
+import { readLevel, readMembers } from "../tables/read-rows.ts";
+import { decideAddKey, decideNoteUses, decideRemoveKey, resolveActor } from "./decide-access-keys.ts";
+import {
+  decideEditClient,
+  decideRegisterClient,
+  decideRemoveClient,
+  decideRotateSecret,
+  decideSealSecret,
+} from "./decide-client.ts";
+import { decideDeposit } from "./decide-deposit.ts";
+import { decideEdit, decideRestore } from "./decide-edit.ts";
+import { decideFolders } from "./decide-folders.ts";
+import {
+  decideAddMember,
+  decideDrainMember,
+  decideForgetMember,
+  decideForgetReplicas,
+  decideNoteAway,
+  decideRemoveMember,
+} from "./decide-members.ts";
+import { decideMoveReplicas, decideReassign } from "./decide-reassign.ts";
+import { decideRemove, decideRemoveEntry } from "./decide-remove.ts";
+import { decideReports } from "./decide-reports.ts";
+import { decideLegacy } from "./legacy/decide-legacy.ts";
+import { decideFinishMigration, decideMigrate } from "./migrate.ts";
+
+/** Every command but batches, of which each is decided by itself (`decide-encoded.ts`). */
+export type SingleCommand = Exclude<Command, { readonly type: "batch" }>;
+
+/**
+ * Decides a command at its place in the log, with the same result on every node: it depends only on the catalog before
+ * it, the command, the configuration applied before it, and `index`, which becomes the version of a changed file. A
+ * refused command writes nothing.
+ */
+export function decide(draft: Draft, context: DecisionContext & { readonly command: SingleCommand }): Outcome {
+  const { index } = context;
+  const { command, actor } = resolveActor(draft, context.command);
+  const legacyOutcome = hasFolderAndVersionRows(draft.cluster.level) ? undefined : decideLegacy(draft, index, command);
+  if (legacyOutcome !== undefined) return legacyOutcome;
+  switch (command.type) {
+    case "register-client":
+      return decideRegisterClient(draft, command);
+    case "rotate-secret":
+      return decideRotateSecret(draft, command);
+    case "seal-secret":
+      return decideSealSecret(draft, command);
+    case "edit-client":
+      return decideEditClient(draft, command);
+    case "add-key":
+      return decideAddKey(draft, command);
+    case "remove-key":
+      return decideRemoveKey(draft, command);
+    case "remove-client":
+      return decideRemoveClient(draft, command);
+    case "note-uses":
+      return decideNoteUses(draft, command);
+    case "set-rules":
+    case "set-publication":
+    case "set-bucket":
+    case "set-bucket-rules":
+    case "create-bucket":
+    case "delete-bucket":
+      return decideFolders(draft, index, command);
+    case "replace-rules":
+      return refuseOutdatedCommand();
+    case "deposit":
+      return decideDeposit(draft, { index, actor }, command);
+    case "edit":
+      return decideEdit(draft, { index, actor }, command);
+    case "restore":
+      return decideRestore(draft, { index, actor }, command);
+    case "remove":
+      return decideRemove(draft, { index, actor }, command);
+    case "remove-entry":
+      return decideRemoveEntry(draft, { index, actor }, command);
+    case "migrate":
+      return decideMigrate(draft, index, command);
+    case "finish-migration":
+      return decideFinishMigration(draft);
+    case "report-replicas":
+      return decideReports(draft, command);
+    case "collection-fence":
+      return decideCollectionFence(draft, command);
+    case "add-member":
+      return decideAddMember(draft, context, command);
+    case "remove-member":
+      return decideRemoveMember(draft, context, command);
+    case "drain-member":
+      return decideDrainMember(draft, command);
+    case "note-away":
+      return decideNoteAway(draft, command);
+    case "move-replicas":
+      return decideMoveReplicas(draft, command);
+    case "raise-level":
+      return decideRaiseLevel(draft, index, command);
+    case "reassign-replicas":
+      return decideReassign(draft, command);
+    case "forget-replicas":
+      return decideForgetReplicas(draft, command);
+    case "forget-member":
+      return decideForgetMember(draft, context, command);
+  }
+}
+
+/** Sets a collection fence: later commands cannot name copies on `node` up to `upTo`, so it may delete the orphaned ones. */
+export function decideCollectionFence(
+  draft: Draft,
+  { node, life, upTo }: Extract<Command, { type: "collection-fence" }>,
+): Outcome {
+  const members = readMembers(draft);
+  const member = memberInEpoch(members, node, life);
+  if (member !== undefined && member.collectionFence < upTo)
+    draft.changeMember(members, member, { collectionFence: upTo });
+  return { type: "done" };
+}
+
+/**
+ * Raises the level of the group, whose rules hold for all later entries.
+ * @throws {DepositoError} `data-directory-foreign`: this node is too old for its group, and must end before it decides any of them.
+ */
+export function decideRaiseLevel(
+  draft: Draft,
+  index: LogIndex,
+  { level }: Extract<Command, { type: "raise-level" }>,
+): Outcome {
+  const before = readLevel(draft);
+  if (requireKnownLevel(level) <= before) return { type: "done" };
+  draft.putLevel(level);
+  if (hasFolderAndVersionRows(level) && !hasFolderAndVersionRows(before))
+    draft.write(migrationKey, encodeFields([index]));
+  return { type: "done" };
+}

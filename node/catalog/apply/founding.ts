@@ -1,0 +1,80 @@
+import { type LogIndex, logIndex, staged, term } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { Configuration } from "../../raft/types.ts";
+import { firstLevel } from "../model/level.ts";
+import type { CatalogView, Founding, MemberRecord, Write } from "../model/types.ts";
+import { DigestAccumulator } from "../tables/digest.ts";
+import { levelKey, membersKey } from "../tables/keys.ts";
+import { encodeMembers } from "../tables/member-codec.ts";
+import { type CatalogMeta, currentFormat, metaWrite, readMeta } from "../tables/meta.ts";
+import { readMembers } from "../tables/read-rows.ts";
+import { encodeLevel } from "../tables/row-codec.ts";
+import { noTotals } from "../tables/totals.ts";
+
+/**
+ * The first catalog of a group, the same on every seed: its members, as if a snapshot at index 1 of term 1. Members with
+ * the role `storage` are learners.
+ */
+export function foundingWrites(founding: Founding): { readonly writes: readonly Write[]; readonly meta: CatalogMeta } {
+  const members = founders(founding, logIndex(1));
+  const { level } = founding;
+  const rows = [
+    { key: membersKey, value: encodeMembers(members) },
+    ...(level === firstLevel ? [] : [{ key: levelKey, value: encodeLevel(level) }]),
+  ];
+  const digest = new DigestAccumulator();
+  for (const { key, value } of rows) digest.add(key, value);
+  const meta: CatalogMeta = {
+    clusterId: founding.clusterId,
+    clusterName: founding.clusterName,
+    applied: { index: logIndex(1), term: term(1) },
+    configuration: configurationOf(members),
+    digest: digest.value,
+    totals: noTotals,
+    format: currentFormat,
+  };
+  return { writes: [...rows, metaWrite(meta)], meta };
+}
+
+/**
+ * The writes that make the catalog of a backup the first one of a new group. Its index continues, and so do the
+ * versions; the memberships are new. Nodes that the new group does not have are given up, so that others take their
+ * replicas.
+ */
+export function restoredWrites(backup: CatalogView, founding: Founding): readonly Write[] {
+  const before = readMeta(backup);
+  const previous = readMembers(backup);
+  const current = founders(founding, before.applied.index);
+  const lost = previous
+    .filter(({ id }) => !current.some((member) => member.id === id))
+    .map((member): MemberRecord => ({ ...member, state: "lost" }));
+  const value = encodeMembers(sorted([...current, ...lost]));
+  const digest = new DigestAccumulator(before.digest);
+  digest.remove(membersKey, encodeMembers(previous));
+  digest.add(membersKey, value);
+  const { clusterId, clusterName } = founding;
+  const configuration = configurationOf(current);
+  return [
+    { key: membersKey, value },
+    metaWrite({ ...before, clusterId, clusterName, configuration, digest: digest.value }),
+  ];
+}
+
+function founders(founding: Founding, life: LogIndex): readonly MemberRecord[] {
+  const members = founding.members.map(
+    (info): MemberRecord => ({ ...info, state: "member", away: false, life, collectionFence: staged(0) }),
+  );
+  invariant(new Set(members.map(({ id }) => id)).size === members.length, () => "two founding members with one id");
+  return sorted(members);
+}
+
+function sorted(members: readonly MemberRecord[]): readonly MemberRecord[] {
+  return [...members].sort((a, b) => (a.id < b.id ? -1 : 1));
+}
+
+function configurationOf(members: readonly MemberRecord[]): Configuration {
+  const idsOf = (role: MemberRecord["role"]) => members.filter((member) => member.role === role).map(({ id }) => id);
+  const voters = idsOf("voter");
+  invariant(voters.length > 0, () => `no voter among ${members.length} founding members`);
+  return { voters, outgoing: [], learners: idsOf("storage"), learnersNext: [] };
+}

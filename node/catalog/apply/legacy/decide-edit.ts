@@ -1,0 +1,127 @@
+import { type LogIndex, version } from "../../../base/ids.ts";
+import { dueRuleAction } from "../../folders/rule-actions.ts";
+import { withAttributes } from "../../model/attributes.ts";
+import { mergeMetadata, type StoredMetadata } from "../../model/file-metadata.ts";
+import { expiryTime, refuseByLock, refuseShorterLock } from "../../model/locks.ts";
+import { noncurrentName, originalName } from "../../model/names.ts";
+import { refuse, refuseByRecord, refuseMissingFile } from "../../model/preconditions.ts";
+import { updateRecord } from "../../model/record-updates.ts";
+import type { CatalogView, ClientRecord, Command, FileRecord, Outcome } from "../../model/types.ts";
+import { countPresent } from "../../placement/holders.ts";
+import { storingMembers } from "../../placement/members.ts";
+import { recountHolders, refuseByCount } from "../../placement/replica-count.ts";
+import type { Draft } from "../../tables/draft.ts";
+import { readClient, readCluster, readFile, readMembers } from "../../tables/read-rows.ts";
+import { readRules, rulesFor } from "../../tables/rules.ts";
+import { refuseByClient } from "../decide-client.ts";
+import { refuseByNewName } from "../decide-edit.ts";
+import { refuseOverLegacyQuota } from "./decide-deposit.ts";
+import { displaceNull, retireFile, s3VersionFields } from "./noncurrent-versions.ts";
+
+type Edit = Extract<Command, { type: "edit" }>;
+
+/**
+ * Changes a file's count, type, attributes or name. A missing file and an impossible count are refused before the preconditions
+ * (RFC 9110 §13.2.1); an edit that changes nothing leaves the version as it is.
+ */
+export function decideLegacyEdit(draft: Draft, index: LogIndex, edit: Edit): Outcome {
+  const client = readClient(draft, edit.clientId);
+  const clientRefusal = refuseByClient(client, edit);
+  if (clientRefusal !== undefined) return clientRefusal;
+  const existing = readFile(draft, edit.clientId, edit.name);
+  if (existing === undefined) return refuseMissingFile();
+  const cluster = readCluster(draft);
+  const refusal =
+    refuseByCount(edit.replicas, cluster.members) ??
+    refuseByRecord(edit.preconditions, existing, cluster.level) ??
+    refuseByNewName(draft, edit) ??
+    refuseShorterLock(existing, edit.attributes, edit);
+  if (refusal !== undefined) return refusal;
+  if (edit.countsAs !== undefined) return setEndReason(draft, existing, edit.countsAs);
+  if (edit.isByRule === true && !isStillDue(draft, client, existing, edit)) return { type: "edited", record: existing };
+  const { newName = existing.name } = edit;
+  const overwritten = newName === existing.name ? undefined : readFile(draft, edit.clientId, newName);
+  if (overwritten !== undefined && countPresent(existing.holders) === 0)
+    return refuse("precondition-failed", "no node has the bytes of this file any more, so it replaces no other");
+  if (edit.replaces !== undefined && edit.replaces !== overwritten?.blob.blobId)
+    return refuse("precondition-failed", "another version stands there now");
+  if (edit.seen !== undefined && hasUnseen(draft, { clientId: edit.clientId, name: newName }, edit.seen, index))
+    return refuse("precondition-failed", "another version has followed meanwhile");
+  const isMoving = newName !== existing.name && newName !== originalName(existing.name);
+  const ending = [isMoving ? existing : undefined, edit.replaces && overwritten];
+  for (const file of ending) {
+    const locked = file && refuseByLock(file, edit);
+    if (locked !== undefined) return locked;
+  }
+  // What takes the place of a version that goes for good makes no more of them.
+  if (existing.ended !== undefined && newName !== existing.name && edit.replaces === undefined) {
+    const pendingTotals = draft.totalsDelta.clients.get(edit.clientId);
+    const overQuota = refuseOverLegacyQuota(client, existing.blob, overwritten, pendingTotals);
+    if (overQuota !== undefined) return overQuota;
+  }
+  const updated = updateRecord(existing, metadataAfter(existing, edit, overwritten), {
+    index,
+    at: Math.max(edit.at, overwritten?.updatedAt ?? 0),
+    level: cluster.level,
+    isNewVersion: edit.isNewVersion ?? false,
+    name: newName,
+  });
+  if (updated === existing) return { type: "edited", record: existing };
+  const holders = recountHolders(existing, updated.replicas, edit.ranking, cluster);
+  const record = { ...withS3Version(draft, existing, updated), holders };
+  if (edit.replaces !== undefined) draft.changeFile(overwritten, undefined);
+  else if (overwritten !== undefined) retireFile(draft, overwritten, "replaced", edit);
+  draft.changeFile(existing, record);
+  if (newName !== existing.name) displaceNull(draft, record);
+  return { type: "edited", record };
+}
+
+/** Who asks looks again when there were more entries of the log since. */
+const maxUnseenEntries = 1024;
+
+/** Whether the name had a file after the entry `seen` that is a former version by now: those names tell which entry brought them. */
+function hasUnseen(
+  view: CatalogView,
+  file: Pick<FileRecord, "clientId" | "name">,
+  seen: LogIndex,
+  now: LogIndex,
+): boolean {
+  if (now - seen > maxUnseenEntries) return true;
+  for (let entry = seen + 1; entry < now; entry++)
+    if (readFile(view, file.clientId, noncurrentName(file.name, version(entry))) !== undefined) return true;
+  return false;
+}
+
+/** What has a name among versions keeps it, unless the file moves away from them. */
+function withS3Version(draft: Draft, { name, ended }: FileRecord, updated: FileRecord): FileRecord {
+  const { s3Version, ...record } = updated;
+  const isVersion = s3Version === "own" || s3Version === "null";
+  if (record.name === name || (ended !== undefined && isVersion)) return updated;
+  return { ...record, ...s3VersionFields(draft, record) };
+}
+
+function setEndReason(draft: Draft, existing: FileRecord, how: "replaced"): Outcome {
+  if (existing.ended === undefined) return refuse("precondition-failed", "this version is the file again");
+  const record: FileRecord = { ...existing, ended: { ...existing.ended, how } };
+  draft.changeFile(existing, record);
+  return { type: "edited", record };
+}
+
+/** The rule may have been changed since it was looked at, or another count have been asked for. */
+function isStillDue(draft: Draft, client: ClientRecord | undefined, existing: FileRecord, edit: Edit): boolean {
+  const maxReplicas = storingMembers(readMembers(draft)).length;
+  const work = dueRuleAction(rulesFor(readRules(draft, client), existing.name), existing, {
+    nowMs: expiryTime(edit),
+    maxReplicas,
+  });
+  return work?.type === "recount" && work.replicas === edit.replicas;
+}
+
+/** A count that a rule gives is the usual one. A former version that comes back is public only if the file is that it replaces. */
+function metadataAfter(existing: FileRecord, edit: Edit, overwritten: FileRecord | undefined): StoredMetadata {
+  const metadata = mergeMetadata(existing, edit);
+  if (edit.isByRule === true) return { ...metadata, hasDefaultCount: true };
+  if (existing.ended === undefined) return metadata;
+  const { isPublic = false } = overwritten?.attributes ?? {};
+  return { ...metadata, attributes: withAttributes(metadata.attributes, { isPublic }) };
+}

@@ -1,0 +1,22 @@
+import { refuse } from "../../model/preconditions.ts";
+import type { Command, Outcome } from "../../model/types.ts";
+import type { Draft } from "../../tables/draft.ts";
+import { patchPublications, readPublications, readPublicNameOwner } from "../../tables/publications.ts";
+import { readClient } from "../../tables/read-rows.ts";
+import { refuseByClient } from "../decide-client.ts";
+
+/** Changes what everyone may do in a folder. The first client that asks for a public name has it. */
+export function decideSetPublication(draft: Draft, command: Extract<Command, { type: "set-publication" }>): Outcome {
+  const { clientId, folder, provenBy: _, storesResponse: __, type: ___, ...change } = command;
+  const refusal = refuseByClient(readClient(draft, clientId), command);
+  if (refusal !== undefined) return refusal;
+  const { name } = change;
+  const before = readPublications(draft, clientId);
+  const owner = typeof name === "string" ? readPublicNameOwner(draft, name) : undefined;
+  if (owner !== undefined && owner !== clientId)
+    return refuse("precondition-failed", `the public name ${name} is taken`);
+  const other = before.find((publication) => publication.name === name && publication.folder !== folder);
+  if (other !== undefined) return refuse("precondition-failed", `the public name ${name} shows ${other.folder}`);
+  draft.putPublications(clientId, patchPublications(before, folder, change));
+  return { type: "done" };
+}

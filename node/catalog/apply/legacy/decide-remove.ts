@@ -1,0 +1,53 @@
+import { dueRuleAction } from "../../folders/rule-actions.ts";
+import { expiryTime, refuseByLock } from "../../model/locks.ts";
+import { refuse, refuseByFile, refuseMissingFile } from "../../model/preconditions.ts";
+import { ageStartOf } from "../../model/record-updates.ts";
+import type { ClientRecord, Command, FileRecord, Outcome } from "../../model/types.ts";
+import type { Draft } from "../../tables/draft.ts";
+import { readClient, readFile, readLevel } from "../../tables/read-rows.ts";
+import { readRules, rulesFor } from "../../tables/rules.ts";
+import { refuseByClient } from "../decide-client.ts";
+import { deleteNull, retireFile } from "./noncurrent-versions.ts";
+
+/** Removes a file's record; its replicas become pending deletions, unless a rule keeps it. */
+export function decideLegacyRemove(draft: Draft, remove: Extract<Command, { type: "remove" }>): Outcome {
+  const { isPermanent = false } = remove;
+  const client = readClient(draft, remove.clientId);
+  const clientRefusal = refuseByClient(client, remove);
+  if (clientRefusal !== undefined) return clientRefusal;
+  const existing = readFile(draft, remove.clientId, remove.name);
+  if (existing === undefined) {
+    const isDeletion = remove.allowsMissing === true && remove.preconditions.ifMatch === undefined;
+    return isDeletion && deleteNull(draft, remove, remove) ? { type: "done" } : refuseMissingFile();
+  }
+  const refusal = refuseByFile(remove.preconditions, existing, readLevel(draft));
+  if (refusal !== undefined) return refusal;
+  if (remove.agesFrom !== undefined) {
+    const work = dueRuleAction(rulesFor(readRules(draft, client), remove.name), existing, {
+      nowMs: expiryTime(remove),
+    });
+    if (work?.type !== "remove" || ageStartOf(existing) > remove.agesFrom)
+      return refuse("precondition-failed", "the file was deposited again meanwhile, or its rule was changed");
+  }
+  if (remove.blobId !== undefined && remove.blobId !== existing.blob.blobId)
+    return refuse("precondition-failed", "another version stands there now");
+  const isDestroyed = isPermanent || existing.ended !== undefined;
+  const locked = isDestroyed ? refuseByLock(existing, remove) : undefined;
+  if (locked !== undefined) return locked;
+  recordEviction(draft, client, existing, remove);
+  if (isDestroyed) draft.changeFile(existing, undefined);
+  else retireFile(draft, existing, "removed", remove);
+  if (!isDestroyed && remove.sparesFormer !== true) deleteNull(draft, remove, remove);
+  return { type: "done" };
+}
+
+/** Of what the group itself gives up. A client that ends a version wants it forgotten. */
+function recordEviction(
+  draft: Draft,
+  client: ClientRecord | undefined,
+  { ended }: FileRecord,
+  { provenBy }: Extract<Command, { type: "remove" }>,
+): void {
+  if (client === undefined || provenBy !== undefined || ended?.how !== "removed") return;
+  if (ended.at > (client.evictedUpTo ?? 0)) draft.putClient({ ...client, evictedUpTo: ended.at });
+}

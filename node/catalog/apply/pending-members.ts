@@ -1,0 +1,55 @@
+import type { CommandId } from "../../base/ids.ts";
+import { decodeConfiguration } from "../../raft/configuration.ts";
+import type { Configuration, Entry } from "../../raft/types.ts";
+import { decodeProposal } from "../commands/proposal-codec.ts";
+import { refuseExpired } from "../journal/recent-commands.ts";
+import { currentLevel, firstLevel } from "../model/level.ts";
+import { commandWindowEntries } from "../model/limits.ts";
+import type { ClusterState, MemberRecord } from "../model/types.ts";
+import { Draft } from "../tables/draft.ts";
+import { keyText, levelKey, membersKey } from "../tables/keys.ts";
+import { encodeMembers } from "../tables/member-codec.ts";
+import { readMembers } from "../tables/read-rows.ts";
+import { encodeLevel } from "../tables/row-codec.ts";
+import { decide } from "./decide.ts";
+
+/** The group at one place in the log. */
+export interface ClusterAtIndex extends Pick<ClusterState, "members"> {
+  /** Undefined while there is no catalog to read it from. */
+  readonly level?: number | undefined;
+  readonly configuration: Configuration;
+}
+
+/**
+ * The members that `entries` will have added once all of them are applied, decided as the catalog will. `entries` are
+ * those of the log after `from` that may change members or configuration; `isKnown` recognises a repeated command.
+ */
+export function pendingMembers(
+  from: ClusterAtIndex,
+  entries: readonly Entry[],
+  isKnown: (id: CommandId) => boolean,
+  windowEntries = commandWindowEntries,
+): readonly MemberRecord[] {
+  // Commands about members read and write no other rows.
+  const before = new Map([
+    [keyText(membersKey), encodeMembers(from.members)],
+    [keyText(levelKey), encodeLevel(from.level ?? firstLevel)],
+  ]);
+  const draft = new Draft({ get: (key) => before.get(keyText(key)) });
+  const seen = new Set<CommandId>();
+  let { configuration } = from;
+  for (const { index, kind, data } of entries) {
+    if (kind === "configuration") configuration = decodeConfiguration(data);
+    if (kind !== "command") continue;
+    const proposal = decodeProposal(data);
+    const { id, command } = proposal;
+    if (command.type === "batch") continue;
+    // This node will end there, and may not know the kinds of later entries.
+    if (command.type === "raise-level" && command.level > currentLevel) break;
+    if (seen.has(id) || isKnown(id) || refuseExpired(proposal, index, windowEntries) !== undefined) continue;
+    seen.add(id);
+    decide(draft, { index, configuration, command });
+  }
+  const known = new Set(from.members.map(({ life }) => life));
+  return readMembers(draft).filter(({ life }) => !known.has(life));
+}

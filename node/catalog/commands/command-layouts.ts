@@ -1,0 +1,392 @@
+import type { BlobId, ClientId, Sha256 } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import {
+  choiceOf,
+  distinctOf,
+  type Fields,
+  fieldsOf,
+  flagOf,
+  idOf,
+  listOf,
+  malformed,
+  replicaCountOf,
+  sha256Field,
+  sha256Of,
+  stagedOf,
+  textOf,
+  uuidField,
+} from "../codec/fields.ts";
+import {
+  bool,
+  choice,
+  columnsOf,
+  distinctNodes,
+  type Field,
+  integer,
+  type Layout,
+  logIndex,
+  node,
+  optional,
+  readRow,
+  repeated,
+  rowOf,
+  staged,
+  verbatim,
+  writeRow,
+} from "../codec/layouts.ts";
+import { type Definitions, fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
+import { bucketChangeField, bucketSettingsField } from "../folders/folder.ts";
+import { attributeFields, attributesOf, type FileAttributes, fileAttributes } from "../model/attributes.ts";
+import { firstLevel } from "../model/level.ts";
+import { maxBatchCommands, maxContentTypeLength, maxLabelLength, maxTagLength } from "../model/limits.ts";
+import { type FileName, levelOfName, maxNameBytes } from "../model/names.ts";
+import { provenByField } from "../model/secret-fingerprint.ts";
+import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "../model/types.ts";
+import { rights } from "../tables/access-keys.ts";
+import { memberInfoFields, memberInfoOf } from "../tables/member-codec.ts";
+import { publicationChangeFields, publicNameOf } from "../tables/publications.ts";
+import { fileNameOf, sealedSecretOf } from "../tables/row-codec.ts";
+import { ruleChangeFields, rulesField } from "../tables/rules.ts";
+import { entryRefField } from "../versions/history-entries.ts";
+
+type Extras<C> = { readonly [Name in keyof C as object extends Pick<C, Name> ? Name : never]: C[Name] };
+
+/** The fields of every such command in their order, and the optional ones after them. */
+type CommandLayout<C> = {
+  /** The lowest level of a group that has such commands. */
+  readonly level: number;
+  readonly fields: Layout<Omit<C, "type" | keyof Extras<C>>>;
+} & (keyof Extras<C> extends never ? { readonly extras?: object } : { readonly extras: Definitions<Extras<C>> });
+
+const text = (maxLength: number): Field<string> => verbatim((value) => textOf(value, maxLength));
+const replicaCount = verbatim(replicaCountOf);
+const at: Field<number> = { write: checkedAt, read: integer.read };
+const life = logIndex;
+const ranking = distinctNodes;
+const clientId: Field<ClientId> = { write: uuidField, read: idOf };
+const blobId: Field<BlobId> = { write: uuidField, read: idOf };
+const sha256: Field<Sha256> = { write: sha256Field, read: sha256Of };
+const sealedSecret = verbatim(sealedSecretOf);
+const label = text(maxLabelLength);
+const contentType = optional(text(maxContentTypeLength));
+const name: Field<FileName> = { ...verbatim(fileNameOf), levelOf: levelOfName };
+/** Without a layout, whose stores by name are slow: each deposit has several. */
+const copy: Field<Copy> = {
+  write: (value) => [value.node, value.life, value.staged],
+  read(value) {
+    const fields = fieldsOf(value, 3);
+    return { node: node.read(fields[0]), life: life.read(fields[1]), staged: staged.read(fields[2]) };
+  },
+};
+const copies: Field<readonly Copy[]> = {
+  ...repeated(copy),
+  read: (value) => distinctOf(value, copy.read, (of) => of.node),
+};
+
+/** `any` is `true`, tags are their list. */
+const match: Field<Match> = {
+  write: (value) => (value.type === "any" ? true : value.tags),
+  read: (value) =>
+    value === true ? { type: "any" } : { type: "tags", tags: listOf(value).map((tag) => textOf(tag, maxTagLength)) },
+};
+const bothMatches = rowOf<Preconditions>({ ifMatch: optional(match), ifNoneMatch: optional(match) });
+/** Most commands have no precondition, and then it is one nil. */
+const preconditions: Field<Preconditions> = {
+  write: (value) =>
+    value.ifMatch === undefined && value.ifNoneMatch === undefined ? undefined : bothMatches.write(value),
+  read: (value) => (value === null ? { ifMatch: undefined, ifNoneMatch: undefined } : bothMatches.read(value)),
+};
+
+const reportTypes: readonly ReplicaReport["type"][] = ["made", "lost", "dropped"];
+const report: Field<ReplicaReport> = {
+  write: (value) => {
+    const number = value.type === "made" ? value.staged : undefined;
+    return [reportTypes.indexOf(value.type), uuidField(value.blobId), number];
+  },
+  read: (value) => {
+    const [tag, blob, number] = fieldsOf(value, 3);
+    const type = choiceOf(tag, reportTypes);
+    const common = { blobId: blobId.read(blob) };
+    if (type === "made") return { type, ...common, staged: stagedOf(number) };
+    fieldsOf(number === null ? [] : [number], 0);
+    return { type, ...common };
+  },
+};
+
+const flag = { write: (value: true) => value, read: flagOf } as const;
+const attributes = {
+  level: (value: FileAttributes) => Math.max(2, fileAttributes.levelOf(value)),
+  write: attributeFields,
+  read: attributesOf,
+} as const;
+const completed = rowOf({ name, partsBytes: integer });
+const file = { clientId, name };
+const blobOfFile = { ...file, blobId };
+const bucket = { clientId, folder: text(maxNameBytes) };
+const requestExtras = {
+  storesResponse: { number: 1, level: 4, ...flag },
+  provenBy: { number: 2, ...provenByField },
+} as const;
+const operatorExtras = { storesResponse: { number: 1, level: 3, ...flag } } as const;
+
+/** All changes of an entry give the version of that entry, which names one state of a file: so each file changes once. */
+const fileCommands: Field<readonly FileCommand[]> = {
+  write: (commands) => commands.map((command) => [fileCommandTypes.indexOf(command.type), ...commandFields(command)]),
+  read(value) {
+    const commands = listOf(value).map((item) => {
+      const [type, ...fields] = listOf(item);
+      return commandOf(choiceOf(type, fileCommandTypes), fields) as FileCommand;
+    });
+    const names = commands.flatMap(namesChangedBy);
+    if (commands.length === 0 || commands.length > maxBatchCommands || new Set(names).size !== names.length)
+      throw malformed(`1 to ${maxBatchCommands} commands, each for files of its own`, value);
+    return commands;
+  },
+  levelOf: (commands) => Math.max(...commands.map(levelOfCommand)),
+};
+/** Those of a batch, by their numbers there. */
+export const fileCommandTypes = [
+  "deposit",
+  "edit",
+  "remove",
+  "restore",
+  "remove-entry",
+] as const satisfies readonly FileCommand["type"][];
+
+/** The names to which the command may add an entry, or whose file it may edit. */
+export function namesChangedBy(command: FileCommand): readonly FileName[] {
+  if (command.type === "remove-entry") return [];
+  const { newName } = command.type === "edit" ? command : {};
+  return newName === undefined || newName === command.name ? [command.name] : [command.name, newName];
+}
+
+/** A command's place here is its number in the encoding, for ever: new ones come last. */
+const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command, { readonly type: T }>> } = {
+  "register-client": {
+    level: 1,
+    fields: { clientId, secretHash: sha256, label: optional(label), at },
+    extras: { sealedSecret: { number: 1, level: 2, ...sealedSecret } },
+  },
+  "rotate-secret": {
+    level: 1,
+    fields: { clientId, secretHash: sha256, at },
+    extras: { sealedSecret: { number: 1, level: 2, ...sealedSecret }, provenBy: { number: 2, ...provenByField } },
+  },
+  deposit: {
+    level: 1,
+    fields: {
+      ...file,
+      blobId: optional(blobId),
+      sizeBytes: integer,
+      sha256,
+      contentType,
+      replicas: optional(replicaCount),
+      defaultReplicas: replicaCount,
+      copies,
+      ranking,
+      preconditions,
+      at,
+    },
+    extras: {
+      renews: { number: 1, level: 1, ...blobId },
+      attributes: { number: 2, ...attributes },
+      isNewVersion: { number: 3, level: 2, ...flag },
+      storesResponse: { number: 4, level: 1, ...flag },
+      provenBy: { number: 5, ...provenByField },
+      completes: { number: 6, level: 2, ...completed },
+      sparesFormer: { number: 7, level: 3, ...flag },
+      expiryAt: { number: 8, level: 4, ...at },
+      isRevert: { number: 9, level: 4, ...flag },
+    },
+  },
+  edit: {
+    level: 1,
+    fields: { ...file, replicas: optional(replicaCount), contentType, ranking, preconditions, at },
+    extras: {
+      attributes: { number: 1, ...attributes },
+      storesResponse: { number: 2, level: 1, ...flag },
+      provenBy: { number: 3, ...provenByField },
+      isNewVersion: { number: 4, level: 2, ...flag },
+      newName: { number: 5, level: 3, ...verbatim(fileNameOf) },
+      isByRule: { number: 7, level: 3, ...flag },
+      noOverwrite: { number: 6, level: 3, ...flag },
+      replaces: { number: 8, level: 3, ...blobId },
+      countsAs: { number: 9, level: 3, ...choice(["replaced"]) },
+      bypassesGovernance: { number: 10, level: 3, ...flag },
+      seen: { number: 11, level: 3, ...logIndex },
+      expiryAt: { number: 12, level: 4, ...at },
+      defaultReplicas: { number: 13, level: 4, ...replicaCount },
+      copy: { number: 14, level: 4, ...rowOf({ blobId, sizeBytes: integer, sha256, copies }) },
+    },
+  },
+  remove: {
+    level: 1,
+    fields: { ...file, preconditions, at },
+    extras: {
+      storesResponse: { number: 1, level: 1, ...flag },
+      provenBy: { number: 2, ...provenByField },
+      isPermanent: { number: 3, level: 3, ...flag },
+      agesFrom: { number: 4, level: 3, ...integer },
+      blobId: { number: 5, level: 3, ...blobId },
+      bypassesGovernance: { number: 6, level: 3, ...flag },
+      allowsMissing: { number: 7, level: 3, ...flag },
+      sparesFormer: { number: 8, level: 3, ...flag },
+      expiryAt: { number: 9, level: 4, ...at },
+      isRevert: { number: 10, level: 4, ...flag },
+      isEviction: { number: 11, level: 4, ...flag },
+    },
+  },
+  "report-replicas": { level: 1, fields: { node, life, position: integer, reports: repeated(report) } },
+  "collection-fence": { level: 1, fields: { node, life, upTo: staged } },
+  "add-member": {
+    level: 1,
+    fields: { member: { write: memberInfoFields, read: memberInfoOf } },
+    extras: operatorExtras,
+  },
+  "remove-member": { level: 1, fields: { node, acceptLoss: bool }, extras: operatorExtras },
+  "reassign-replicas": { level: 1, fields: { files: repeated(rowOf({ ...blobOfFile, ranking })) } },
+  "forget-replicas": { level: 1, fields: { node, life, blobIds: repeated(blobId) } },
+  "forget-member": { level: 1, fields: { node, life } },
+  "drain-member": { level: 1, fields: { node, life, cancel: bool }, extras: operatorExtras },
+  "note-away": { level: 1, fields: { node, life, away: bool } },
+  "move-replicas": { level: 1, fields: { files: repeated(rowOf({ ...blobOfFile, from: node, to: node })) } },
+  "raise-level": { level: 1, fields: { level: integer } },
+  "seal-secret": { level: 2, fields: { clientId, secretHash: sha256, sealedSecret } },
+  "edit-client": {
+    level: 2,
+    fields: { clientId },
+    extras: {
+      label: { number: 1, level: 2, ...label },
+      quotaBytes: { number: 2, level: 2, ...integer },
+      isDisabled: { number: 3, level: 2, ...bool },
+    },
+  },
+  "add-key": {
+    level: 3,
+    fields: {
+      keyId: clientId,
+      clientId,
+      secretHash: sha256,
+      label: optional(label),
+      can: { write: (right) => rights.indexOf(right), read: (value) => choiceOf(value, rights) },
+      folder: text(maxNameBytes),
+      endsAt: optional(integer),
+      at,
+    },
+    extras: { sealedSecret: { number: 1, level: 3, ...sealedSecret }, provenBy: { number: 2, ...provenByField } },
+  },
+  "remove-key": {
+    level: 3,
+    fields: { clientId, keyId: clientId },
+    extras: { provenBy: { number: 1, ...provenByField }, storesResponse: { number: 2, level: 3, ...flag } },
+  },
+  "remove-client": { level: 3, fields: { clientId, at } },
+  "note-uses": { level: 3, fields: { uses: repeated(rowOf({ keyId: clientId, at: integer })) } },
+  "set-rules": {
+    level: 3,
+    fields: { clientId, folder: text(maxNameBytes) },
+    extras: {
+      ...ruleChangeFields,
+      provenBy: { number: 9, ...provenByField },
+      storesResponse: { number: 11, level: 3, ...flag },
+      at: { number: 13, level: 4, ...at },
+    },
+  },
+  "set-publication": {
+    level: 3,
+    fields: { clientId, folder: text(maxNameBytes) },
+    extras: {
+      ...publicationChangeFields,
+      provenBy: { number: 9, ...provenByField },
+      storesResponse: { number: 11, level: 3, ...flag },
+    },
+  },
+  batch: { level: 3, fields: { commands: fileCommands }, extras: { storesResponse: { number: 1, level: 3, ...flag } } },
+  "replace-rules": {
+    level: 3,
+    fields: { clientId, seen: sha256, rules: rulesField },
+    extras: { provenBy: { number: 1, ...provenByField }, storesResponse: { number: 2, level: 3, ...flag } },
+  },
+  restore: {
+    level: 4,
+    fields: { ...blobOfFile, ranking, defaultReplicas: replicaCount, at },
+    extras: {
+      ...requestExtras,
+      expiryAt: { number: 3, level: 4, ...at },
+      within: { number: 4, level: 4, ...text(maxNameBytes) },
+      seen: { number: 5, level: 4, ...logIndex },
+    },
+  },
+  "remove-entry": {
+    level: 4,
+    fields: { ...file, entry: entryRefField, at },
+    extras: {
+      ...requestExtras,
+      expiryAt: { number: 3, level: 4, ...at },
+      next: { number: 4, level: 4, ...entryRefField },
+      wasLatest: { number: 5, level: 4, ...flag },
+      bypassesGovernance: { number: 6, level: 4, ...flag },
+    },
+  },
+  "create-bucket": {
+    level: 4,
+    fields: { ...bucket, at },
+    extras: {
+      ...requestExtras,
+      settings: { number: 3, ...bucketSettingsField },
+      hasLocks: { number: 4, level: 4, ...flag },
+      listedAs: { number: 5, level: 4, ...verbatim(publicNameOf) },
+    },
+  },
+  "set-bucket": { level: 4, fields: { ...bucket, change: bucketChangeField, at }, extras: requestExtras },
+  "set-bucket-rules": { level: 4, fields: { ...bucket, at, seen: sha256, rules: rulesField }, extras: requestExtras },
+  "delete-bucket": {
+    level: 4,
+    fields: { ...bucket, at },
+    extras: { ...requestExtras, emptyAt: { number: 3, level: 4, ...logIndex } },
+  },
+  migrate: {
+    level: 4,
+    fields: { clientId, buckets: repeated(text(maxNameBytes)), versions: repeated(rowOf({ name, isNewest: bool })) },
+  },
+  "finish-migration": { level: 4, fields: {} },
+};
+export const commandTypes = Object.keys(layouts) as Command["type"][];
+
+const codecs = new Map(commandTypes.map((type) => [type, codecOf(type, layouts[type] as CommandLayout<object>)]));
+
+/** The fields of a command, without its type. */
+export function commandFields(command: Command): Fields {
+  return codecs.get(command.type)?.write(command) ?? [];
+}
+
+/** Reads what `commandFields` wrote; throws `Malformed` on anything else. */
+export function commandOf(type: Command["type"], fields: Fields): Command {
+  return codecs.get(type)?.read(fields) as Command;
+}
+
+/** The lowest level of a group in which the command may be proposed: nodes of an older build could not read it. */
+export function levelOfCommand(command: Command): number {
+  return codecs.get(command.type)?.levelOf(command) ?? firstLevel;
+}
+
+function codecOf(type: string, { fields, extras = {}, level }: CommandLayout<object>) {
+  const row = columnsOf(fields);
+  const optionalFields = new OptionalFields<object>(extras);
+  const levels = row.flatMap(({ key, levelOf }) => (levelOf === undefined ? [] : [{ key, levelOf }]));
+  return {
+    write: (command: object): Fields => optionalFields.appendTo(writeRow(row, command), command),
+    read(list: Fields): object {
+      const values = fieldsWithExtrasOf(list, row.length);
+      return optionalFields.readTrailing(values[row.length], readRow(row, values, { type }));
+    },
+    levelOf: (command: object): number =>
+      Math.max(level, optionalFields.levelOf(command), ...levels.map(({ key, levelOf }) => levelOf(command[key]))),
+  };
+}
+
+/** A time comes from a clock, never from a request. */
+function checkedAt(at: number): number {
+  invariant(Number.isSafeInteger(at) && at >= 0, () => `not milliseconds since 1970: ${at}`);
+  return at;
+}

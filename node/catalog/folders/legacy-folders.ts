@@ -1,0 +1,105 @@
+/**
+ * The settings of folders as level 3 stores them, read as `Folder`s: one row with all rules of a client, one with all its
+ * publications, and for each bucket the metadata of an empty marker file.
+ */
+import type { ClientId } from "../../base/ids.ts";
+import { decodeFields, integerOf, listOf } from "../codec/fields.ts";
+import type { FileAttributes } from "../model/attributes.ts";
+import { hasFolderAndVersionRows } from "../model/level.ts";
+import type { FileName } from "../model/names.ts";
+import { originOf } from "../model/record-updates.ts";
+import type { CatalogView } from "../model/types.ts";
+import { migrationKey } from "../tables/keys.ts";
+import { readPublications } from "../tables/publications.ts";
+import { readClient, readFile, readLevel } from "../tables/read-rows.ts";
+import { type FolderRules, type Rules, readRules } from "../tables/rules.ts";
+import { type BucketSettings, bucketOf, type Folder, ownerships, publicBlocks } from "./folder.ts";
+
+/** Where the marker file has each setting, among its user metadata. */
+export const markerFields = {
+  cors: "cors-rules",
+  ownership: "setting-ownershipcontrols",
+  blocks: "setting-publicaccessblock",
+  isSuspended: "setting-versioning",
+} as const;
+
+/** Whether the catalog may still have settings or versions in the form of level 3. */
+export function hasLegacyRows(view: CatalogView): boolean {
+  return !hasFolderAndVersionRows(readLevel(view)) || view.get(migrationKey) !== undefined;
+}
+
+/** The folders of one bucket; without one, those of all buckets that have a rule or a publication. In the order of their bytes. */
+export function legacyFolders(view: CatalogView, clientId: ClientId, bucket?: string): readonly Folder[] {
+  const found = new Map<string, Folder>();
+  const isWanted = ({ folder }: { readonly folder: string }) => bucket === undefined || bucketOf(folder) === bucket;
+  const add = (prefix: string, fields: Omit<Folder, "prefix">) =>
+    found.set(prefix, { ...found.get(prefix), prefix, ...fields });
+  const publications = readPublications(view, clientId).filter(isWanted);
+  const folderRules = readRules(view, readClient(view, clientId)).filter(isWanted);
+  for (const { folder, ...rules } of folderRules) add(folder, { rules });
+  // Level 3 has no rule for this, since its delete markers go with their versions.
+  for (const { asks, told } of folderRules
+    .filter(({ lifecycle }) => lifecycle?.includes("DeleteMarker"))
+    .flatMap(lifecycleOf))
+    if (asks !== undefined && told?.Expiration?.ExpiredObjectDeleteMarker?.trim() === "true")
+      add(asks.folder, { rules: { ...found.get(asks.folder)?.rules, expiresLoneMarkers: true } });
+  for (const { folder, blocks: _, ...publication } of publications) add(folder, { publication });
+  for (const prefix of new Set(bucket === undefined ? [...found.keys()].map(bucketOf) : [bucket])) {
+    const fromMarker = bucketFromMarkerFile(view, clientId, prefix);
+    if (fromMarker !== undefined) add(prefix, fromMarker);
+    // Publications had a copy of the blocks, which outlived the marker file.
+    const copied = publications.flatMap(({ folder, blocks = [] }) => (bucketOf(folder) === prefix ? blocks : []));
+    const blocks = publicBlocks.filter(
+      (block) => copied.includes(block) || fromMarker?.settings?.blocks?.includes(block),
+    );
+    if (copied.length > 0) add(prefix, { settings: { ...fromMarker?.settings, blocks } });
+  }
+  return [...found.values()].toSorted((one, other) =>
+    Buffer.compare(Buffer.from(one.prefix), Buffer.from(other.prefix)),
+  );
+}
+
+/** A rule of a lifecycle configuration as level 3 stores it; without `asks` it is disabled. */
+interface StoredLifecycleRule {
+  readonly asks?: FolderRules;
+  readonly told?: { readonly Expiration?: { readonly ExpiredObjectDeleteMarker?: string } };
+}
+
+/** The log takes any text for a configuration, so one that does not parse has no rules. */
+export function lifecycleOf({ lifecycle }: Rules = {}): readonly StoredLifecycleRule[] {
+  if (lifecycle === undefined) return [];
+  try {
+    const { rules } = JSON.parse(lifecycle) as { readonly rules?: readonly StoredLifecycleRule[] };
+    return Array.isArray(rules) ? rules : [];
+  } catch {
+    return [];
+  }
+}
+
+/** What the marker file of a bucket says; undefined if it has none. */
+export function bucketFromMarkerFile(view: CatalogView, clientId: ClientId, bucket: string): Folder | undefined {
+  const file = bucket === "" ? undefined : readFile(view, clientId, bucket as FileName);
+  if (file === undefined || originOf(file).version > migrationStartIndex(view)) return undefined;
+  return { prefix: bucket, createdAt: file.createdAt, settings: settingsIn(file.attributes) };
+}
+
+/** The entry that began the migration. What is deposited after it under a bucket's name is an ordinary file. */
+function migrationStartIndex(view: CatalogView): number {
+  const value = view.get(migrationKey);
+  const [index] = value === undefined ? [] : decodeFields(value, "catalog-damaged", "the migration", listOf);
+  return index === undefined ? Number.POSITIVE_INFINITY : integerOf(index);
+}
+
+/** A client could write anything under these names, so what does not parse is left out. */
+function settingsIn({ tags, metadata = {} }: FileAttributes = {}): BucketSettings | undefined {
+  const blocks = metadata[markerFields.blocks];
+  const settings = {
+    tags,
+    cors: metadata[markerFields.cors],
+    ownership: ownerships.find((candidate) => metadata[markerFields.ownership]?.includes(`"${candidate}"`)),
+    blocks: blocks === undefined ? undefined : publicBlocks.filter((block) => blocks.includes(`"${block}":true`)),
+    isSuspended: metadata[markerFields.isSuspended] === '"Suspended"' || undefined,
+  } as const;
+  const given = Object.entries(settings).filter(([, value]) => value !== undefined);
+  return given.length === 0 ? undefined : Object.fromEntries(given);
+}

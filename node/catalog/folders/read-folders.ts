@@ -1,0 +1,111 @@
+/** Reads the settings of folders, at any level and during the migration to level 4. Everything here can throw `catalog-damaged`. */
+import type { ClientId } from "../../base/ids.ts";
+import { DecodeCache } from "../codec/decode-cache.ts";
+import { isHidden } from "../model/names.ts";
+import type { CatalogReader, CatalogView, ClientRecord, FileRecord } from "../model/types.ts";
+import { folderIndexKey, folderIndexRange, folderKey, folderRange, keyAfter, textAfterClient } from "../tables/keys.ts";
+import { type PublicName, readPublications, readPublicName } from "../tables/publications.ts";
+import { readClient } from "../tables/read-rows.ts";
+import { type FileRules, type FolderRules, readRules, rulesFor } from "../tables/rules.ts";
+import { bucketOf, decodeFolder, decodePrefixes, type Folder } from "./folder.ts";
+import { bucketFromMarkerFile, hasLegacyRows, legacyFolders } from "./legacy-folders.ts";
+
+const pageRows = 256;
+const folders = new DecodeCache<Folder>();
+const indexes = new DecodeCache<readonly string[]>();
+
+/** The stored row alone. */
+export function readFolderRow(view: CatalogView, clientId: ClientId, prefix: string): Folder | undefined {
+  const value = view.get(folderKey(clientId, prefix));
+  return value === undefined ? undefined : folders.getOrDecode(value, () => decodeFolder(prefix, value));
+}
+
+/** The prefixes with rows in a bucket, in the order of their bytes. */
+export function readPrefixes(view: CatalogView, clientId: ClientId, bucket: string): readonly string[] {
+  const value = view.get(folderIndexKey(clientId, bucket));
+  return value === undefined ? [] : indexes.getOrDecode(value, () => decodePrefixes(value));
+}
+
+/** The configured folders of a bucket that `isWanted` chooses, the bucket's own first. */
+export function foldersIn(
+  view: CatalogView,
+  clientId: ClientId,
+  bucket: string,
+  isWanted: (prefix: string) => boolean = () => true,
+): readonly Folder[] {
+  const prefixes = readPrefixes(view, clientId, bucket);
+  if (prefixes.length === 0 && hasLegacyRows(view))
+    return legacyFolders(view, clientId, bucket).filter(({ prefix }) => isWanted(prefix));
+  return prefixes.filter(isWanted).flatMap((prefix) => readFolderRow(view, clientId, prefix) ?? []);
+}
+
+export function readFolder(view: CatalogView, clientId: ClientId, prefix: string): Folder | undefined {
+  return foldersIn(view, clientId, bucketOf(prefix), (candidate) => candidate === prefix)[0];
+}
+
+/** The folder that is published under a name. */
+export function publishedFolder(
+  view: CatalogView,
+  name: PublicName,
+): { readonly clientId: ClientId; readonly folder: Folder } | undefined {
+  const row = readPublicName(view, name);
+  if (row === undefined) return undefined;
+  const { clientId } = row;
+  const prefix = row.folder ?? readPublications(view, clientId).find((candidate) => candidate.name === name)?.folder;
+  const folder = prefix === undefined ? undefined : readFolder(view, clientId, prefix);
+  return folder && { clientId, folder };
+}
+
+/** The rules that hold for a file of this name. */
+export function rulesOf(view: CatalogView, { clientId, name }: Pick<FileRecord, "clientId" | "name">): FileRules {
+  return rulesOfClient(view, readClient(view, clientId), name);
+}
+
+/** The same where the client's row was read already. A client without settings costs no further read. */
+export function rulesOfClient(view: CatalogView, client: ClientRecord | undefined, name: string): FileRules {
+  if (client?.folders === undefined || isHidden(name)) return rulesFor(readRules(view, client), name);
+  const { clientId } = client;
+  const enclosing: FolderRules[] = [];
+  const bucket = bucketOf(name);
+  for (const indexBucket of bucket === "" ? [""] : ["", bucket])
+    for (const prefix of readPrefixes(view, clientId, indexBucket)) {
+      const rules = name.startsWith(prefix) ? readFolderRow(view, clientId, prefix)?.rules : undefined;
+      if (rules !== undefined) enclosing.push({ folder: prefix, ...rules });
+    }
+  return rulesFor(enclosing, name);
+}
+
+/** All configured folders of a client, in the order of their prefixes; a bucket that only a marker file stands for is left out. */
+export async function allFolders(catalog: CatalogReader, clientId: ClientId): Promise<readonly Folder[]> {
+  if (readClient(catalog, clientId)?.folders === undefined) return legacyFolders(catalog, clientId);
+  const found: Folder[] = [];
+  for (let range = folderRange(clientId); ; ) {
+    const rows = await catalog.range({ ...range, limit: pageRows });
+    for (const { key, value } of rows) found.push(decodeFolder(textAfterClient(key), value));
+    const last = rows.at(-1);
+    if (last === undefined || rows.length < pageRows) return found;
+    range = { ...range, from: keyAfter(last.key) };
+  }
+}
+
+/** The rules among some folders. */
+export function rulesIn(rows: readonly Folder[]): readonly FolderRules[] {
+  return rows.flatMap(({ prefix, rules }) => (rules === undefined ? [] : { folder: prefix, ...rules }));
+}
+
+/** Up to `limit` buckets that have rows, begin with `prefix` and follow `after`, each with its `/`. */
+export async function configuredBuckets(
+  catalog: CatalogReader,
+  clientId: ClientId,
+  { prefix, after, limit }: { readonly prefix: string; readonly after: string | undefined; readonly limit: number },
+): Promise<readonly string[]> {
+  // The empty bucket stands for the folders that lie in none.
+  const rows = await catalog.range({ ...folderIndexRange(clientId, prefix, after ?? ""), limit });
+  return rows.map(({ key }) => textAfterClient(key));
+}
+
+/** Whether the bucket exists by its settings, whatever files it has. */
+export function isConfigured(view: CatalogView, clientId: ClientId, bucket: string): boolean {
+  if (readPrefixes(view, clientId, bucket).length > 0) return true;
+  return hasLegacyRows(view) && bucketFromMarkerFile(view, clientId, bucket) !== undefined;
+}

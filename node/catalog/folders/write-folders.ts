@@ -1,0 +1,67 @@
+import type { ClientId, LogIndex } from "../../base/ids.ts";
+import { encodeFields } from "../codec/fields.ts";
+import type { Draft } from "../tables/draft.ts";
+import { folderIndexKey, folderKey, publicNameKey } from "../tables/keys.ts";
+import { encodePublicName } from "../tables/publications.ts";
+import { readClient } from "../tables/read-rows.ts";
+import { bucketOf, encodeFolder, type Folder } from "./folder.ts";
+import { readFolderRow, readPrefixes } from "./read-folders.ts";
+
+export function putFolder(draft: Draft, index: LogIndex, clientId: ClientId, folder: Folder): void {
+  putFolders(draft, index, clientId, [folder]);
+}
+
+/**
+ * Writes the rows of folders, and removes those in which nothing is set. Folders change only here, which keeps the buckets'
+ * indexes, the public names and the client's count in step with the rows. Each index is written once.
+ */
+export function putFolders(draft: Draft, index: LogIndex, clientId: ClientId, folders: readonly Folder[]): void {
+  const client = readClient(draft, clientId);
+  if (client === undefined) return;
+  const indexes = new Map<string, Set<string>>();
+  let count: number | undefined;
+  for (const folder of folders) {
+    const added = putRow(draft, clientId, folder);
+    if (added === undefined) continue;
+    count = (count ?? client.folders?.count ?? 0) + added;
+    if (added === 0) continue;
+    const bucket = bucketOf(folder.prefix);
+    const prefixes = indexes.get(bucket) ?? new Set(readPrefixes(draft, clientId, bucket));
+    indexes.set(bucket, prefixes);
+    if (added > 0) prefixes.add(folder.prefix);
+    else prefixes.delete(folder.prefix);
+  }
+  if (count !== undefined) draft.putClient({ ...client, folders: { count, changedBy: index } });
+  for (const [bucket, prefixes] of indexes)
+    draft.write(
+      folderIndexKey(clientId, bucket),
+      prefixes.size === 0 ? undefined : encodeFields([...prefixes].sort(byBytes)),
+    );
+}
+
+/** Returns by how much the number of rows has grown; undefined if there was no row and is none. */
+function putRow(draft: Draft, clientId: ClientId, folder: Folder): number | undefined {
+  const { prefix, publication } = folder;
+  const before = readFolderRow(draft, clientId, prefix);
+  const value = encodeFolder(folder);
+  if (before === undefined && value === undefined) return undefined;
+  draft.write(folderKey(clientId, prefix), value);
+  if (before?.publication !== undefined) draft.write(publicNameKey(before.publication.name), undefined);
+  if (publication !== undefined) draft.write(publicNameKey(publication.name), encodePublicName(clientId, prefix));
+  return Number(value !== undefined) - Number(before !== undefined);
+}
+
+/** A file, a delete marker or a setting arrives under this name, which calls off a deletion of its bucket that is being prepared. */
+export function cancelBucketDeletion(draft: Draft, index: LogIndex, clientId: ClientId, name: string): void {
+  const bucket = bucketBeingDeleted(draft, clientId, name);
+  if (bucket !== undefined) putFolder(draft, index, clientId, { ...bucket, unchangedSince: undefined });
+}
+
+export function bucketBeingDeleted(draft: Draft, clientId: ClientId, name: string): Folder | undefined {
+  const bucket = readFolderRow(draft, clientId, bucketOf(name));
+  return bucket?.unchangedSince === undefined ? undefined : bucket;
+}
+
+function byBytes(one: string, other: string): number {
+  return Buffer.compare(Buffer.from(one), Buffer.from(other));
+}

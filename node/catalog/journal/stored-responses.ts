@@ -1,0 +1,121 @@
+/**
+ * The answers to recent commands, for clients that repeat a request: it counts once, and gets its first answer again,
+ * whatever has happened to the file since. They are kept for commands that ask for it, as long as their ids are known
+ * (`recent-commands.ts`), and take some hundred bytes each, less than 100 MB together. Commands that were refused for a
+ * passing reason are decided anew.
+ */
+import type { LogIndex } from "../../base/ids.ts";
+import {
+  choiceOf,
+  decodeFields,
+  encodeFields,
+  encodeFieldsBefore,
+  type Fields,
+  fieldsOf,
+  integerOf,
+  textOf,
+} from "../codec/fields.ts";
+import { type FileAttributes, hasOnly, recordAttributes, withAttributes } from "../model/attributes.ts";
+import type { CatalogView, DepositOutcome, FileRecord, Outcome, RefusalCode } from "../model/types.ts";
+import { fileOf } from "../tables/row-codec.ts";
+import { batchResponseFields } from "./batch-responses.ts";
+import { findStoredResponse } from "./response-rows.ts";
+
+/** The final answer to a command. */
+export type FinalOutcome = Extract<Outcome, { readonly type: "done" | "deposited" | "edited" }> | Refused;
+type BatchOutcome = Extract<Outcome, { readonly type: "batch" }>;
+type Refused = Extract<Outcome, { readonly type: "refused" }>;
+
+const finalTypes: readonly FinalOutcome["type"][] = ["done", "deposited", "edited", "refused"];
+const storedTypes: readonly (FinalOutcome | BatchOutcome)["type"][] = [...finalTypes, "batch"];
+/** Refusals that depend on the request, and not on the state of the group. */
+const finalRefusals: readonly RefusalCode[] = ["precondition-failed", "file-not-found"];
+const depositOutcomes: readonly DepositOutcome[] = ["created", "replaced", "replicas-changed", "unchanged"];
+
+export function isFinalOutcome(outcome: Outcome): outcome is FinalOutcome | BatchOutcome {
+  return outcome.type === "refused" ? finalRefusals.includes(outcome.code) : outcome.type !== "bytes-needed";
+}
+
+/** `rowOf` is `encodeFile`, or gives the same in less time. */
+export function encodeStoredResponse(
+  index: LogIndex,
+  outcome: FinalOutcome | BatchOutcome,
+  rowOf: (record: FileRecord) => Uint8Array,
+): Uint8Array {
+  const type = storedTypes.indexOf(outcome.type);
+  switch (outcome.type) {
+    case "done":
+      return encodeFields([index, type]);
+    case "deposited":
+      return encodeFieldsBefore(
+        [index, type, depositOutcomes.indexOf(outcome.how)],
+        rowOf(trimForResponse(outcome.record)),
+      );
+    case "edited":
+      return encodeFieldsBefore([index, type], rowOf(trimForResponse(outcome.record)));
+    case "refused":
+      return encodeFields([index, type, finalRefusals.indexOf(outcome.code), outcome.detail]);
+    case "batch":
+      return encodeFields([index, type, batchResponseFields(outcome.results)]);
+  }
+}
+
+/**
+ * The fields that doors answer. Others, such as the sizes of 10,000 parts, would make each answer as large as the
+ * file's own row.
+ */
+const responseAttributes: readonly (keyof FileAttributes)[] = ["s3Tag", "checksum", ...recordAttributes];
+
+function trimForResponse(record: FileRecord): FileRecord {
+  const { attributes } = record;
+  if (attributes === undefined || hasOnly(attributes, responseAttributes)) return record;
+  const kept = Object.fromEntries(responseAttributes.map((name) => [name, attributes[name]]));
+  return { ...record, attributes: withAttributes(undefined, kept) };
+}
+
+/**
+ * The answer to the command at `index` on this file; undefined if it was not kept. @throws {DepositoError}
+ * `catalog-damaged`
+ */
+export function readStoredResponse(
+  view: CatalogView,
+  index: LogIndex,
+  { clientId, name }: Pick<FileRecord, "clientId" | "name">,
+): FinalOutcome | undefined {
+  const value = findStoredResponse(view, index);
+  if (value === undefined) return undefined;
+  return decodeFields(value, "catalog-damaged", "an answer", ([storedIndex, type, ...fields]) =>
+    integerOf(storedIndex) === index
+      ? outcomeOf(choiceOf(type, finalTypes), fields, (record) => fileOf(clientId, name, record))
+      : undefined,
+  );
+}
+
+/** Whether the command at `index` was done, and has kept that answer. @throws {DepositoError} `catalog-damaged` */
+export function wasDone(view: CatalogView, index: LogIndex): boolean {
+  const value = findStoredResponse(view, index);
+  if (value === undefined) return false;
+  const isDone = ([storedIndex, type]: Fields) =>
+    integerOf(storedIndex) === index && choiceOf(type, storedTypes) === "done";
+  return decodeFields(value, "catalog-damaged", "an answer", isDone);
+}
+
+function outcomeOf(type: FinalOutcome["type"], fields: Fields, recordOf: (value: unknown) => FileRecord): FinalOutcome {
+  switch (type) {
+    case "done":
+      fieldsOf(fields, 0);
+      return { type };
+    case "deposited": {
+      const [how, record] = fieldsOf(fields, 2);
+      return { type, how: choiceOf(how, depositOutcomes), record: recordOf(record) };
+    }
+    case "edited": {
+      const [record] = fieldsOf(fields, 1);
+      return { type, record: recordOf(record) };
+    }
+    case "refused": {
+      const [code, detail] = fieldsOf(fields, 2);
+      return { type, code: choiceOf(code, finalRefusals), detail: textOf(detail, Number.POSITIVE_INFINITY) };
+    }
+  }
+}

@@ -1,0 +1,237 @@
+/** Attributes that a client stores with a file, besides its media type. */
+import { isDeepStrictEqual } from "node:util";
+import { booleanOf, choiceOf, type Fields, fieldsOf, integerOf, listOf, malformed, textOf } from "../codec/fields.ts";
+import { choice, rowOf, verbatim } from "../codec/layouts.ts";
+import { OptionalFields } from "../codec/optional-fields.ts";
+import { maxAttributeLength, maxFileParts } from "./limits.ts";
+
+/** Texts are as the client gave them. None of them is empty in a record. */
+export interface FileAttributes {
+  /**
+   * The `ETag` of S3 without quotes: the MD5 of the bytes, or the MD5 of the parts' MD5s, a dash, and the number of
+   * parts.
+   */
+  readonly s3Tag?: string | undefined;
+  /** A checksum of the client's choice. */
+  readonly checksum?: Checksum | undefined;
+  /** The bytes of each part in which the file was deposited. */
+  readonly partSizes?: readonly number[] | undefined;
+  /** The concatenated checksums of those parts in Base64; left out if they are too long. */
+  readonly partChecksums?: string | undefined;
+  readonly cacheControl?: string | undefined;
+  readonly contentDisposition?: string | undefined;
+  readonly contentEncoding?: string | undefined;
+  readonly contentLanguage?: string | undefined;
+  readonly expires?: string | undefined;
+  /** Names in lower case, without `x-amz-meta-`. */
+  readonly metadata?: Readonly<Record<string, string>> | undefined;
+  readonly tags?: Readonly<Record<string, string>> | undefined;
+  /** The modification time of the client's own file: RFC 3339, UTC, with milliseconds. */
+  readonly sourceModifiedAt?: string | undefined;
+  /** The permissions of the client's own file, in four octal digits. */
+  readonly sourceMode?: string | undefined;
+  /** For people. */
+  readonly description?: string | undefined;
+  /** Everyone may read the file, where the folder that it lies in has a public name. False only takes it away. */
+  readonly isPublic?: boolean | undefined;
+  /** Until then nothing ends these bytes; see `locks.ts`. */
+  readonly retention?: Retention | undefined;
+  /** Nothing ends these bytes while this is set. */
+  readonly isHeld?: boolean | undefined;
+}
+
+export interface Retention {
+  readonly mode: (typeof retentionModes)[number];
+  /** Milliseconds since 1970; 0 takes the retention away. */
+  readonly until: number;
+}
+/** The last moment that has a date. */
+export const maxDateMs = 8.64e15;
+/** Who may do everything can shorten the first one. */
+export const retentionModes = ["governance", "compliance"] as const;
+
+export interface Checksum {
+  readonly algorithm: (typeof checksumAlgorithms)[number];
+  /** In Base64. */
+  readonly value: string;
+  /** Of all bytes, or of the checksums of the parts. */
+  readonly of: "bytes" | "parts";
+}
+
+/** A place here is the algorithm's number in the encoding, for ever: new ones come last, and need a level. */
+export const checksumAlgorithms = ["crc32", "crc32c", "crc64nvme", "sha1", "sha256", "sha512", "md5"] as const;
+const laterAlgorithms: readonly Checksum["algorithm"][] = ["sha512", "md5"];
+const checksumScopes = ["bytes", "parts"] as const;
+
+export const fileAttributes = new OptionalFields<FileAttributes>({
+  s3Tag: text(1, 2),
+  checksum: {
+    number: 2,
+    level: ({ algorithm }) => (laterAlgorithms.includes(algorithm) ? 3 : 2),
+    write: ({ algorithm, value, of }) => [checksumAlgorithms.indexOf(algorithm), value, checksumScopes.indexOf(of)],
+    read: checksumOf,
+  },
+  partSizes: { number: 3, level: 2, write: runsOf, read: partSizesOf },
+  cacheControl: text(4, 2),
+  contentDisposition: text(5, 2),
+  contentEncoding: text(6, 2),
+  contentLanguage: text(7, 2),
+  expires: text(8, 2),
+  metadata: stringMap(9, 2),
+  tags: stringMap(10, 2),
+  // As a number, for it takes a third of the room.
+  sourceModifiedAt: { number: 11, level: 3, write: timeField, read: timeOf },
+  sourceMode: text(12, 3),
+  partChecksums: text(13, 2),
+  description: text(14, 3),
+  isPublic: { number: 15, level: 3, write: (value) => value, read: booleanOf },
+  retention: { number: 16, level: 3, ...rowOf<Retention>({ mode: choice(retentionModes), until: verbatim(untilOf) }) },
+  isHeld: { number: 17, level: 3, write: (value) => value, read: booleanOf },
+});
+
+/** Those that the file's record itself shows, in lists and in the answers to repeated requests, too. */
+export const recordAttributes = [
+  "description",
+  "sourceModifiedAt",
+  "sourceMode",
+] as const satisfies readonly (keyof FileAttributes)[];
+
+export function attributeFields(attributes: FileAttributes): Fields {
+  return fileAttributes.list(attributes);
+}
+
+export function attributesOf(value: unknown): FileAttributes {
+  return fileAttributes.readList(value);
+}
+
+/** `previous` with `changes`, without empty attributes; undefined if none are left. */
+export function withAttributes(
+  previous: FileAttributes | undefined,
+  changes: FileAttributes | undefined,
+): FileAttributes | undefined {
+  if (changes === undefined) return previous;
+  const merged: Record<string, unknown> = previous === undefined ? { ...changes } : { ...previous, ...changes };
+  const names = Object.keys(merged);
+  const kept = names.filter((name) => !isEmpty(merged[name]));
+  if (kept.length === 0) return undefined;
+  return kept.length === names.length ? merged : Object.fromEntries(kept.map((name) => [name, merged[name]]));
+}
+
+/** Whether there are attributes, all of them among `names`, and none empty. */
+export function hasOnly(attributes: FileAttributes, names: readonly (keyof FileAttributes)[]): boolean {
+  const present = Object.keys(attributes) as (keyof FileAttributes)[];
+  return present.length > 0 && present.every((name) => names.includes(name) && !isEmpty(attributes[name]));
+}
+
+/**
+ * Without what a group of this level does not know and need not keep: removals of what none of its files has, and what is said of
+ * the client's own file, which nodes of an older release pass over, too.
+ */
+export function withoutUnsupported(changes: FileAttributes, level: number): FileAttributes {
+  const isKept = ([name, value]: readonly [string, unknown]) =>
+    fileAttributes.levelOf({ [name]: value }) <= level || !(isEmpty(value) || name.startsWith("source"));
+  return Object.fromEntries(Object.entries(changes).filter(isKept));
+}
+
+const managementAttributes: readonly (keyof FileAttributes)[] = [
+  "tags",
+  "isPublic",
+  "retention",
+  "isHeld",
+  ...recordAttributes,
+];
+
+/** Whether readers of the file get the same. What is for those who manage files does not matter. */
+export function isSameForReaders(one: FileAttributes | undefined, other: FileAttributes | undefined): boolean {
+  const blanked = Object.fromEntries(managementAttributes.map((name) => [name, undefined]));
+  return isDeepStrictEqual({ ...one, ...blanked }, { ...other, ...blanked });
+}
+
+function isEmpty(value: unknown): boolean {
+  return (
+    value === undefined ||
+    value === "" ||
+    value === false ||
+    (typeof value === "object" && value !== null && "until" in value && value.until === 0) ||
+    (typeof value === "object" && Object.keys(value ?? {}).length === 0)
+  );
+}
+
+function text(number: number, level: number) {
+  const read = (value: unknown) => textOf(value, maxAttributeLength);
+  return { number, level, write: (value: string) => value, read };
+}
+
+/** A table as names and values in turn, because the encoding of a map would depend on the decoder. */
+function stringMap(number: number, level: number) {
+  return {
+    number,
+    level,
+    write: (entries: Readonly<Record<string, string>>) => Object.entries(entries).flat(),
+    read: (value: unknown): Readonly<Record<string, string>> => {
+      const flat = listOf(value).map((item) => textOf(item, maxAttributeLength));
+      const entries = Object.fromEntries(pairsOf(flat));
+      if (Object.keys(entries).length * 2 !== flat.length) throw malformed("distinct names with their values", value);
+      return entries;
+    },
+  };
+}
+
+/** The sizes as runs of (size, count), because all parts but the last usually have one size. */
+function runsOf(sizes: readonly number[]): readonly number[] {
+  const runs: number[] = [];
+  for (const size of sizes) {
+    if (runs.at(-2) === size) runs.push((runs.pop() ?? 0) + 1);
+    else runs.push(size, 1);
+  }
+  return runs;
+}
+
+function partSizesOf(value: unknown): readonly number[] {
+  const sizes: number[] = [];
+  for (const [size = 0, count = 0] of pairsOf(listOf(value).map(integerOf))) {
+    if (count === 0 || size === sizes.at(-1) || sizes.length + count > maxFileParts)
+      throw malformed(`the sizes of at most ${maxFileParts} parts`, value);
+    sizes.push(...Array.from({ length: count }, () => size));
+  }
+  return sizes;
+}
+
+function pairsOf<T>(flat: readonly T[]): [T, T][] {
+  return flat.flatMap((first, index) => {
+    if (index % 2 === 1) return [];
+    if (index + 1 === flat.length) throw malformed("pairs", flat);
+    return [[first, flat[index + 1] as T]];
+  });
+}
+
+function checksumOf(value: unknown): Checksum {
+  const [algorithm, checksum, scope] = fieldsOf(value, 3);
+  return {
+    algorithm: choiceOf(algorithm, checksumAlgorithms),
+    value: textOf(checksum, maxAttributeLength),
+    of: choiceOf(scope, checksumScopes),
+  };
+}
+
+function untilOf(value: unknown): number {
+  const until = integerOf(value);
+  if (until > maxDateMs) throw malformed("a time", value);
+  return until;
+}
+
+/** The time that was read last. A deposit writes it again at once, and parsing takes long. */
+let lastTime = { text: "", ms: 0 };
+
+/** Empty: the former one is removed. */
+function timeOf(value: unknown): string {
+  if (value === "") return value;
+  const time = new Date(typeof value === "number" ? value : Number.NaN);
+  if (Number.isNaN(time.getTime())) throw malformed("a time", value);
+  lastTime = { text: time.toISOString(), ms: time.getTime() };
+  return lastTime.text;
+}
+
+function timeField(text: string): number | "" {
+  return text && (text === lastTime.text ? lastTime.ms : Date.parse(text));
+}

@@ -1,0 +1,47 @@
+import { type NodeId, parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import { hasFeature } from "../model/level.ts";
+import { refuse } from "../model/preconditions.ts";
+import type { ClusterState, FileRecord, Holder, MemberRecord, Outcome } from "../model/types.ts";
+import { growHolders, trimHolders, withoutMoves } from "./holders.ts";
+import { storingMembers } from "./members.ts";
+
+/** Refuses a count higher than the number of members that store: all that are not drained or leaving. */
+export function refuseByCount(
+  replicas: ReplicaCount | undefined,
+  members: readonly MemberRecord[],
+): Outcome | undefined {
+  if (replicas === undefined) return undefined;
+  const max = storingMembers(members).length;
+  if (replicas <= max) return undefined;
+  return refuse(
+    "replicas-out-of-range",
+    `${replicas} replicas were asked for; 1 to ${max} are possible, the number of nodes that store`,
+  );
+}
+
+/** The count of a file that names none: the usual one, or the number of members if that is lower. */
+export function cappedReplicaCount(defaultReplicas: number, members: readonly MemberRecord[]): ReplicaCount {
+  const count = parseReplicaCount(Math.min(defaultReplicas, storingMembers(members).length));
+  invariant(count !== undefined, () => `no default count for ${members.length} members`);
+  return count;
+}
+
+/** How many copies must be durable before a deposit is acknowledged: more than half of those that are possible. */
+export function writeQuorum(replicas: number, members: readonly MemberRecord[]): number {
+  return Math.floor(Math.min(replicas, storingMembers(members).length) / 2) + 1;
+}
+
+/** The holders of a file whose count becomes `replicas`; as they are, if that is its count already. */
+export function recountHolders(
+  record: FileRecord,
+  replicas: ReplicaCount,
+  ranking: readonly NodeId[],
+  cluster: ClusterState,
+): readonly Holder[] {
+  if (replicas === record.replicas) return record.holders;
+  const areSettled = hasFeature(cluster.level, "zoneAwareTrimming");
+  const holders = areSettled ? withoutMoves(record.holders) : record.holders;
+  const trimmed = trimHolders(holders, replicas, cluster, ranking);
+  return growHolders(trimmed, replicas, { ranking, members: cluster.members, lane: "change" });
+}

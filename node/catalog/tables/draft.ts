@@ -1,0 +1,278 @@
+import type { BlobId, ClientId, NodeId } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import { encodeFields } from "../codec/fields.ts";
+import { type FileName, originalName } from "../model/names.ts";
+import { originOf } from "../model/record-updates.ts";
+import { secretFingerprint } from "../model/secret-fingerprint.ts";
+import type {
+  ClientRecord,
+  ClusterState,
+  FileRecord,
+  Holder,
+  LastReport,
+  MemberRecord,
+  Replica,
+  TaskRow,
+  VersionEnd,
+  WallMs,
+} from "../model/types.ts";
+import { presentNodes } from "../placement/holders.ts";
+import { type AccessKey, encodeAccessKey, encodeKeyId } from "./access-keys.ts";
+import {
+  accessKeyKey,
+  blobKey,
+  clientKey,
+  clientTombstoneKey,
+  fileKey,
+  keyBySecretKey,
+  lastReportKey,
+  levelKey,
+  membersKey,
+  publicationsKey,
+  publicNameKey,
+  rulesKey,
+  taskKey,
+} from "./keys.ts";
+import { encodeMembers } from "./member-codec.ts";
+import { Overlay } from "./overlay.ts";
+import { encodePublications, type Publication, readPublications } from "./publications.ts";
+import { readCluster, readNoncurrentNull, readTask } from "./read-rows.ts";
+import {
+  encodeBlob,
+  encodeClient,
+  encodeClientTombstone,
+  encodeFile,
+  encodeLastReport,
+  encodeLevel,
+  encodeNullVersionRow,
+  encodeTask,
+} from "./row-codec.ts";
+import { encodeRules, type FolderRules } from "./rules.ts";
+import { TotalsDelta } from "./totals.ts";
+import { expiryKey, nullVersionKey } from "./version-keys.ts";
+
+/** The value of a row that says all by its key. */
+const emptyValue = encodeFields([]);
+
+/**
+ * The changes of commands while they are decided; reads see them. Files change only through `changeFile`, which keeps
+ * the invariants: the row of a file's blob has its present holders, each missing one has a task, a task without a
+ * holder is a pending deletion, and counters and totals are the sums over the records.
+ */
+export class Draft extends Overlay {
+  readonly #tasks = new Map<string, TaskRow>();
+  /** Totals and counters change with every file, so their rows are written once, at the end. */
+  readonly totalsDelta = new TotalsDelta();
+
+  #cluster: ClusterState | undefined;
+  #lastFile: { readonly record: FileRecord; readonly row: Uint8Array } | undefined;
+
+  /** As it is at this command. */
+  get cluster(): ClusterState {
+    this.#cluster ??= readCluster(this);
+    return this.#cluster;
+  }
+
+  /** `encodeFile`; the record that a command has just written is not encoded again for its answer. */
+  fileRow(record: FileRecord): Uint8Array {
+    if (this.#lastFile?.record !== record) this.#lastFile = { record, row: encodeFile(record) };
+    return this.#lastFile.row;
+  }
+
+  /** New tasks of nodes that are not done yet. */
+  get tasks(): readonly TaskRow[] {
+    return [...this.#tasks.values()];
+  }
+
+  putClient(client: ClientRecord): void {
+    this.write(clientKey(client.clientId), encodeClient(client));
+  }
+
+  /** The client must have no files left. */
+  removeClient({ clientId }: ClientRecord, at: WallMs): void {
+    this.write(clientKey(clientId), undefined);
+    this.write(rulesKey(clientId), undefined);
+    this.putPublications(clientId, []);
+    this.write(clientTombstoneKey(clientId), encodeClientTombstone(at));
+    // They would be written into its row after the batch.
+    this.totalsDelta.clients.delete(clientId);
+  }
+
+  putAccessKey(key: AccessKey): void {
+    this.write(accessKeyKey(key.keyId), encodeAccessKey(key));
+    this.write(keyBySecretKey(key.clientId, secretFingerprint(key.secretHash)), encodeKeyId(key.keyId));
+  }
+
+  removeAccessKey({ keyId, clientId, secretHash, createdAt }: AccessKey): void {
+    this.write(accessKeyKey(keyId), undefined);
+    this.write(keyBySecretKey(clientId, secretFingerprint(secretHash)), undefined);
+    this.write(clientTombstoneKey(keyId), encodeClientTombstone(createdAt));
+  }
+
+  /** Those of all its folders. */
+  putRules(client: ClientRecord, rules: readonly FolderRules[]): void {
+    const hasRules = rules.length > 0 ? true : undefined;
+    this.write(rulesKey(client.clientId), hasRules && encodeRules(rules));
+    if (hasRules !== client.hasRules) this.putClient({ ...client, hasRules });
+  }
+
+  /** Those of all its folders. */
+  putPublications(clientId: ClientId, publications: readonly Publication[]): void {
+    for (const { name } of readPublications(this, clientId)) this.write(publicNameKey(name), undefined);
+    for (const { name } of publications) this.write(publicNameKey(name), encodeKeyId(clientId));
+    this.write(publicationsKey(clientId), publications.length === 0 ? undefined : encodePublications(publications));
+  }
+
+  putMembers(members: readonly MemberRecord[]): void {
+    this.#cluster = undefined;
+    this.write(membersKey, encodeMembers(members));
+  }
+
+  putLevel(level: number): void {
+    this.#cluster = undefined;
+    this.write(levelKey, encodeLevel(level));
+  }
+
+  /** Writes `members` with `change` applied to one of them. */
+  changeMember(members: readonly MemberRecord[], member: MemberRecord, change: Partial<MemberRecord>): void {
+    this.putMembers(members.map((candidate) => (candidate === member ? { ...candidate, ...change } : candidate)));
+  }
+
+  /** Undefined removes the report. */
+  putLastReport(node: NodeId, report: LastReport | undefined): void {
+    this.write(lastReportKey(node), report === undefined ? undefined : encodeLastReport(report));
+  }
+
+  /** Sets a node's task for a replica, in place of a former one. */
+  putTask(task: TaskRow): void {
+    this.#changeReplica(readTask(this, task.node, task.blob.blobId), task);
+  }
+
+  removeTask(task: TaskRow): void {
+    this.totalsDelta.countReplica(task, -1);
+    this.#deleteTask(task.node, task.blob.blobId);
+  }
+
+  /** Replaces `before` by `after`, which may have another name; undefined is no file. Replicas that are not wanted any more become pending deletions. */
+  changeFile(before: FileRecord | undefined, after: FileRecord | undefined): void {
+    const { clientId, name } = eitherRecord(before, after);
+    this.#updateNullVersionIndex(before, after);
+    if (before !== undefined && before.name !== name) this.write(fileKey(clientId, before.name), undefined);
+    this.write(fileKey(clientId, name), after === undefined ? undefined : this.fileRow(after));
+    this.#changeBlob(before, after);
+    this.#updateExpiryIndex(before, after);
+    if (before !== undefined) this.#scheduleDeletions(before, after);
+    if (after !== undefined) this.#scheduleReplicas(before, after);
+    this.totalsDelta.countFile(after, 1);
+    this.totalsDelta.countFile(before, -1);
+  }
+
+  #changeBlob(before: FileRecord | undefined, after: FileRecord | undefined): void {
+    const existing = before?.blob.blobId === after?.blob.blobId ? before : undefined;
+    if (before !== undefined && existing === undefined) this.write(blobKey(before.blob.blobId), undefined);
+    if (after === undefined || (existing?.name === after.name && haveSamePresentNodes(existing, after))) return;
+    this.write(blobKey(after.blob.blobId), encodeBlob(after), existing === undefined);
+  }
+
+  #updateNullVersionIndex(before: FileRecord | undefined, after: FileRecord | undefined): void {
+    if (isNoncurrentNull(after)) {
+      if (!isNoncurrentNull(before)) this.write(nullVersionKeyOf(after), encodeNullVersionRow(originOf(after).version));
+    } else if (isNoncurrentNull(before)) {
+      // Another one may have taken its place by this very command.
+      const known = readNoncurrentNull(this, before.clientId, originalNameOf(before));
+      if (known?.name === before.name) this.write(nullVersionKeyOf(before), undefined);
+    }
+  }
+
+  #updateExpiryIndex(before: FileRecord | undefined, after: FileRecord | undefined): void {
+    if (before?.ended !== undefined && after?.ended === undefined)
+      this.write(expiryKeyOf(before, before.ended), undefined);
+    if (after?.ended !== undefined && before?.ended === undefined)
+      this.write(expiryKeyOf(after, after.ended), emptyValue, true);
+  }
+
+  #scheduleDeletions(before: FileRecord, after: FileRecord | undefined): void {
+    const kept = after?.blob.blobId === before.blob.blobId ? after.holders : [];
+    let row: Uint8Array | undefined;
+    for (const previous of before.holders) {
+      const { node } = previous;
+      if (kept.some((holder) => holder.node === node)) continue;
+      // Even a missing one, because its node may be fetching the bytes now.
+      const task: TaskRow = { ...blobRefOf(before), node, state: "doomed" };
+      row ??= encodeTask(task); // the key alone names the node
+      this.#changeReplica(replicaOf(before, previous), task, row);
+    }
+  }
+
+  #scheduleReplicas(before: FileRecord | undefined, after: FileRecord): void {
+    // A new blob comes with this command alone, so no node has a task for it yet.
+    const isNewBlob = before?.blob.blobId !== after.blob.blobId;
+    const known = isNewBlob ? [] : before.holders;
+    for (const holder of after.holders) {
+      const previous = known.find(({ node }) => node === holder.node);
+      if (previous !== undefined && before?.name === after.name && needsSameTask(previous, holder)) continue;
+      const isUnknown = previous === undefined && !isNewBlob;
+      const existing = isUnknown
+        ? readTask(this, holder.node, after.blob.blobId)
+        : previous && replicaOf(after, previous);
+      this.#changeReplica(existing, replicaOf(after, holder));
+    }
+  }
+
+  /** Updates the task of a replica, which exists unless the replica is present. */
+  #changeReplica(before: Replica | undefined, after: Replica, row?: Uint8Array): void {
+    this.totalsDelta.countReplica(after, 1);
+    this.totalsDelta.countReplica(before, -1);
+    const hadTask = before !== undefined && before.state !== "present";
+    if (after.state !== "present")
+      this.#tasks.set(this.write(taskKey(after.node, after.blob.blobId), row ?? encodeTask(after), !hadTask), after);
+    else if (hadTask) this.#deleteTask(after.node, after.blob.blobId);
+  }
+
+  #deleteTask(node: NodeId, blobId: BlobId): void {
+    this.#tasks.delete(this.write(taskKey(node, blobId), undefined));
+  }
+}
+
+function eitherRecord(before: FileRecord | undefined, after: FileRecord | undefined): FileRecord {
+  const record = after ?? before;
+  invariant(record !== undefined, () => "a change from no file to no file");
+  return record;
+}
+
+/** Whether it is a former version that S3 calls `null`. */
+function isNoncurrentNull(record: FileRecord | undefined): record is FileRecord {
+  return record?.ended !== undefined && record.s3Version === "null";
+}
+
+function nullVersionKeyOf(record: FileRecord): Uint8Array {
+  return nullVersionKey(record.clientId, originalNameOf(record));
+}
+
+function originalNameOf({ name }: FileRecord): FileName {
+  return originalName(name) ?? name;
+}
+
+function expiryKeyOf({ clientId, blob }: FileRecord, { at }: VersionEnd): Uint8Array {
+  return expiryKey(clientId, at, blob.blobId);
+}
+
+function blobRefOf({ blob, clientId, name }: FileRecord): Pick<Replica, "blob" | "clientId" | "name"> {
+  return { blob, clientId, name };
+}
+
+function replicaOf({ blob, clientId, name }: FileRecord, holder: Holder): Replica {
+  const { node } = holder;
+  return holder.state === "present"
+    ? { blob, clientId, name, node, state: "present" }
+    : { blob, clientId, name, node, state: "missing", lane: holder.lane };
+}
+
+function haveSamePresentNodes(one: FileRecord, other: FileRecord): boolean {
+  return presentNodes(one.holders).join() === presentNodes(other.holders).join();
+}
+
+function needsSameTask(one: Holder, other: Holder): boolean {
+  if (one.state === "present" || other.state === "present") return one.state === other.state;
+  return one.lane === other.lane;
+}

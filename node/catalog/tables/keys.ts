@@ -1,0 +1,322 @@
+/** Builds and parses the keys of the tables in `key-space.ts`, except those of histories. Keys may be shared, and are never changed. */
+import { isUtf8 } from "node:buffer";
+import { type BlobId, type ClientId, type CommandId, type LogIndex, type NodeId, parseNodeId } from "../../base/ids.ts";
+import { isUuidV4, uuidSizeBytes, uuidText, writeUuid } from "../codec/uuid-bytes.ts";
+import { commandWindowEntries } from "../model/limits.ts";
+import { type FileName, hiddenPrefix, parseStoredName } from "../model/names.ts";
+import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
+import {
+  asBuffer,
+  damagedKey,
+  fileNameOffset,
+  type KeyRange,
+  prefixRange,
+  table,
+  textKey,
+  uuidKey,
+} from "./key-space.ts";
+import type { PublicName } from "./publications.ts";
+
+/** The number of rows for the recent commands up to level 3, some eight in each. */
+export const commandRows = 8192;
+
+export const membersKey: Uint8Array = Buffer.of(table.members);
+export const levelKey: Uint8Array = Buffer.of(table.level);
+export const migrationKey: Uint8Array = Buffer.of(table.migration);
+export const metaKey: Uint8Array = Buffer.of(table.meta);
+
+export function lastReportKey(node: NodeId): Uint8Array {
+  return Buffer.from(`${String.fromCharCode(table.lastReport)}${node}`, "latin1");
+}
+
+/** A command uses the keys of its client and its file several times. An overlay recognises the same array without a lookup. */
+let lastClient: { readonly clientId: ClientId; readonly key: Uint8Array } | undefined;
+let lastFile: { readonly clientId: ClientId; readonly name: FileName; readonly key: Uint8Array } | undefined;
+
+export function clientKey(clientId: ClientId): Uint8Array {
+  if (lastClient?.clientId !== clientId) lastClient = { clientId, key: uuidKey(table.client, clientId) };
+  return lastClient.key;
+}
+
+export function accessKeyKey(keyId: ClientId): Uint8Array {
+  return uuidKey(table.accessKey, keyId);
+}
+
+export function keyBySecretKey(clientId: ClientId, fingerprint: SecretFingerprint): Uint8Array {
+  return Buffer.concat([uuidKey(table.keyBySecret, clientId), Buffer.from(fingerprint, "hex")]);
+}
+
+export function clientTombstoneKey(clientId: ClientId): Uint8Array {
+  return uuidKey(table.clientTombstone, clientId);
+}
+
+export function rulesKey(clientId: ClientId): Uint8Array {
+  return uuidKey(table.rules, clientId);
+}
+
+export function publicationsKey(clientId: ClientId): Uint8Array {
+  return uuidKey(table.publications, clientId);
+}
+
+export function publicNameKey(name: PublicName): Uint8Array {
+  return Buffer.from(`${String.fromCharCode(table.publicName)}${name}`, "latin1");
+}
+
+export function fileKey(clientId: ClientId, name: FileName): Uint8Array {
+  if (lastFile?.name !== name || lastFile.clientId !== clientId)
+    lastFile = { clientId, name, key: fileKeyOf(clientId, name) };
+  return lastFile.key;
+}
+
+export function folderKey(clientId: ClientId, prefix: string): Uint8Array {
+  return textKey(table.folder, clientId, prefix);
+}
+
+export function folderIndexKey(clientId: ClientId, bucket: string): Uint8Array {
+  return textKey(table.folderIndex, clientId, bucket);
+}
+
+export function folderRange(clientId: ClientId): KeyRange {
+  return prefixRange(uuidKey(table.folder, clientId));
+}
+
+export function folderIndexRange(clientId: ClientId, prefix: string, after: string): KeyRange {
+  return rangeFrom(
+    prefixRange(textKey(table.folderIndex, clientId, prefix)),
+    keyAfter(folderIndexKey(clientId, after)),
+  );
+}
+
+/** The prefix in a key of `folderRange` or `folderIndexRange`. */
+export function textAfterClient(key: Uint8Array): string {
+  return asBuffer(key).toString("utf8", fileNameOffset);
+}
+
+export function taskKey(node: NodeId, blobId: BlobId): Uint8Array {
+  const blobOffset = 2 + node.length;
+  const key = Buffer.allocUnsafe(blobOffset + uuidSizeBytes);
+  key[0] = table.task;
+  key.write(node, 1, "latin1");
+  key[blobOffset - 1] = 0;
+  writeUuid(key, blobOffset, blobId);
+  return key;
+}
+
+export function blobKey(blobId: BlobId): Uint8Array {
+  return uuidKey(table.blob, blobId);
+}
+
+/** The same, out of the 16 bytes of the id from `offset` on. */
+export function blobKeyFromBytes(bytes: Buffer, offset: number): Uint8Array {
+  const key = Buffer.allocUnsafe(1 + uuidSizeBytes);
+  key[0] = table.blob;
+  bytes.copy(key, 1, offset, offset + uuidSizeBytes);
+  return key;
+}
+
+export function commandKey(id: CommandId): Uint8Array {
+  return commandRowKey(Number.parseInt(id.slice(0, 4), 16) % commandRows);
+}
+
+export function commandRowKey(number: number): Uint8Array {
+  return ringKey(table.command, number);
+}
+
+export function ringKey(tableByte: number, slot: number): Uint8Array {
+  const key = Buffer.allocUnsafe(3);
+  key[0] = tableByte;
+  key.writeUInt16BE(slot, 1);
+  return key;
+}
+
+/** The slot of a row of `commandJournalRange`; undefined for any other key. */
+export function commandSlotOf(key: Uint8Array): number | undefined {
+  return key[0] === table.commandJournal && key.length === 3 ? asBuffer(key).readUInt16BE(1) : undefined;
+}
+
+/** The key of an answer, which replaces the one that is one window older: so their number is bounded. */
+export function responseKey(index: LogIndex): Uint8Array {
+  const key = Buffer.allocUnsafe(5);
+  key[0] = table.response;
+  key.writeUInt32BE(index % commandWindowEntries, 1);
+  return key;
+}
+
+/** The prefix of the keys of all files of a client. */
+export function clientFilesKey(clientId: ClientId): Uint8Array {
+  return uuidKey(table.file, clientId);
+}
+
+export function isFileKey(key: Uint8Array): boolean {
+  return key[0] === table.file;
+}
+
+export function isTaskKey(key: Uint8Array): boolean {
+  return key[0] === table.task;
+}
+
+export function isJournalKey(key: Uint8Array): boolean {
+  return key[0] === table.commandJournal || key[0] === table.responseJournal;
+}
+
+export function isMetaKey(key: Uint8Array): boolean {
+  return key[0] === table.meta;
+}
+
+export function isMembersKey(key: Uint8Array): boolean {
+  return key[0] === table.members;
+}
+
+/** The client of a key of the client table. @throws {DepositoError} `catalog-damaged` */
+export function parseClientKey(key: Uint8Array): ClientId {
+  const bytes = asBuffer(key);
+  if (bytes[0] !== table.client || bytes.length !== fileNameOffset || !isUuidV4(bytes, 1)) throw damagedKey(bytes);
+  return uuidText(bytes, 1) as ClientId;
+}
+
+/** The id of a row of `accessKeyRange`. @throws {DepositoError} `catalog-damaged` */
+export function parseAccessKeyKey(key: Uint8Array): ClientId {
+  const bytes = asBuffer(key);
+  if (bytes[0] !== table.accessKey || bytes.length !== fileNameOffset || !isUuidV4(bytes, 1)) throw damagedKey(bytes);
+  return uuidText(bytes, 1) as ClientId;
+}
+
+/** The client and name of a key of the file table. @throws {DepositoError} `catalog-damaged` */
+export function parseFileKey(key: Uint8Array): { readonly clientId: ClientId; readonly name: FileName } {
+  const name = parseFileKeyName(key);
+  return { clientId: uuidText(key, 1) as ClientId, name };
+}
+
+/** The name alone of such a key. @throws {DepositoError} `catalog-damaged` */
+export function parseFileKeyName(key: Uint8Array): FileName {
+  const bytes = asBuffer(key);
+  const name = bytes.subarray(fileNameOffset);
+  if (bytes[0] !== table.file || name.length === 0 || !isUuidV4(bytes, 1) || !isUtf8(name)) throw damagedKey(bytes);
+  try {
+    return parseStoredName(name.toString("utf8"));
+  } catch (cause) {
+    throw damagedKey(bytes, cause);
+  }
+}
+
+/** The node and blob of a key of the task table. @throws {DepositoError} `catalog-damaged` */
+export function parseTaskKey(key: Uint8Array): { readonly node: NodeId; readonly blobId: BlobId } {
+  const bytes = asBuffer(key);
+  const blobOffset = bytes.length - uuidSizeBytes;
+  if (bytes[0] !== table.task || blobOffset < 3 || bytes[blobOffset - 1] !== 0) throw damagedKey(bytes);
+  const node = parseNodeId(bytes.toString("latin1", 1, blobOffset - 1));
+  if (node === undefined || !isUuidV4(bytes, blobOffset)) throw damagedKey(bytes);
+  return { node, blobId: uuidText(bytes, blobOffset) as BlobId };
+}
+
+/** The blob of a key of the blob table. @throws {DepositoError} `catalog-damaged` */
+export function parseBlobKey(key: Uint8Array): BlobId {
+  const bytes = asBuffer(key);
+  if (bytes[0] !== table.blob || bytes.length !== 1 + uuidSizeBytes || !isUuidV4(bytes, 1)) throw damagedKey(bytes);
+  return uuidText(bytes, 1) as BlobId;
+}
+
+/** All clients after `after`, or all. */
+export function clientRange(after: ClientId | undefined): KeyRange {
+  const fullRange = prefixRange(Buffer.of(table.client));
+  return after === undefined ? fullRange : { ...fullRange, from: keyAfter(clientKey(after)) };
+}
+
+/** All further keys of all clients after `after`, or all. */
+export function accessKeyRange(after: ClientId | undefined): KeyRange {
+  const fullRange = prefixRange(Buffer.of(table.accessKey));
+  return after === undefined ? fullRange : { ...fullRange, from: keyAfter(accessKeyKey(after)) };
+}
+
+/** Where the ids of a client's further keys are. */
+export function keyBySecretRange(clientId: ClientId): KeyRange {
+  return prefixRange(uuidKey(table.keyBySecret, clientId));
+}
+
+/**
+ * The client's files whose name begins with `prefix` and comes after `after`, in the order of their names' bytes.
+ * Neither needs to be a valid name: a prefix often ends with `/`. Hidden names are passed over, unless the prefix is one.
+ */
+export function fileRange(clientId: ClientId, prefix: string, after: string | undefined): KeyRange {
+  const { from: first, before } = prefixRange(fileKeyOf(clientId, prefix));
+  const from = prefix === "" ? afterFilePrefix(clientId, hiddenPrefix) : first;
+  const range = { from, before };
+  return after === undefined ? range : rangeFrom(range, keyAfter(fileKeyOf(clientId, after)));
+}
+
+/** What of the range does not come before `next`. */
+export function rangeFrom({ from, before }: KeyRange, next: Uint8Array): KeyRange {
+  if (Buffer.compare(next, from) <= 0) return { from, before };
+  return { from: Buffer.compare(next, before) < 0 ? next : before, before };
+}
+
+/** The first key after all the client's files whose name begins with `prefix`, where a grouped list continues. */
+export function afterFilePrefix(clientId: ClientId, prefix: string): Uint8Array {
+  return prefixRange(fileKeyOf(clientId, prefix)).before;
+}
+
+/** The tasks of `node`, from the blob after `after` on, up to the blob `through` if given. */
+export function taskRange(node: NodeId, after: BlobId | undefined, through?: BlobId): KeyRange {
+  return rangeBetween(prefixRange(taskPrefix(node)), (blobId) => taskKey(node, blobId), after, through);
+}
+
+/** The blobs that files have, from the one after `after` on, up to `through` where given. */
+export function blobRange(after: BlobId | undefined, through?: BlobId): KeyRange {
+  return rangeBetween(prefixRange(Buffer.of(table.blob)), blobKey, after, through);
+}
+
+/** All files of all clients after the key `after`, or all. */
+export function allFilesRange(after: Uint8Array | undefined): KeyRange {
+  const fullRange = prefixRange(Buffer.of(table.file));
+  return after === undefined ? fullRange : { ...fullRange, from: keyAfter(after) };
+}
+
+/** The rows of the recent commands from level 4 on. */
+export const commandJournalRange: KeyRange = prefixRange(Buffer.of(table.commandJournal));
+
+/** The same at any level. */
+export const recentCommandsRange: KeyRange = { from: Buffer.of(table.command), before: commandJournalRange.before };
+
+/** Every row of the catalog, its meta row included. */
+export const allRowsRange: KeyRange = { from: Buffer.of(0x00), before: Buffer.of(0xff) };
+
+/** Every row but the tasks of nodes that are not among `nodes`, as ranges in their order. */
+export function rangesWithTasksOf(nodes: readonly NodeId[]): readonly KeyRange[] {
+  const tasks = prefixRange(Buffer.of(table.task));
+  return [
+    { from: allRowsRange.from, before: tasks.from },
+    ...nodes.map((node) => prefixRange(taskPrefix(node))).toSorted((a, b) => Buffer.compare(a.from, b.from)),
+    { from: tasks.before, before: allRowsRange.before },
+  ];
+}
+
+/** The key as a map's key: one character per byte. */
+export function keyText(key: Uint8Array): string {
+  return asBuffer(key).toString("latin1");
+}
+
+function fileKeyOf(clientId: ClientId, name: string): Buffer {
+  return textKey(table.file, clientId, name);
+}
+
+/** Node ids never contain 00, so no node's rows lie between another's. */
+function taskPrefix(node: NodeId): Buffer {
+  return Buffer.from(`${String.fromCharCode(table.task)}${node}\0`, "latin1");
+}
+
+function rangeBetween(
+  fullRange: KeyRange,
+  keyOf: (blobId: BlobId) => Uint8Array,
+  after: BlobId | undefined,
+  through: BlobId | undefined,
+): KeyRange {
+  return {
+    from: after === undefined ? fullRange.from : keyAfter(keyOf(after)),
+    before: through === undefined ? fullRange.before : keyAfter(keyOf(through)),
+  };
+}
+
+/** The first key after `key`. */
+export function keyAfter(key: Uint8Array): Buffer {
+  return Buffer.concat([key, Buffer.of(0)]);
+}

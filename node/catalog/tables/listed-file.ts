@@ -1,0 +1,260 @@
+import type { BlobId, ClientId, ReplicaCount, Sha256, Version } from "../../base/ids.ts";
+import { guardAgainstSpread } from "../../base/spread-guard.ts";
+import { type ByteSlice, isBoolean, RowCursor } from "../codec/row-cursor.ts";
+import { uuidSizeBytes, uuidText } from "../codec/uuid-bytes.ts";
+import {
+  type Checksum,
+  checksumAlgorithms,
+  type FileAttributes,
+  fileAttributes,
+  recordAttributes,
+} from "../model/attributes.ts";
+import type { FileName } from "../model/names.ts";
+import type { BlobInfo, CurrentPeriod, FileRecord, Holder, Origin, VersionEnd, WallMs } from "../model/types.ts";
+import { fileNameOffset } from "./key-space.ts";
+import { fileKey, parseFileKeyName } from "./keys.ts";
+import type { Row } from "./read-rows.ts";
+import { decodeFile, encodeFile, fileExtras } from "./row-codec.ts";
+
+const sha256SizeBytes = 32;
+
+/**
+ * A file from its row, for lists, which read thousands and show little of each: fields that take long to decode are
+ * decoded at access. `name` is given if the key was decoded already.
+ * @throws {DepositoError} `catalog-damaged`
+ */
+export function listedFile(clientId: ClientId, { key, value }: Row, name?: FileName): FileRecord {
+  try {
+    return new ListedFile(clientId, { key: asBuffer(key), value: asBuffer(value) }, name);
+  } catch {
+    return decodeFile(clientId, name ?? parseFileKeyName(key), value); // which also says what is wrong
+  }
+}
+
+/** Converts any record to one as lists have it. */
+export function asListed(record: FileRecord): ListedFile {
+  if (record instanceof ListedFile) return record;
+  const { clientId, name } = record;
+  const row = { key: asBuffer(fileKey(clientId, name)), value: asBuffer(encodeFile(record)) };
+  return new ListedFile(clientId, row, name);
+}
+
+const asBuffer = (bytes: Uint8Array): Buffer =>
+  Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+
+const readModifiedAt = (cursor: RowCursor): WallMs | undefined =>
+  fileExtras.find("modifiedAt", cursor) ? cursor.integer() : undefined;
+const findAttribute = (name: keyof FileAttributes, cursor: RowCursor): boolean =>
+  fileExtras.find("attributes", cursor) && fileAttributes.find(name, cursor);
+const shownAttributes = [...recordAttributes, "retention", "isHeld"] as const;
+const hasRecordAttributes = (cursor: RowCursor): boolean =>
+  fileExtras.find("attributes", cursor) && fileAttributes.hasAny(shownAttributes, cursor);
+const readS3Tag = (cursor: RowCursor): ByteSlice | undefined =>
+  findAttribute("s3Tag", cursor) ? cursor.rawText() : undefined;
+const readAlgorithm = (cursor: RowCursor): Checksum["algorithm"] | undefined =>
+  findAttribute("checksum", cursor) && cursor.listLength() > 0 ? checksumAlgorithms[cursor.integer()] : undefined;
+
+const hasDefaultCountField = (cursor: RowCursor): boolean => fileExtras.find("hasDefaultCount", cursor);
+const hasHistoryFields = (cursor: RowCursor): boolean =>
+  fileExtras.hasAny(["origin", "earlier", "ended", "renewedAt", "s3Version", "namedAt"], cursor);
+/** The list of optional fields that most files have: their count is the usual one. */
+const onlyDefaultCount = Buffer.of(0x92, 3, 0xc3);
+
+/** The buffer for placement keys. */
+let scratch = Buffer.allocUnsafeSlow(1024);
+
+/** A record that decodes its fields at access, and also returns some of them undecoded. */
+export class ListedFile implements FileRecord {
+  readonly clientId: ClientId;
+  readonly sizeBytes: number;
+  readonly replicas: ReplicaCount;
+  readonly version: Version;
+  readonly createdAt: WallMs;
+  readonly updatedAt: WallMs;
+  readonly #key: Buffer;
+  readonly #row: Buffer;
+  readonly #blobIdOffset: number;
+  readonly #sha256Offset: number;
+  readonly #contentTypeOffset: number;
+  readonly #replicasOffset: number;
+  readonly #holdersOffset: number;
+  readonly #extrasOffset: number;
+  /** Nothing else is among the optional fields. */
+  readonly #hasOnlyDefaultCount: boolean;
+  #name: FileName | undefined;
+  #record: FileRecord | undefined;
+
+  constructor(clientId: ClientId, { key, value }: { readonly key: Buffer; readonly value: Buffer }, name?: FileName) {
+    const cursor = new RowCursor(value);
+    const length = cursor.listLength();
+    if (length !== 9 && length !== 10) throw new Error("a row of another kind");
+    this.clientId = clientId;
+    this.#key = key;
+    this.#name = name;
+    this.#row = value;
+    this.#blobIdOffset = cursor.bytes(uuidSizeBytes);
+    this.sizeBytes = cursor.integer();
+    this.#sha256Offset = cursor.bytes(sha256SizeBytes);
+    this.#contentTypeOffset = cursor.offset;
+    cursor.skipValue();
+    this.#replicasOffset = cursor.offset;
+    this.replicas = cursor.integer() as ReplicaCount;
+    this.version = cursor.integer() as Version;
+    this.createdAt = cursor.integer();
+    this.updatedAt = cursor.integer();
+    this.#holdersOffset = cursor.offset;
+    cursor.skipValue();
+    if ((length === 9) !== (cursor.offset === value.length)) throw new Error("a row of another length");
+    this.#hasOnlyDefaultCount =
+      value.length - cursor.offset === onlyDefaultCount.length && value[cursor.offset + 1] === onlyDefaultCount[1];
+    this.#extrasOffset = this.#hasOnlyDefaultCount ? value.length : cursor.offset;
+    guardAgainstSpread(this);
+  }
+
+  get name(): FileName {
+    return (this.#name ??= parseFileKeyName(this.#key));
+  }
+
+  get blob(): BlobInfo {
+    return new ListedBlob(this);
+  }
+
+  get contentType(): string {
+    const { bytes, from, to } = this.rawContentType;
+    return bytes.toString("utf8", from, to);
+  }
+
+  get holders(): readonly Holder[] {
+    return this.#decoded.holders;
+  }
+
+  get modifiedAt(): WallMs | undefined {
+    return this.#optional(readModifiedAt);
+  }
+
+  get attributes(): FileAttributes | undefined {
+    return this.#decoded.attributes;
+  }
+
+  get hasDefaultCount(): true | undefined {
+    return this.#hasOnlyDefaultCount || this.#optional(hasDefaultCountField) === true ? true : undefined;
+  }
+
+  get origin(): Origin | undefined {
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.origin : undefined;
+  }
+
+  get earlier(): readonly CurrentPeriod[] | undefined {
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.earlier : undefined;
+  }
+
+  get renewedAt(): WallMs | undefined {
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.renewedAt : undefined;
+  }
+
+  get ended(): VersionEnd | undefined {
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.ended : undefined;
+  }
+
+  get s3Version(): FileRecord["s3Version"] {
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.s3Version : undefined;
+  }
+
+  get namedAt(): WallMs | undefined {
+    return this.#optional(hasHistoryFields) === true ? this.#decoded.namedAt : undefined;
+  }
+
+  get aclEpoch(): number | undefined {
+    return this.#decoded.aclEpoch;
+  }
+
+  /** Whether there are attributes that its record shows. */
+  get hasRecordAttributes(): boolean {
+    return this.#optional(hasRecordAttributes) ?? false;
+  }
+
+  /** `attributes.s3Tag`. */
+  get rawS3Tag(): ByteSlice | undefined {
+    return this.#optional(readS3Tag);
+  }
+
+  /** `attributes.checksum.algorithm`. */
+  get checksumAlgorithm(): Checksum["algorithm"] | undefined {
+    return this.#optional(readAlgorithm);
+  }
+
+  get rawName(): ByteSlice {
+    return { bytes: this.#key, from: fileNameOffset, to: this.#key.length };
+  }
+
+  get rawContentType(): ByteSlice {
+    return new RowCursor(this.#row, this.#contentTypeOffset).rawText();
+  }
+
+  get rawSha256(): ByteSlice {
+    return { bytes: this.#row, from: this.#sha256Offset, to: this.#sha256Offset + sha256SizeBytes };
+  }
+
+  get rawBlobId(): ByteSlice {
+    return { bytes: this.#row, from: this.#blobIdOffset, to: this.#blobIdOffset + uuidSizeBytes };
+  }
+
+  /** Equal for files with the same replica count, and with the same holders in the same order and state. */
+  get placementKey(): string {
+    const row = this.#row;
+    if (scratch.length < row.length) scratch = Buffer.allocUnsafeSlow(2 * row.length);
+    const cursor = new RowCursor(row, this.#replicasOffset);
+    cursor.skipValue();
+    let length = row.copy(scratch, 0, this.#replicasOffset, cursor.offset);
+    cursor.seek(this.#holdersOffset);
+    for (let remaining = cursor.listLength(); remaining > 0; remaining -= 3) {
+      const from = cursor.offset;
+      cursor.skipValue();
+      cursor.skipValue();
+      // For a present replica a unique number, which is left out; for a missing one whether it was found damaged.
+      const detailOffset = cursor.offset;
+      cursor.skipValue();
+      const to = isBoolean(row[detailOffset]) ? cursor.offset : detailOffset;
+      for (let at = from; at < to; at += 1) scratch[length++] = row[at] as number;
+    }
+    return scratch.toString("latin1", 0, length);
+  }
+
+  /** Reads from the list of optional fields; undefined if there is none. */
+  #optional<T>(read: (cursor: RowCursor) => T | undefined): T | undefined {
+    if (this.#extrasOffset === this.#row.length) return undefined;
+    try {
+      return read(new RowCursor(this.#row, this.#extrasOffset));
+    } catch (error) {
+      decodeFile(this.clientId, this.name, this.#row); // throws a better error
+      throw error;
+    }
+  }
+
+  get #decoded(): FileRecord {
+    return (this.#record ??= decodeFile(this.clientId, this.name, this.#row));
+  }
+}
+
+class ListedBlob implements BlobInfo {
+  readonly #file: ListedFile;
+
+  constructor(file: ListedFile) {
+    this.#file = file;
+    guardAgainstSpread(this);
+  }
+
+  get sizeBytes(): number {
+    return this.#file.sizeBytes;
+  }
+
+  get blobId(): BlobId {
+    const { bytes, from } = this.#file.rawBlobId;
+    return uuidText(bytes, from) as BlobId;
+  }
+
+  get sha256(): Sha256 {
+    const { bytes, from, to } = this.#file.rawSha256;
+    return bytes.toString("hex", from, to) as Sha256;
+  }
+}

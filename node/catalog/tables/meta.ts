@@ -1,0 +1,135 @@
+import { DepositoError } from "../../base/errors.ts";
+import { type ClusterId, type NodeId, term } from "../../base/ids.ts";
+import type { Configuration, LogPosition } from "../../raft/types.ts";
+import {
+  clusterIdOf,
+  decodeFields,
+  distinctOf,
+  encodeFields,
+  type Fields,
+  fieldsOf,
+  integerOf,
+  malformed,
+  textOf,
+  uuidField,
+} from "../codec/fields.ts";
+import { distinctNodes, type Field, integer, logIndex, node, rowOf, verbatim } from "../codec/layouts.ts";
+import { fieldsWithExtrasOf } from "../codec/optional-fields.ts";
+import type { CatalogTotals, CatalogView, NodeTotals, NoncurrentTotals, Write } from "../model/types.ts";
+import type { Digest } from "./digest.ts";
+import { metaKey } from "./keys.ts";
+
+/** Of the rows that this build writes. The first release had none: its catalogs get this one at their first start (`format-upgrade.ts`). */
+export const currentFormat = 2;
+const firstFormat = 1;
+
+/** Facts about the whole catalog: one row, written with every apply. */
+export interface CatalogMeta {
+  readonly clusterId: ClusterId;
+  readonly clusterName: string;
+  /** The last entry whose changes are in the catalog. */
+  readonly applied: LogPosition;
+  /** The newest configuration among the applied entries. */
+  readonly configuration: Configuration;
+  /** The digest of all rows except this one. */
+  readonly digest: Digest;
+  readonly totals: CatalogTotals;
+  /** How its rows are written. */
+  readonly format: number;
+}
+
+/**
+ * @throws {DepositoError} `catalog-damaged`, also when there is none: every founded catalog has one;
+ *   `data-directory-foreign`: only a newer build knows its format.
+ */
+export function readMeta(view: CatalogView): CatalogMeta {
+  const value = view.get(metaKey);
+  if (value === undefined) throw new DepositoError("catalog-damaged", "the catalog has no meta row");
+  return decodeFields(value, "catalog-damaged", "the meta row", (fields) => {
+    // First, because a newer format may have other fields.
+    const [format, noncurrent] = [
+      requireKnownFormat(integerOf(fields[rowLength] ?? firstFormat)),
+      fields[rowLength + 1],
+    ];
+    const values = noncurrent === undefined ? fieldsWithExtrasOf(fields, rowLength) : fieldsOf(fields, rowLength + 2);
+    const meta = row.read(values.slice(0, rowLength));
+    return {
+      ...meta,
+      totals: {
+        ...meta.totals,
+        ...(noncurrent !== undefined && { noncurrent: noncurrentTotalsField.read(noncurrent) }),
+      },
+      format,
+    };
+  });
+}
+
+export function metaWrite(meta: CatalogMeta): Write {
+  const { format, totals } = meta;
+  const noncurrent = totals.noncurrent === undefined ? [] : [noncurrentTotalsField.write(totals.noncurrent)];
+  const trailing = format === firstFormat ? [] : [format, ...noncurrent];
+  return { key: metaKey, value: encodeFields([...(row.write(meta) as Fields), ...trailing]) };
+}
+
+function requireKnownFormat(format: number): number {
+  if (format <= currentFormat) return format;
+  throw new DepositoError(
+    "data-directory-foreign",
+    `the data is of a newer deposito: format ${format}, and this one knows formats up to ${currentFormat}; start a newer one`,
+  );
+}
+
+const lane = verbatim((value) => {
+  const number = integerOf(value);
+  if (number >= 2 ** 32) throw malformed("32 bits", value);
+  return number;
+});
+const noncurrentTotalsField = rowOf<NoncurrentTotals>({ files: integer, bytes: integer });
+const totals = { present: integer, missing: integer, doomed: integer, bytes: integer, missingBytes: integer };
+const nodeTotalsField = rowOf<NodeTotals & { readonly node: NodeId }>({ node, ...totals });
+const nodesField: Field<ReadonlyMap<NodeId, NodeTotals>> = {
+  // In one order, however entries were cut into batches.
+  write: (nodes) =>
+    [...nodes.keys()].sort().map((id) => {
+      const { present, missing, doomed, bytes, missingBytes } = nodes.get(id) as NodeTotals;
+      return nodeTotalsField.write({ node: id, present, missing, doomed, bytes, missingBytes });
+    }),
+  read: (value) =>
+    new Map(
+      distinctOf(value, nodeTotalsField.read, (entry) => entry.node).map(({ node: id, ...entry }) => [id, entry]),
+    ),
+};
+
+const rowLength = 6;
+const row = rowOf<Omit<CatalogMeta, "format">>({
+  clusterId: { write: uuidField, read: clusterIdOf },
+  clusterName: verbatim((value) => textOf(value, 1024)),
+  applied: rowOf<LogPosition>({ index: logIndex, term: verbatim((value) => term(integerOf(value))) }),
+  configuration: rowOf<Configuration>({
+    voters: distinctNodes,
+    outgoing: distinctNodes,
+    learners: distinctNodes,
+    learnersNext: distinctNodes,
+  }),
+  digest: {
+    write: (digest) => digest,
+    read(value) {
+      const [a, b, c, d] = fieldsOf(value, 4);
+      return [lane.read(a), lane.read(b), lane.read(c), lane.read(d)];
+    },
+  },
+  totals: rowOf<Omit<CatalogTotals, "noncurrent">>({
+    files: integer,
+    bytes: integer,
+    wanted: integer,
+    present: integer,
+    missing: integer,
+    damaged: integer,
+    unplaced: integer,
+    short: integer,
+    single: integer,
+    none: integer,
+    surplus: integer,
+    nodes: nodesField,
+  }),
+});

@@ -1,0 +1,154 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { BlobId, ClientId, NodeId } from "../../base/ids.ts";
+import { DecodeCache } from "../codec/decode-cache.ts";
+import { firstLevel, requireKnownLevel } from "../model/level.ts";
+import { type FileName, noncurrentName } from "../model/names.ts";
+import type {
+  BlobRow,
+  CatalogView,
+  ClientRecord,
+  ClusterState,
+  FileRecord,
+  LastReport,
+  MemberRecord,
+  Replica,
+  TaskRow,
+} from "../model/types.ts";
+import {
+  blobKey,
+  clientKey,
+  fileKey,
+  lastReportKey,
+  levelKey,
+  membersKey,
+  parseBlobKey,
+  parseClientKey,
+  parseFileKey,
+  parseTaskKey,
+  taskKey,
+} from "./keys.ts";
+import { decodeMembers } from "./member-codec.ts";
+import {
+  decodeBlob,
+  decodeClient,
+  decodeFile,
+  decodeLastReport,
+  decodeLevel,
+  decodeNullVersionRow,
+  decodeTask,
+  isPresentOn,
+} from "./row-codec.ts";
+import { nullVersionKey } from "./version-keys.ts";
+
+/** A row as a range read gives it. */
+export interface Row {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+const clients = new DecodeCache<ClientRecord>();
+const files = new DecodeCache<FileRecord>();
+const memberLists = new DecodeCache<readonly MemberRecord[]>();
+const levels = new DecodeCache<{ readonly level: number }>();
+
+/** Each read below gives undefined when there is no such row. @throws {DepositoError} `catalog-damaged` when it does not decode. */
+export function readClient(view: CatalogView, clientId: ClientId): ClientRecord | undefined {
+  const value = view.get(clientKey(clientId));
+  return value === undefined ? undefined : clients.getOrDecode(value, () => decodeClient(clientId, value));
+}
+
+export function readFile(view: CatalogView, clientId: ClientId, name: FileName): FileRecord | undefined {
+  const value = view.get(fileKey(clientId, name));
+  return value === undefined ? undefined : fileOfValue(clientId, name, value);
+}
+
+/** The former version of a name that S3 calls `null`: there is one at most. */
+export function readNoncurrentNull(view: CatalogView, clientId: ClientId, name: FileName): FileRecord | undefined {
+  const value = view.get(nullVersionKey(clientId, name));
+  return value === undefined ? undefined : readFile(view, clientId, noncurrentName(name, decodeNullVersionRow(value)));
+}
+
+/** The file of which this is the row's value. */
+export function fileOfValue(clientId: ClientId, name: FileName, value: Uint8Array): FileRecord {
+  return files.getOrDecode(value, () => decodeFile(clientId, name, value));
+}
+
+/** A blob that a file has. */
+export function readBlob(view: CatalogView, blobId: BlobId): BlobRow | undefined {
+  const value = view.get(blobKey(blobId));
+  return value === undefined ? undefined : decodeBlob(blobId, value);
+}
+
+export function readTask(view: CatalogView, node: NodeId, blobId: BlobId): TaskRow | undefined {
+  const value = view.get(taskKey(node, blobId));
+  return value === undefined ? undefined : decodeTask(node, blobId, value);
+}
+
+/** The file that has a blob. */
+export function readFileByBlob(view: CatalogView, blobId: BlobId): FileRecord | undefined {
+  const row = readBlob(view, blobId);
+  return row && readFile(view, row.clientId, row.name);
+}
+
+/** The replica of a blob on `node`, present or with a task. */
+export function readReplica(view: CatalogView, node: NodeId, blobId: BlobId): Replica | undefined {
+  const row = readBlob(view, blobId);
+  if (row?.present.includes(node) !== true) return readTask(view, node, blobId);
+  const { blob, clientId, name } = row;
+  return { node, blob, clientId, name, state: "present" };
+}
+
+export function readLastReport(view: CatalogView, node: NodeId): LastReport | undefined {
+  const value = view.get(lastReportKey(node));
+  return value === undefined ? undefined : decodeLastReport(node, value);
+}
+
+/** All members, ordered by id; every founded catalog has some. */
+export function readMembers(view: CatalogView): readonly MemberRecord[] {
+  const value = view.get(membersKey);
+  if (value === undefined) throw new DepositoError("catalog-damaged", "the catalog has no members");
+  return memberLists.getOrDecode(value, () => decodeMembers(value));
+}
+
+export function readMember(view: CatalogView, id: NodeId): MemberRecord | undefined {
+  return readMembers(view).find((member) => member.id === id);
+}
+
+/** The level of the group. @throws {DepositoError} `data-directory-foreign` when this build does not know it. */
+export function readLevel(view: CatalogView): number {
+  const value = view.get(levelKey);
+  return value === undefined
+    ? firstLevel
+    : levels.getOrDecode(value, () => ({ level: requireKnownLevel(decodeLevel(value)) })).level;
+}
+
+export function readCluster(view: CatalogView): ClusterState {
+  return { members: readMembers(view), level: readLevel(view) };
+}
+
+/** A row of `clientRange`. @throws {DepositoError} `catalog-damaged` */
+export function clientOfRow({ key, value }: Row): ClientRecord {
+  return decodeClient(parseClientKey(key), value);
+}
+
+/** A row of `fileRange`. @throws {DepositoError} `catalog-damaged` */
+export function fileOfRow({ key, value }: Row): FileRecord {
+  const { clientId, name } = parseFileKey(key);
+  return decodeFile(clientId, name, value);
+}
+
+/** A row of `blobRange`. @throws {DepositoError} `catalog-damaged` */
+export function blobOfRow({ key, value }: Row): BlobRow {
+  return decodeBlob(parseBlobKey(key), value);
+}
+
+/** The blob of a row of `blobRange`, if `node` has a replica of it. @throws {DepositoError} `catalog-damaged` */
+export function heldBlobOfRow({ key, value }: Row, node: NodeId): BlobId | undefined {
+  return isPresentOn(value, node) ? parseBlobKey(key) : undefined;
+}
+
+/** A row of `taskRange`. @throws {DepositoError} `catalog-damaged` */
+export function taskOfRow({ key, value }: Row): TaskRow {
+  const { node, blobId } = parseTaskKey(key);
+  return decodeTask(node, blobId, value);
+}

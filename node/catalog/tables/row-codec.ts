@@ -1,0 +1,329 @@
+/** The values of the catalog's tables, without the parts in their keys (`keys.ts`). */
+import { type BlobId, type ClientId, type NodeId, type Version, version } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import {
+  areDistinct,
+  booleanOf,
+  choiceOf,
+  decodeFields,
+  distinctOf,
+  encodeFields,
+  type Fields,
+  fieldsOf,
+  flagOf,
+  idOf,
+  integerOf,
+  listOf,
+  logIndexOf,
+  malformed,
+  nodeIdOf,
+  optionalOf,
+  replicaCountOf,
+  sha256Field,
+  sha256Of,
+  stagedOf,
+  textOf,
+  uuidField,
+} from "../codec/fields.ts";
+import { choice, integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
+import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
+import { attributeFields, attributesOf } from "../model/attributes.ts";
+import { maxContentTypeLength, maxLabelLength, maxSealedSecretBytes } from "../model/limits.ts";
+import { type FileName, maxStoredNameLength, parseStoredName } from "../model/names.ts";
+import type {
+  BlobInfo,
+  BlobRow,
+  ClientRecord,
+  ClientSettings,
+  CurrentPeriod,
+  FileRecord,
+  FolderTotals,
+  Holder,
+  LastReport,
+  NoncurrentTotals,
+  Origin,
+  ReplicaLane,
+  TaskRow,
+  TaskState,
+  VersionEnd,
+  WallMs,
+} from "../model/types.ts";
+import { presentNodes } from "../placement/holders.ts";
+
+/** A missing replica is written as its lane. 0 is a present one: in the first format these had rows here, too. */
+const taskCodes: readonly ("present" | "doomed" | ReplicaLane)[] = [
+  "present",
+  "doomed",
+  "repair",
+  "change",
+  "rebalance",
+];
+const holderCodes: readonly ("present" | "yielding" | ReplicaLane)[] = [
+  "present",
+  "yielding",
+  "repair",
+  "change",
+  "rebalance",
+];
+
+const endReasons: readonly VersionEnd["how"][] = ["replaced", "removed"];
+
+const clientExtras = new OptionalFields<ClientSettings>({
+  isDisabled: { number: 1, level: 2, write: (value) => value, read: flagOf },
+  quotaBytes: { number: 2, level: 2, write: (value) => value, read: integerOf },
+  sealedSecret: { number: 3, level: 2, write: (value) => value, read: sealedSecretOf },
+  usedAt: { number: 4, level: 3, write: (value) => value, read: integerOf },
+  hasRules: { number: 5, level: 3, write: (value) => value, read: flagOf },
+  noncurrent: { number: 6, level: 3, ...rowOf<NoncurrentTotals>({ files: integer, bytes: integer }) },
+  evictedUpTo: { number: 7, level: 3, write: (value) => value, read: integerOf },
+  versionBytes: { number: 8, level: 4, ...integer },
+  folders: { number: 9, level: 4, ...rowOf<FolderTotals>({ count: integer, changedBy: verbatim(logIndexOf) }) },
+});
+export const fileExtras = new OptionalFields<
+  Pick<
+    FileRecord,
+    | "modifiedAt"
+    | "attributes"
+    | "hasDefaultCount"
+    | "origin"
+    | "ended"
+    | "earlier"
+    | "renewedAt"
+    | "s3Version"
+    | "namedAt"
+    | "aclEpoch"
+  >
+>({
+  modifiedAt: { number: 1, level: 2, write: (value) => value, read: integerOf },
+  attributes: { number: 2, level: 2, write: attributeFields, read: attributesOf },
+  hasDefaultCount: { number: 3, level: 3, write: (value) => value, read: flagOf },
+  origin: { number: 4, level: 3, ...rowOf<Origin>({ version: verbatim(versionOf), at: integer }) },
+  renewedAt: { number: 7, level: 3, write: (value) => value, read: integerOf },
+  earlier: {
+    number: 6,
+    level: 3,
+    ...repeated(rowOf<CurrentPeriod>({ from: integer, to: integer, how: choice(endReasons) })),
+  },
+  ended: { number: 5, level: 3, ...rowOf<VersionEnd>({ how: choice(endReasons), at: integer }) },
+  s3Version: { number: 8, level: 3, ...choice(["own", "null", "over"]) },
+  namedAt: { number: 9, level: 4, ...integer },
+  aclEpoch: { number: 10, level: 4, ...integer },
+});
+
+export function encodeClient(client: ClientRecord): Uint8Array {
+  const { files, bytes, replicaBytes } = client;
+  invariant(files >= 0 && bytes >= 0 && replicaBytes >= 0, () => `counters ${files}, ${bytes}, ${replicaBytes}`);
+  const { secretHash, label, createdAt } = client;
+  const fields: unknown[] = [sha256Field(secretHash), label, files, bytes, replicaBytes, createdAt];
+  return encodeFields(clientExtras.appendTo(fields, client));
+}
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function decodeClient(clientId: ClientId, value: Uint8Array): ClientRecord {
+  return decodeFields(value, "catalog-damaged", `the client ${clientId}`, (fields) => {
+    const [secretHash, label, files, bytes, replicaBytes, createdAt, extras] = fieldsWithExtrasOf(fields, 6);
+    return clientExtras.readTrailing(extras, {
+      clientId,
+      secretHash: sha256Of(secretHash),
+      label: optionalOf(label, (text) => textOf(text, maxLabelLength)),
+      files: integerOf(files),
+      bytes: integerOf(bytes),
+      replicaBytes: integerOf(replicaBytes),
+      createdAt: integerOf(createdAt),
+    });
+  });
+}
+
+export function encodeClientTombstone(removedAt: WallMs): Uint8Array {
+  return encodeFields([removedAt]);
+}
+
+export function encodeFile(record: FileRecord): Uint8Array {
+  return encodeFields(fileFields(record));
+}
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function decodeFile(clientId: ClientId, name: FileName, value: Uint8Array): FileRecord {
+  return decodeFields(value, "catalog-damaged", "a file's record", (fields) => fileOf(clientId, name, fields));
+}
+
+/** Everything of a file but its owner and name; holders as node, mark, staged or damaged, node, … */
+export function fileFields(record: FileRecord): Fields {
+  const { blob, holders } = record;
+  invariant(
+    areDistinct(holders, ({ node }) => node),
+    () => "two replicas on one node",
+  );
+  const fields: unknown[] = [
+    uuidField(blob.blobId),
+    blob.sizeBytes,
+    sha256Field(blob.sha256),
+    record.contentType,
+    record.replicas,
+    record.version,
+    record.createdAt,
+    record.updatedAt,
+    holderFields(holders),
+  ];
+  return fileExtras.appendTo(fields, record);
+}
+
+export function fileOf(clientId: ClientId, name: FileName, value: unknown): FileRecord {
+  const fields = fieldsWithExtrasOf(value, 9);
+  const [blobId, sizeBytes, sha256, contentType, replicas, recordVersion, createdAt, updatedAt, holders, extras] =
+    fields;
+  return fileExtras.readTrailing(extras, {
+    clientId,
+    name,
+    blob: { blobId: idOf(blobId), sizeBytes: integerOf(sizeBytes), sha256: sha256Of(sha256) },
+    contentType: textOf(contentType, maxContentTypeLength),
+    replicas: replicaCountOf(replicas),
+    version: versionOf(recordVersion),
+    createdAt: integerOf(createdAt),
+    updatedAt: integerOf(updatedAt),
+    holders: holdersOf(holders),
+  });
+}
+
+/** A file name among other fields; `malformed` when it is none. */
+export function fileNameOf(value: unknown): FileName {
+  const text = textOf(value, maxStoredNameLength);
+  try {
+    return parseStoredName(text);
+  } catch {
+    throw malformed("a file name", value);
+  }
+}
+
+export function encodeNullVersionRow(version: Version): Uint8Array {
+  return encodeFields([version]);
+}
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function decodeNullVersionRow(value: Uint8Array): Version {
+  const subject = "the row of a `null` version";
+  return decodeFields(value, "catalog-damaged", subject, (fields) => version(integerOf(fieldsOf(fields, 1)[0])));
+}
+
+export function encodeLevel(level: number): Uint8Array {
+  return encodeFields([level]);
+}
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function decodeLevel(value: Uint8Array): number {
+  return decodeFields(value, "catalog-damaged", "the level", (fields) => integerOf(fieldsOf(fields, 1)[0]));
+}
+
+export function encodeLastReport({ life, position }: LastReport): Uint8Array {
+  return encodeFields([life, position]);
+}
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function decodeLastReport(node: NodeId, value: Uint8Array): LastReport {
+  return decodeFields(value, "catalog-damaged", `the last report of ${node}`, (fields) => {
+    const [life, position] = fieldsOf(fields, 2);
+    return { node, life: logIndexOf(life), position: integerOf(position) };
+  });
+}
+
+/** The row of a file's blob, which has facts of the file's row, found by the blob's id. */
+export function encodeBlob({ blob, clientId, name, holders }: FileRecord): Uint8Array {
+  return encodeFields([blob.sizeBytes, sha256Field(blob.sha256), uuidField(clientId), name, presentNodes(holders)]);
+}
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function decodeBlob(blobId: BlobId, value: Uint8Array): BlobRow {
+  return decodeFields(value, "catalog-damaged", `the blob ${blobId}`, (fields) => {
+    const [sizeBytes, sha256, clientId, name, present] = fieldsOf(fields, 5);
+    return {
+      blob: { blobId, sizeBytes: integerOf(sizeBytes), sha256: sha256Of(sha256) },
+      clientId: idOf(clientId),
+      name: fileNameOf(name),
+      present: distinctOf(present, nodeIdOf, (node) => node),
+    };
+  });
+}
+
+/**
+ * Whether the row of a blob has `node` as a present holder, without decoding all of it. @throws {DepositoError}
+ * `catalog-damaged`
+ */
+export function isPresentOn(value: Uint8Array, node: NodeId): boolean {
+  return decodeFields(value, "catalog-damaged", "a blob", (fields) => listOf(fieldsOf(fields, 5)[4]).includes(node));
+}
+
+export function encodeTask(row: TaskRow): Uint8Array {
+  const { blob, clientId, name } = row;
+  return encodeFields([
+    blob.sizeBytes,
+    sha256Field(blob.sha256),
+    uuidField(clientId),
+    name,
+    taskCodes.indexOf(row.state === "missing" ? row.lane : row.state),
+  ]);
+}
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function decodeTask(node: NodeId, blobId: BlobId, value: Uint8Array): TaskRow {
+  return decodeFields(value, "catalog-damaged", `the task of ${node} with ${blobId}`, (fields) => {
+    const [sizeBytes, sha256, clientId, name, state] = fieldsOf(fields, 5);
+    const blob: BlobInfo = { blobId, sizeBytes: integerOf(sizeBytes), sha256: sha256Of(sha256) };
+    return {
+      node,
+      blob,
+      clientId: idOf(clientId),
+      name: fileNameOf(name),
+      ...taskStateOf(choiceOf(state, taskCodes)),
+    };
+  });
+}
+
+/** Whether a row of the first format calls its replica present; without decoding it: the mark comes last, and is a single byte. */
+export function isPresentReplicaRow(value: Uint8Array): boolean {
+  return value.at(-1) === taskCodes.indexOf("present");
+}
+
+function taskStateOf(code: "present" | "doomed" | ReplicaLane): TaskState {
+  if (code === "present") throw malformed("a task", code);
+  return code === "doomed" ? { state: code } : { state: "missing", lane: code };
+}
+
+/** Whether the mark after a node's name in the row of a file means a present replica. */
+export function isPresentCode(code: number): boolean {
+  return code <= holderCodes.indexOf("yielding");
+}
+
+function holderFields(holders: readonly Holder[]): Fields {
+  const fields: unknown[] = [];
+  for (const holder of holders) {
+    const { node } = holder;
+    if (holder.state === "missing") fields.push(node, holderCodes.indexOf(holder.lane), holder.damaged);
+    else fields.push(node, holderCodes.indexOf(holder.yielding ? "yielding" : "present"), holder.staged);
+  }
+  return fields;
+}
+
+export function holdersOf(value: unknown): readonly Holder[] {
+  const flat = listOf(value);
+  const holders: Holder[] = [];
+  for (let index = 0; index < flat.length; index += 3) {
+    const node = nodeIdOf(flat[index]);
+    if (holders.some((holder) => holder.node === node)) throw malformed("distinct holders", value);
+    const code = choiceOf(flat[index + 1], holderCodes);
+    const detail = flat[index + 2];
+    if (code === "present" || code === "yielding")
+      holders.push({ node, state: "present", staged: stagedOf(detail), yielding: code === "yielding" });
+    else holders.push({ node, state: "missing", lane: code, damaged: booleanOf(detail) });
+  }
+  return holders;
+}
+
+/** A secret sealed by `service/access/sealed-secrets.ts`, which only nodes with the cluster's secret can open. */
+export function sealedSecretOf(value: unknown): Uint8Array {
+  if (!Buffer.isBuffer(value) || value.length > maxSealedSecretBytes) throw malformed("a sealed secret", value);
+  return value;
+}
+
+function versionOf(value: unknown): Version {
+  return version(integerOf(value));
+}

@@ -1,0 +1,189 @@
+import type { ClientId, NodeId } from "../../base/ids.ts";
+import type {
+  CatalogTotals,
+  ClientTotals,
+  FileRecord,
+  FileTotals,
+  Mutable,
+  NodeTotals,
+  NoncurrentTotals,
+  Replica,
+} from "../model/types.ts";
+
+export const noFileTotals: FileTotals = {
+  files: 0,
+  bytes: 0,
+  wanted: 0,
+  present: 0,
+  missing: 0,
+  damaged: 0,
+  unplaced: 0,
+  short: 0,
+  single: 0,
+  none: 0,
+  surplus: 0,
+};
+export const noClientTotals: ClientTotals = { files: 0, bytes: 0, replicaBytes: 0 };
+const noNoncurrentTotals: NoncurrentTotals = { files: 0, bytes: 0 };
+export const noNodeTotals: NodeTotals = { present: 0, missing: 0, doomed: 0, bytes: 0, missingBytes: 0 };
+export const noTotals: CatalogTotals = { ...noFileTotals, nodes: new Map() };
+
+/** Changes of the catalog's totals and of the clients' counters, which may be negative. */
+export class TotalsDelta {
+  files: FileTotals = noFileTotals;
+  noncurrent: NoncurrentTotals = noNoncurrentTotals;
+  readonly nodes = new Map<NodeId, Mutable<NodeTotals>>();
+  readonly clients = new Map<ClientId, ClientTotals>();
+
+  countFile(record: FileRecord | undefined, sign: 1 | -1): void {
+    if (record === undefined) return;
+    const { clientId } = record;
+    this.files = addFileTotals(this.files, totalsOf(record), sign);
+    if (record.ended !== undefined)
+      this.noncurrent = addNoncurrent(this.noncurrent, { files: 1, bytes: record.blob.sizeBytes }, sign);
+    this.clients.set(clientId, addToClient(this.clients.get(clientId), clientTotalsOf(record), sign));
+  }
+
+  countReplica(replica: Replica | undefined, sign: 1 | -1): void {
+    if (replica === undefined) return;
+    const { node, state, blob } = replica;
+    const sums = this.#sumsOf(node);
+    sums[state] += sign;
+    if (state === "present") sums.bytes += sign * blob.sizeBytes;
+    if (state === "missing") sums.missingBytes += sign * blob.sizeBytes;
+  }
+
+  #sumsOf(node: NodeId): Mutable<NodeTotals> {
+    const known = this.nodes.get(node);
+    if (known !== undefined) return known;
+    const sums = { ...noNodeTotals };
+    this.nodes.set(node, sums);
+    return sums;
+  }
+}
+
+/** What one file adds to the totals: `wanted` is its replica count, `present` and `missing` its holders, `unplaced` the rest. */
+export function totalsOf(record: FileRecord): FileTotals {
+  const { blob, replicas, holders } = record;
+  const present = holders.reduce((count, { state }) => (state === "present" ? count + 1 : count), 0);
+  return {
+    files: 1,
+    bytes: blob.sizeBytes,
+    wanted: replicas,
+    present,
+    missing: holders.length - present,
+    damaged: holders.filter((holder) => holder.state === "missing" && holder.damaged).length,
+    unplaced: Math.max(0, replicas - holders.length),
+    short: present < replicas ? 1 : 0,
+    single: present === 1 && replicas > 1 ? 1 : 0,
+    none: present === 0 ? 1 : 0,
+    surplus: Math.max(0, present - replicas),
+  };
+}
+
+export function addFileTotals(totals: FileTotals, change: FileTotals, sign: 1 | -1): FileTotals {
+  return {
+    files: totals.files + sign * change.files,
+    bytes: totals.bytes + sign * change.bytes,
+    wanted: totals.wanted + sign * change.wanted,
+    present: totals.present + sign * change.present,
+    missing: totals.missing + sign * change.missing,
+    damaged: totals.damaged + sign * change.damaged,
+    unplaced: totals.unplaced + sign * change.unplaced,
+    short: totals.short + sign * change.short,
+    single: totals.single + sign * change.single,
+    none: totals.none + sign * change.none,
+    surplus: totals.surplus + sign * change.surplus,
+  };
+}
+
+/** Nodes without replicas and tasks are left out. */
+export function addNodeTotals(
+  totals: CatalogTotals["nodes"],
+  changes: CatalogTotals["nodes"],
+): ReadonlyMap<NodeId, NodeTotals> {
+  if (changes.size === 0) return totals;
+  const sums = new Map(totals);
+  for (const [node, change] of changes) {
+    const sum = addToNode(sums.get(node), change, 1);
+    if (sum.present === 0 && sum.missing === 0 && sum.doomed === 0) sums.delete(node);
+    else sums.set(node, sum);
+  }
+  return sums;
+}
+
+function addToNode(totals: NodeTotals = noNodeTotals, change: NodeTotals, sign: 1 | -1): NodeTotals {
+  return {
+    present: totals.present + sign * change.present,
+    missing: totals.missing + sign * change.missing,
+    doomed: totals.doomed + sign * change.doomed,
+    bytes: totals.bytes + sign * change.bytes,
+    missingBytes: totals.missingBytes + sign * change.missingBytes,
+  };
+}
+
+/** What one file adds to the counters of its client. */
+export function clientTotalsOf({ blob, replicas, ended, s3Version, namedAt }: FileRecord): ClientTotals {
+  const bytes = blob.sizeBytes;
+  if (ended === undefined) return { files: 1, bytes, replicaBytes: bytes * replicas };
+  // Level 3 has no such counter, so a version joins it when it is migrated.
+  const isCounted = namedAt !== undefined && (s3Version === "own" || s3Version === "null");
+  return { ...noClientTotals, noncurrent: { files: 1, bytes }, ...(isCounted && { versionBytes: bytes }) };
+}
+
+/** Left out where there are none, as in the row of the client. */
+function noncurrentSum(
+  totals: NoncurrentTotals | undefined,
+  change: NoncurrentTotals | undefined,
+  sign: 1 | -1,
+): Pick<ClientTotals, "noncurrent"> {
+  if (totals === undefined && change === undefined) return {};
+  return sumOf(totals, change, sign);
+}
+
+function sumOf(
+  totals: NoncurrentTotals = noNoncurrentTotals,
+  change: NoncurrentTotals = noNoncurrentTotals,
+  sign: 1 | -1,
+): Pick<ClientTotals, "noncurrent"> {
+  const { files, bytes } = addNoncurrent(totals, change, sign);
+  return files === 0 && bytes === 0 ? { noncurrent: undefined } : { noncurrent: { files, bytes } };
+}
+
+function addNoncurrent(totals: NoncurrentTotals, change: NoncurrentTotals, sign: 1 | -1): NoncurrentTotals {
+  return { files: totals.files + sign * change.files, bytes: totals.bytes + sign * change.bytes };
+}
+
+/** Without former versions. */
+export function currentFileTotals({
+  files,
+  bytes,
+  noncurrent = noNoncurrentTotals,
+}: CatalogTotals): Pick<FileTotals, "files" | "bytes"> {
+  return { files: files - noncurrent.files, bytes: bytes - noncurrent.bytes };
+}
+
+/** Left out where there are none. */
+export function noncurrentAfter(
+  before: NoncurrentTotals = noNoncurrentTotals,
+  change: NoncurrentTotals,
+): Pick<CatalogTotals, "noncurrent"> {
+  const { files, bytes } = addNoncurrent(before, change, 1);
+  return files > 0 ? { noncurrent: { files, bytes: Math.max(0, bytes) } } : {};
+}
+
+export function addToClient(totals: ClientTotals = noClientTotals, change: ClientTotals, sign: 1 | -1): ClientTotals {
+  const sum = {
+    files: totals.files + sign * change.files,
+    bytes: totals.bytes + sign * change.bytes,
+    replicaBytes: totals.replicaBytes + sign * change.replicaBytes,
+  };
+  if ((totals.noncurrent ?? change.noncurrent ?? totals.versionBytes ?? change.versionBytes) === undefined) return sum;
+  return {
+    ...sum,
+    ...noncurrentSum(totals.noncurrent, change.noncurrent, sign),
+    ...((totals.versionBytes ?? change.versionBytes) !== undefined && {
+      versionBytes: (totals.versionBytes ?? 0) + sign * (change.versionBytes ?? 0) || undefined,
+    }),
+  };
+}

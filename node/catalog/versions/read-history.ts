@@ -1,0 +1,60 @@
+/** Finds single entries of a history. @throws {DepositoError} `catalog-damaged` */
+import type { ClientId, Version } from "../../base/ids.ts";
+import { type FileName, noncurrentName, originalName } from "../model/names.ts";
+import { originOf } from "../model/record-updates.ts";
+import type { CatalogView, FileRecord } from "../model/types.ts";
+import { readFile } from "../tables/read-rows.ts";
+import { type EntryRef, type HistoryEntry, readEvent } from "./history-entries.ts";
+
+export function entryOf(record: FileRecord): Extract<HistoryEntry, { type: "version" }> {
+  return {
+    type: "version",
+    name: originalName(record.name) ?? record.name,
+    position: originOf(record).version,
+    record,
+  };
+}
+
+/** The version at that position, current or not. */
+export function readVersionAt(
+  view: CatalogView,
+  clientId: ClientId,
+  name: FileName,
+  position: Version,
+): FileRecord | undefined {
+  const current = readFile(view, clientId, name);
+  if (current !== undefined && originOf(current).version === position) return current;
+  return readFile(view, clientId, noncurrentName(name, position));
+}
+
+export function readEntry(
+  view: CatalogView,
+  clientId: ClientId,
+  name: FileName,
+  ref: EntryRef,
+): HistoryEntry | undefined {
+  if (ref.type !== "version") return readEvent(view, clientId, name, ref);
+  const record = readVersionAt(view, clientId, name, ref.position);
+  return record && entryOf(record);
+}
+
+/** A version is followed through so many moves and reverts. */
+const maxMoves = 1000;
+
+/** The version that a name held at a position, wherever it is now. Undefined: it is not kept, or has been where `mayFollow` is false. */
+export function followMoves(
+  view: CatalogView,
+  clientId: ClientId,
+  from: { readonly name: FileName; readonly position: Version },
+  mayFollow: (name: FileName) => boolean,
+): FileRecord | undefined {
+  let location: typeof from | undefined = from;
+  for (let moves = 0; location !== undefined && moves <= maxMoves && mayFollow(location.name); moves++) {
+    const { name, position }: typeof from = location;
+    const record = readVersionAt(view, clientId, name, position);
+    if (record !== undefined) return record;
+    const event = readEvent(view, clientId, name, { type: "moved", position });
+    location = event?.type === "moved" ? event.to : undefined;
+  }
+  return undefined;
+}

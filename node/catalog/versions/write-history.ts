@@ -1,0 +1,216 @@
+/** How entries join a history and leave it. The rows that point at delete markers and moves are kept in step here. */
+import { type ClientId, type LogIndex, version } from "../../base/ids.ts";
+import { encodeFields } from "../codec/fields.ts";
+import { type CommandTime, expiryTime, isLocked } from "../model/locks.ts";
+import { type FileName, noncurrentName, originalName } from "../model/names.ts";
+import { originOf } from "../model/record-updates.ts";
+import type { CatalogView, FileRecord, VersionEnd, WallMs } from "../model/types.ts";
+import { countPresent } from "../placement/holders.ts";
+import type { Draft } from "../tables/draft.ts";
+import { readNoncurrentNull } from "../tables/read-rows.ts";
+import type { FileRules } from "../tables/rules.ts";
+import { expiryKey, markersKey } from "../tables/version-keys.ts";
+import {
+  type DeleteMarker,
+  encodeEvent,
+  encodeEventExpiry,
+  type HistoryEvent,
+  historyRetentionMs,
+  isS3Version,
+  keyOfEvent,
+  type MarkerPositions,
+  namedAtOf,
+  newEventId,
+  readEvent,
+  readMarkerPositions,
+} from "./history-entries.ts";
+
+/** A change of one name. */
+export interface NameChange {
+  readonly index: LogIndex;
+  readonly clientId: ClientId;
+  readonly name: FileName;
+  readonly rules: FileRules;
+  readonly time: CommandTime;
+  /** It destroys no version: it is a revert, or its key may only add. */
+  readonly mustKeep: boolean;
+}
+
+/** Replaces `before` by `after` at one position; undefined is no event. */
+export function changeEvent(draft: Draft, before: HistoryEvent | undefined, after: HistoryEvent | undefined): void {
+  const event = after ?? before;
+  if (event === undefined) return;
+  const { clientId, name, position } = event;
+  draft.write(keyOfEvent(clientId, name, event), after && encodeEvent(after), before === undefined);
+  // A millisecond later than the version that it ended, so that this expires first.
+  draft.write(expiryKey(clientId, event.at + 1, event.id), after && encodeEventExpiry(after), before === undefined);
+  if (event.type !== "marker" || (before?.s3Version ?? after?.s3Version) === undefined) return;
+  const { latest, null: nullPosition } = readMarkerPositions(draft, clientId, name);
+  const unlessThis = (other: typeof latest) => (other === position ? undefined : other);
+  const isListed = after?.s3Version === "own" || after?.s3Version === "null";
+  putMarkerPositions(draft, event, {
+    latest: isListed ? latest : unlessThis(latest),
+    null: after?.s3Version === "null" ? position : unlessThis(nullPosition),
+  });
+}
+
+/** The marker is what S3 finds under its name from now on. */
+export function makeLatest(draft: Draft, marker: DeleteMarker): void {
+  const positions = readMarkerPositions(draft, marker.clientId, marker.name);
+  putMarkerPositions(draft, marker, { ...positions, latest: marker.position });
+}
+
+function putMarkerPositions(draft: Draft, { clientId, name }: HistoryEvent, positions: MarkerPositions): void {
+  const isEmpty = positions.latest === undefined && positions.null === undefined;
+  draft.write(markersKey(clientId, name), isEmpty ? undefined : encodeFields([positions.latest, positions.null]));
+}
+
+/** What the current version becomes when it is replaced or deleted; undefined: it is destroyed. */
+export function asNoncurrent(
+  change: Omit<NameChange, "index">,
+  current: FileRecord,
+  how: VersionEnd["how"],
+): FileRecord | undefined {
+  const { rules, time } = change;
+  const s3Version = s3VersionOnceNoncurrent(change, current);
+  const isKept = historyRetentionMs(rules, { s3Version }) > 0 && countPresent(current.holders) > 0;
+  // A disk with the bytes of a locked version may still come back.
+  if (!isKept && !isLocked(current, expiryTime(time))) return undefined;
+  return {
+    ...current,
+    name: noncurrentName(current.name, originOf(current).version),
+    ended: { how, at: endTimeOf(current, time) },
+    namedAt: namedAtOf(current),
+    s3Version,
+  };
+}
+
+/**
+ * Whether a version keeps its place in the history of its name, because S3 would still list it after a deletion of the name.
+ * Another name can only get a copy of it.
+ */
+export function staysInHistory(source: FileRecord, rules: FileRules, time: CommandTime): boolean {
+  if (source.ended !== undefined) return isS3Version(source);
+  if (rules.s3Versions === undefined) return false;
+  const change = { clientId: source.clientId, name: source.name, rules, time, mustKeep: false };
+  const deleted = asNoncurrent(change, source, "removed");
+  return deleted !== undefined && isS3Version(deleted);
+}
+
+/** How S3 names the current version once it is noncurrent. While versioning is suspended, what follows replaces `null`. */
+export function s3VersionOnceNoncurrent(
+  change: Omit<NameChange, "index">,
+  current: FileRecord,
+): FileRecord["s3Version"] {
+  const { s3Versions } = change.rules;
+  if (current.s3Version === "own") return "own";
+  return s3Versions && (s3Versions === "enabled" ? "null" : s3VersionOfReplacedNull(change, current));
+}
+
+/** It joins the undo history. If it must outlive that, it stays a version of S3, under the id of its blob. */
+function s3VersionOfReplacedNull(
+  { rules, time, mustKeep }: Omit<NameChange, "index">,
+  file: FileRecord,
+): "own" | "over" {
+  return (mustKeep && historyRetentionMs(rules, {}) === 0) || isLocked(file, expiryTime(time)) ? "own" : "over";
+}
+
+/** Replaces the current version by `noncurrent`, from `asNoncurrent`. */
+export function retireVersion(
+  draft: Draft,
+  change: NameChange,
+  current: FileRecord,
+  noncurrent: FileRecord | undefined,
+): void {
+  // Before level 4, a key that may only add could leave a name with two.
+  const second = noncurrent?.s3Version === "null" ? readNoncurrentNull(draft, change.clientId, change.name) : undefined;
+  if (second !== undefined) draft.changeFile(second, { ...second, s3Version: "own" });
+  draft.changeFile(current, noncurrent);
+}
+
+/** A name has one entry that S3 calls `null`. Call this before adding a version or a marker without an id. */
+export function displaceNullVersion(draft: Draft, change: NameChange): void {
+  const { clientId, name, rules } = change;
+  if (rules.s3Versions === undefined) return;
+  const hasUndo = historyRetentionMs(rules, {}) > 0;
+  const file = readNoncurrentNull(draft, clientId, name);
+  if (file !== undefined) {
+    const s3Version = change.mustKeep ? "own" : s3VersionOfReplacedNull(change, file);
+    draft.changeFile(file, s3Version === "own" || hasUndo ? { ...file, s3Version } : undefined);
+  }
+  const marker = readNullMarker(draft, change);
+  if (marker !== undefined) changeEvent(draft, marker, hasUndo ? { ...marker, s3Version: "over" } : undefined);
+}
+
+function readNullMarker(view: CatalogView, { clientId, name }: NameChange): HistoryEvent | undefined {
+  const position = readMarkerPositions(view, clientId, name).null;
+  return position === undefined ? undefined : readEvent(view, clientId, name, { type: "marker", position });
+}
+
+/**
+ * The `namedAt` of the delete marker that `displaceNullVersion` is about to destroy. It may be the last trace of a file, so the entry that
+ * replaces the marker takes it over: a revert then reports that file as lost. Keeping such markers would let a history grow
+ * without limit.
+ */
+export function inheritedNamedAt(view: CatalogView, change: NameChange): WallMs | undefined {
+  const { rules } = change;
+  return rules.s3Versions === "suspended" && historyRetentionMs(rules, {}) === 0
+    ? readNullMarker(view, change)?.namedAt
+    : undefined;
+}
+
+/** Records that the name has no file from now on; undefined where the folder keeps no history. `ended`: the file that it had. */
+export function addDeleteMarker(
+  draft: Draft,
+  change: NameChange,
+  ended: FileRecord | undefined,
+  movedTo?: FileName,
+): DeleteMarker | undefined {
+  const { clientId, name, rules, time } = change;
+  const s3Version = rules.s3Versions && (rules.s3Versions === "enabled" ? "own" : "null");
+  // Without S3, the entry of the move says it all.
+  if (s3Version === undefined && (movedTo !== undefined || historyRetentionMs(rules, {}) === 0)) return undefined;
+  const namedAt = inheritedNamedAt(draft, change) ?? (ended && namedAtOf(ended));
+  if (s3Version === "null") displaceNullVersion(draft, change);
+  const ref = { type: "marker", position: version(change.index) } as const;
+  const at = ended === undefined ? time.at : endTimeOf(ended, time);
+  const marker: DeleteMarker = {
+    ...ref,
+    clientId,
+    name,
+    id: newEventId(clientId, name, ref),
+    at,
+    namedAt,
+    s3Version,
+    movedTo,
+  };
+  changeEvent(draft, undefined, marker);
+  if (s3Version !== undefined) makeLatest(draft, marker);
+  return marker;
+}
+
+/** Leaves a trace of a version that becomes `to`, if the folder that it leaves keeps a history. `change` is of the name it leaves. */
+export function addMoveEvent(draft: Draft, change: NameChange, source: FileRecord, to: FileRecord): void {
+  const { clientId, rules, time } = change;
+  const name = originalName(source.name) ?? source.name;
+  const s3Version = rules.s3Versions === "enabled" ? "own" : undefined;
+  if (historyRetentionMs(rules, { s3Version }) === 0) return;
+  const { version: position, at: since } = originOf(source);
+  const ref = { type: "moved", position } as const;
+  changeEvent(draft, undefined, {
+    ...ref,
+    clientId,
+    name,
+    id: newEventId(clientId, name, ref),
+    since,
+    at: source.ended?.at ?? endTimeOf(source, time),
+    namedAt: namedAtOf(source),
+    s3Version,
+    to: { name: to.name, position: originOf(to).version },
+  });
+}
+
+/** The clocks of nodes differ, and no version ends before it began. */
+function endTimeOf({ updatedAt }: FileRecord, { at }: CommandTime): WallMs {
+  return Math.max(at, updatedAt);
+}

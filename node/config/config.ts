@@ -1,0 +1,262 @@
+import { isIP } from "node:net";
+import { dirname, resolve } from "node:path";
+import { z } from "zod";
+import { formatAddress } from "../base/addresses.ts";
+import { DepositoError } from "../base/errors.ts";
+import { type NodeId, parseNodeId } from "../base/ids.ts";
+import { defaultMinFreeBytes } from "../base/settings.ts";
+import { encryptionModes, isLoopback } from "../peers/transport/encryption.ts";
+import { advertisedAddress, listenAddress, portSettings, wildcardAddressWarnings } from "./port-settings.ts";
+import { readJsonFile } from "./settings-file.ts";
+
+/** The validated configuration file, with every default filled in; each `dataDir` is absolute. */
+export type Config = z.infer<typeof schema>;
+export type NodeConfig = Config["nodes"][number];
+
+/** Which setting each environment variable overrides, so that no secret needs to be in a file. */
+export const secretVariables = {
+  DEPOSITO_SECRET: "secret",
+  DEPOSITO_OTHER_SECRET: "otherSecret",
+  DEPOSITO_ADMIN_TOKEN: "adminToken",
+  DEPOSITO_OTHER_ADMIN_TOKEN: "otherAdminToken",
+} as const;
+
+const secret = z.string().min(16, "must have at least 16 characters");
+// A header field loses the spaces at its ends.
+const adminToken = secret.regex(
+  /^(?! )[\x20-\x7e]*(?<! )$/,
+  "must be of printable ASCII characters, without a space first or last",
+);
+const origin = z
+  .string()
+  .refine((text) => text === "*" || isOrigin(text), "must be an origin, like https://app.example.org, or *");
+const proxy = z
+  .string()
+  .refine(isProxy, "must be an IP address, a subnet like 10.0.0.0/8, or loopback, linklocal or uniquelocal");
+const node = z.strictObject({
+  id: z.string().transform((text, context): NodeId => {
+    const id = parseNodeId(text);
+    if (id !== undefined) return id;
+    context.addIssue({ code: "custom", message: "must be 1 to 32 of a-z, 0-9 and -, not starting with -" });
+    return z.NEVER;
+  }),
+  role: z.enum(["voter", "storage"]).default("voter"),
+  zone: z.string().min(1).max(64).default("default"),
+  dataDir: z.string().min(1),
+  api: portSettings,
+  peer: portSettings,
+  /** The address of the S3 door; left out: none. */
+  s3: portSettings.optional(),
+});
+
+const raft = z
+  .strictObject({
+    heartbeatMs: z.int().min(5).default(50),
+    electionTimeoutMs: z.int().min(20).default(500),
+  })
+  .prefault({});
+
+const schema = z.strictObject({
+  cluster: z.string().min(1).max(64),
+  /** Nodes prove membership with it. */
+  secret,
+  /** Accepted from other nodes too, while the secret is being changed. */
+  otherSecret: secret.optional(),
+  /** Which connections between nodes are encrypted. */
+  peerEncryption: z.enum(encryptionModes).default("auto"),
+  /** Operators' bearer token. */
+  adminToken,
+  /** Accepted too, while the token is being changed. */
+  otherAdminToken: adminToken.optional(),
+  registration: z.enum(["open", "admin"]).default("open"),
+  /** Who may read a node's metrics. */
+  metrics: z.enum(["open", "admin"]).default("open"),
+  /** Origins whose pages may use the API from a browser, besides a node's own, or `*` for all. */
+  corsOrigins: z.array(origin).default([]),
+  /** Each change and each refusal gets a line there; left out: nowhere. */
+  auditLog: z.string().min(1).optional(),
+  /** PEM files, for all ports that clients use; left out: these speak HTTP without TLS. */
+  tls: z.strictObject({ certificate: z.string().min(1), key: z.string().min(1) }).optional(),
+  /** Proxies whose `X-Forwarded-` fields are believed. */
+  trustedProxies: z.array(proxy).default([]),
+  s3: z
+    .strictObject({
+      /** What clients are told in place of a node's own address, as behind a proxy. */
+      url: z.url({ protocol: /^https?$/, error: "must be a URL such as https://s3.example.org" }).optional(),
+      domains: z.array(z.hostname().toLowerCase()).default([]),
+      storageClasses: z
+        .record(z.string().regex(/^[A-Z][A-Z0-9_]*$/, "must be like ONEZONE_IA"), z.int().min(1))
+        .default({}),
+    })
+    .prefault({}),
+  defaultReplicas: z.int().min(1).default(2),
+  /** The rule that new clients begin with: for how many days replaced and removed files are kept. */
+  keepVersionsDays: z.number().min(0).max(36_500).default(0),
+  nodes: z.array(node).min(1),
+  raft,
+  repair: z
+    .strictObject({
+      graceMs: z.int().min(0).default(30_000),
+      scrubIntervalHours: z.number().positive().default(168),
+      maxMiBPerSecond: z.number().positive().default(64),
+    })
+    .prefault({}),
+  limits: z
+    .strictObject({
+      maxFileBytes: z.int().min(1).default(1_099_511_627_776),
+      uploadIdleMs: z.int().min(100).default(30_000),
+      uploadExpiryMs: z.int().min(1000).default(86_400_000),
+      minFreeBytes: z.int().min(0).default(defaultMinFreeBytes),
+    })
+    .prefault({}),
+});
+
+/** What can be read of a file, however much else of it is wrong. */
+const lenientSchema = z.object({
+  nodes: z.array(node.nullable().catch(null)).catch([]),
+  raft: raft.nullable().catch(null),
+});
+
+/** Settings that are right alone, and do not go together. */
+function findConflicts(parsed: unknown): readonly z.core.$ZodIssue[] {
+  const found: z.core.$ZodIssue[] = [];
+  const report = (path: PropertyKey[], message: string) =>
+    void found.push({ code: "custom", path, message, input: undefined });
+  const { nodes, raft: raftSettings } = lenientSchema.safeParse(parsed).data ?? { nodes: [], raft: null };
+  if (nodes.length > 0 && nodes.every((each) => each?.role === "storage"))
+    report(["nodes"], "needs at least one voter");
+  if (raftSettings !== null && raftSettings.electionTimeoutMs < 3 * raftSettings.heartbeatMs)
+    report(["raft", "electionTimeoutMs"], "must be at least three times raft.heartbeatMs");
+  const seen = new Map<string, string>();
+  const checkDuplicate = (path: PropertyKey[], kind: string, value: string): boolean => {
+    const earlier = seen.get(`${kind} ${value}`);
+    if (earlier === undefined) seen.set(`${kind} ${value}`, formatPath(path));
+    else report(path, `${value} is also ${earlier}`);
+    return earlier !== undefined;
+  };
+  for (const [index, each] of nodes.entries()) {
+    if (each === null) continue;
+    const { id, api, peer, s3, dataDir } = each;
+    const path = ["nodes", index];
+    checkDuplicate([...path, "id"], "id", id);
+    // Directories are compared by name within one host; the lock finds two names of the same one.
+    checkDuplicate([...path, "dataDir"], `directory of ${peer.host}`, dataDir);
+    for (const [name, port] of Object.entries({ api, peer, s3 })) {
+      if (port === undefined || checkDuplicate([...path, name], "address", formatAddress(advertisedAddress(port))))
+        continue;
+      checkDuplicate([...path, name, "listen"], `port of ${id}`, formatAddress(listenAddress(port)));
+    }
+  }
+  return found;
+}
+
+/** As Express takes it for `trust proxy`. */
+function isProxy(text: string): boolean {
+  if (["loopback", "linklocal", "uniquelocal"].includes(text)) return true;
+  const [, ip = "", bits = "1"] = /^([^/]+)(?:\/(\d+))?$/.exec(text) ?? [];
+  return isIP(ip) !== 0 && Number(bits) >= 1 && Number(bits) <= (isIP(ip) === 4 ? 32 : 128);
+}
+
+/** As browsers send it: a scheme and a host, without a path, and with a port only where it is not the scheme's own. */
+function isOrigin(text: string): boolean {
+  return /^https?:/.test(text) ? URL.parse(text)?.origin === text : /^[a-z][a-z0-9+.-]*:\/\/[^/?#\s]+$/.test(text);
+}
+
+/**
+ * Reads and validates a configuration file.
+ * @throws {DepositoError} `config-invalid`: every problem with its path in the file, all at once.
+ */
+export function loadConfig(path: string, environment: NodeJS.ProcessEnv): Config {
+  const read = readConfig(path, environment);
+  if ("config" in read) return read.config;
+  throw new DepositoError("config-invalid", `${path}: ${read.problems.join("; ")}`);
+}
+
+/** The same with the problems one by one. @throws {DepositoError} `config-invalid`: the file cannot be read, or is not JSON. */
+export function readConfig(
+  path: string,
+  environment: NodeJS.ProcessEnv,
+): { readonly config: Config } | { readonly problems: readonly string[] } {
+  const parsed = withOverrides(readJsonFile(path), environment);
+  const { data, error } = schema.safeParse(parsed);
+  const issues = [...(error?.issues ?? []), ...findConflicts(parsed)];
+  if (data === undefined || issues.length > 0)
+    return { problems: issues.flatMap((issue) => describeIssue(issue, environment)) };
+  const folder = dirname(resolve(path));
+  const nodes = data.nodes.map((each) => ({ ...each, dataDir: resolve(folder, each.dataDir) }));
+  const auditLog = data.auditLog && resolve(folder, data.auditLog);
+  const tls = data.tls && { certificate: resolve(folder, data.tls.certificate), key: resolve(folder, data.tls.key) };
+  return { config: { ...data, nodes, auditLog, tls } };
+}
+
+/**
+ * The warning for a node that lets other machines register clients; undefined if it does not. The advertised address
+ * counts too, because a node that listens on loopback may be behind a proxy. Host names other than `localhost` are not
+ * resolved, and count as reachable.
+ */
+function openRegistrationWarning(
+  { registration }: Pick<Config, "registration">,
+  { api }: Pick<NodeConfig, "api">,
+): string | undefined {
+  const exposed = [advertisedAddress(api), listenAddress(api)].find(({ host }) => !isLoopback(host));
+  if (registration !== "open" || exposed === undefined) return undefined;
+  return (
+    `registration is open: anyone who can reach ${formatAddress(exposed)} can create a client, and store, publish and ` +
+    `lock files. Set "registration": "admin" in the configuration`
+  );
+}
+
+/** What a node logs at its start about settings that are valid but probably unintended. */
+export function startupWarnings(config: Config, nodeConfig: NodeConfig): readonly string[] {
+  return [...wildcardAddressWarnings(nodeConfig), openRegistrationWarning(config, nodeConfig)].filter(
+    (text) => text !== undefined,
+  );
+}
+
+function withOverrides(parsed: unknown, environment: NodeJS.ProcessEnv): unknown {
+  if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) return parsed;
+  const overridden: Record<string, unknown> = { ...parsed };
+  for (const [variable, key] of Object.entries(secretVariables)) {
+    const value = environment[variable];
+    // An empty variable of an optional setting means that there is none.
+    if (value !== undefined) overridden[key] = value === "" && key.startsWith("other") ? undefined : value;
+  }
+  return overridden;
+}
+
+function describeIssue(issue: z.core.$ZodIssue, environment: NodeJS.ProcessEnv): readonly string[] {
+  if (issue.code === "unrecognized_keys")
+    return issue.keys.map((key) => {
+      const known = knownKeys().find((each) => each !== key && normalizeKey(each) === normalizeKey(key));
+      return `${formatPath([...issue.path, key])}: unknown key${known === undefined ? "" : `; it is written ${known}`}`;
+    });
+  const path = formatPath(issue.path);
+  const variable = Object.entries(secretVariables).find(([, key]) => key === path)?.[0];
+  const isMissing = issue.code === "invalid_type" && issue.message.endsWith("received undefined");
+  if (isMissing && variable !== undefined)
+    return [`${path}: missing; put it in the file, in ${variable}, or in a file for --secrets`];
+  // The value in the file may be right: the message must name the variable that secretVariables it.
+  const isOverridden = variable !== undefined && environment[variable] !== undefined;
+  return [`${path}${isOverridden ? `, which ${variable} sets` : ""}: ${isMissing ? "missing" : issue.message}`];
+}
+
+/** The names of all settings, without their places. */
+function knownKeys(): readonly string[] {
+  const found: string[] = [];
+  JSON.stringify(z.toJSONSchema(schema, { io: "input", unrepresentable: "any" }), (name, value: unknown) => {
+    if (name === "properties") found.push(...Object.keys(value as object));
+    return value;
+  });
+  return found;
+}
+
+/** `grace_ms` and `GraceMS` mean `graceMs`. */
+function normalizeKey(key: string): string {
+  return key.replace(/[\s_-]/g, "").toLowerCase();
+}
+
+/** `nodes[0].api.port`, as a person would write it. */
+function formatPath(path: readonly PropertyKey[]): string {
+  const text = path.map((key) => (typeof key === "number" ? `[${key}]` : `.${String(key)}`)).join("");
+  return text.replace(/^\./, "") || "(file)";
+}

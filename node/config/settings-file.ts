@@ -1,0 +1,86 @@
+import { readFileSync } from "node:fs";
+import { parseEnv } from "node:util";
+import { DepositoError } from "../base/errors.ts";
+
+// Reads files that people write, as any editor on any system saves them, or refuses them with the cause.
+
+/** Reads a JSON file; comments, trailing commas and unusual blanks are allowed. @throws {DepositoError} `config-invalid` */
+export function readJsonFile(path: string): unknown {
+  const text = readTextFile(path);
+  try {
+    return JSON.parse(toStrictJson(text));
+  } catch (error) {
+    const reason = text.trim() === "" ? "it is empty" : (error as Error).message;
+    throw new DepositoError("config-invalid", `${path} is not JSON: ${reason}`, { cause: error });
+  }
+}
+
+/** Reads lines of names and values, as `node --env-file` does. @throws {DepositoError} `config-invalid` */
+export function readEnvironmentFile(path: string): NodeJS.Dict<string> {
+  const lines = readTextFile(path).split(/\r\n?|\n/);
+  const badLine = lines.findIndex((line) => unquotedHash.test(line));
+  if (badLine >= 0)
+    throw new DepositoError("config-invalid", `${path}, line ${badLine + 1}: put a value that has a # in quotes`);
+  return parseEnv(lines.join("\n"));
+}
+
+/** A `#` within a word: a comment to Node, and a part of the value to shells and systemd, so that two nodes would have two secrets. */
+const unquotedHash = /^[^#=]+=\s*[^\s#'"`](?:[^#]*[^\s#])?#/;
+
+/**
+ * Reads a PEM file, without byte-order marks: files that were joined into a chain may each have one. Text between the
+ * blocks may be in any encoding. @throws {DepositoError} `config-invalid`
+ */
+export function readPemFile(path: string): string {
+  const bytes = readSettingsBytes(path);
+  return new TextDecoder(detectEncoding(bytes)).decode(bytes).replaceAll("\ufeff", "");
+}
+
+/** @throws {DepositoError} `config-invalid` */
+function readSettingsBytes(path: string): Buffer {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    throw new DepositoError("config-invalid", `cannot read ${path}: ${(error as Error).message}`, { cause: error });
+  }
+}
+
+function readTextFile(path: string): string {
+  const bytes = readSettingsBytes(path);
+  const encoding = detectEncoding(bytes);
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch (error) {
+    const where = `${path}, line ${firstInvalidLine(bytes)}`;
+    const cause = encoding === "utf-8" ? "is in an old code page, such as Windows-1252" : `is damaged ${encoding}`;
+    throw new DepositoError("config-invalid", `${where}: the text ${cause}; save the file as UTF-8`, { cause: error });
+  }
+}
+
+/** The encoding by the byte-order mark, or by the zeros that ASCII has in UTF-16. */
+function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
+  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
+  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";
+  return "utf-8";
+}
+
+/** The first line that is not UTF-8. */
+function firstInvalidLine(bytes: Buffer): number {
+  const text = bytes.toString("utf8");
+  return text.slice(0, text.indexOf("\ufffd")).split(/\r\n?|\n/).length;
+}
+
+/** Replaces comments, unusual blanks and trailing commas by blanks, so that errors still name the right places. */
+function toStrictJson(text: string): string {
+  const uncommented = blankOut(text, /\/\/[^\r\n]*|\/\*[^]*?\*\/|[^\S \t\r\n]/);
+  return blankOut(uncommented, /,(?=\s*[}\]])/);
+}
+
+/** Replaces what `pattern` finds outside of strings by blanks. */
+function blankOut(text: string, pattern: RegExp): string {
+  const stringOrPattern = new RegExp(`("(?:[^"\\\\]|\\\\.)*")|${pattern.source}`, "g");
+  return text.replaceAll(
+    stringOrPattern,
+    (found, string: string | undefined) => string ?? found.replaceAll(/[^\r\n]/g, " "),
+  );
+}

@@ -1,0 +1,91 @@
+import type { Clock } from "../../base/clock.ts";
+import type { LogIndex } from "../../base/ids.ts";
+import type { RandomSource } from "../../base/random-source.ts";
+import type { AppliedBatch } from "../log/applier.ts";
+import type { DriverEvents } from "../log/driver.ts";
+import type { QueueDepth } from "../queue-depth.ts";
+import type { ProposalRequest, ProposalResult } from "../types.ts";
+import { Proposer } from "./proposer.ts";
+import { ReadBarrier } from "./read-barrier.ts";
+
+export interface PendingRequestsOptions {
+  readonly clock: Clock;
+  readonly random: RandomSource;
+  /** How often this node was started: makes read positions unique. */
+  readonly boots: number;
+  readonly timeoutMs: number;
+  readonly applied: () => LogIndex;
+  /** Sends proposals to the leader, if there is one; may lose them. */
+  readonly submit: (proposals: readonly Uint8Array[]) => void;
+  /** Bytes that still wait for the link to the leader. */
+  readonly queuedBytes: () => number;
+  /** Starts a read in the core. */
+  readonly requestReadIndex: (position: number) => void;
+}
+
+const maxPositionsPerBoot = 2 ** 30;
+const maxPendingBytes = 32 << 20;
+const maxWaitingReads = 65_536;
+
+/** Changes and reads of this door that wait for a majority, and for this node's own apply. */
+export class PendingRequests implements Pick<DriverEvents, "readsConfirmed" | "readsRefused"> {
+  readonly #proposer: Proposer;
+  readonly #reads: ReadBarrier;
+
+  constructor(options: PendingRequestsOptions) {
+    const { boots } = options;
+    this.#proposer = new Proposer({ ...options, maxPendingBytes });
+    this.#reads = new ReadBarrier({
+      ...options,
+      maxWaiting: maxWaitingReads,
+      firstPosition: boots * maxPositionsPerBoot,
+    });
+  }
+
+  get proposals(): QueueDepth {
+    return this.#proposer.pending;
+  }
+
+  get waitingReads(): number {
+    return this.#reads.waiting;
+  }
+
+  /** As `Proposer.propose`. */
+  propose(proposal: ProposalRequest, settle: (result: ProposalResult) => void): void {
+    this.#proposer.propose(proposal, settle);
+  }
+
+  barrier(): Promise<void> {
+    return this.#reads.barrier();
+  }
+
+  readsConfirmed(reads: Parameters<DriverEvents["readsConfirmed"]>[0]): void {
+    this.#reads.confirmed(reads);
+  }
+
+  readsRefused(positions: readonly number[]): void {
+    this.#reads.refused(positions);
+  }
+
+  /** There is another leader than before. */
+  leaderChanged(): void {
+    this.#proposer.resubmit();
+    this.#reads.retry();
+  }
+
+  /** The connection to the leader is back; what was sent on the former one may be lost. */
+  leaderReconnected(): void {
+    this.#proposer.resubmit();
+  }
+
+  applied(results: AppliedBatch["results"]): void {
+    for (const { id, outcome } of results) this.#proposer.applied(id, outcome);
+    this.#reads.appliedAdvanced();
+  }
+
+  /** Answers every request that waits for a majority here, and refuses new ones. */
+  rejectAll(): void {
+    this.#proposer.stop();
+    this.#reads.stop();
+  }
+}

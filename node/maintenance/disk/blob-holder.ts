@@ -1,0 +1,364 @@
+import { createHash } from "node:crypto";
+import { totalLength } from "../../base/chunks.ts";
+import type { Clock } from "../../base/clock.ts";
+import { DepositoError, hasCode } from "../../base/errors.ts";
+import { sleep } from "../../base/flow/abort.ts";
+import { hashInline, hashInWorker } from "../../base/hash/hash-thread.ts";
+import type { BlobId, NodeId, Staged } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { Logger } from "../../base/telemetry/logger.ts";
+import type { BlobInfo } from "../../catalog/model/types.ts";
+import type { PeerClient } from "../../peers/types.ts";
+import type { ReadBufferPool } from "../../storage/blobs/read-buffer-pool.ts";
+import type { BlobSink, LinkedParts, LinkRequest } from "../../storage/local-holder.ts";
+import type {
+  BlobReader,
+  BlobStore,
+  BlobWriter,
+  CollectResult,
+  FileExtent,
+  SmallBlob,
+  StoreResult,
+} from "../../storage/types.ts";
+import type { LocalDisk } from "../local-disk.ts";
+import { PullBatcher } from "./pull-batcher.ts";
+import { type Reservation, SpaceBudget } from "./space-budget.ts";
+import { UncommittedCopies } from "./uncommitted-copies.ts";
+
+export interface BlobHolderOptions {
+  readonly self: NodeId;
+  readonly blobs: BlobStore;
+  readonly peers: PeerClient;
+  /** Free bytes of this node's disk, as last measured. */
+  readonly freeBytes: () => number;
+  readonly minFreeBytes: number;
+  /** The applied fence of this node: a blob staged up to there can no longer be named, though it is here. */
+  readonly collectionFence: () => Staged;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** What is pulled and has no more bytes than this is read, held in memory and stored together with others: a call each costs more. */
+const maxBufferedBytes = 2 * 1024 * 1024;
+const maxWaitingBytes = 64 * 1024 * 1024;
+/** A node that is started again is back before. */
+const maxReconnectWaitMs = 60_000;
+const retryMs = 500;
+
+/** This node's disk behind the low-water mark: blobs in by stream, in groups or from a peer; verified bytes out. */
+export class BlobHolder implements LocalDisk {
+  readonly #options: BlobHolderOptions;
+  readonly #budget: SpaceBudget;
+  /** Of small blobs that wait for the disk. */
+  #waitingBytes = 0;
+  readonly #pullBatcher: PullBatcher;
+  readonly #uncommitted: UncommittedCopies;
+  readonly #pulls = new Map<BlobId, Promise<Staged>>();
+  readonly #closing = new AbortController();
+
+  constructor(options: BlobHolderOptions) {
+    this.#options = options;
+    this.#budget = new SpaceBudget(options);
+    this.#uncommitted = new UncommittedCopies(options.clock);
+    this.#pullBatcher = new PullBatcher({
+      findLocal: (info) => this.#findIntactCopy(info),
+      read: (from, blobs) => options.peers.readBlobs(from, blobs, this.#closing.signal),
+      store: (blobs) => this.storeSmall(blobs),
+    });
+  }
+
+  async openSink(
+    blobId: BlobId,
+    expectedBytes: number | undefined,
+    hasChecksum = false,
+    spool?: FileExtent,
+  ): Promise<BlobSink> {
+    const reservation = this.#budget.reserve(expectedBytes);
+    try {
+      const linkedWriter = spool && hasChecksum ? await this.#stageFromSpool(blobId, spool) : undefined;
+      const writer = linkedWriter ?? (await this.#options.blobs.stage(blobId, expectedBytes, hasChecksum));
+      return this.#createSink(writer, reservation);
+    } catch (error) {
+      reservation.release();
+      throw error;
+    }
+  }
+
+  async linkParts({ blobId, parts, hashes }: LinkRequest, signal: AbortSignal): Promise<LinkedParts> {
+    // Nothing is set aside: only a part that cannot be linked takes space.
+    const reservation = this.#budget.reserve(undefined);
+    const writer = await this.#options.blobs.stageLinked(blobId);
+    const sink = this.#createSink(writer, reservation);
+    const isLarge = parts.reduce((sum, part) => sum + part.sizeBytes, 0) > maxBufferedBytes;
+    const hash = hashes ? (isLarge ? hashInWorker() : hashInline()) : undefined;
+    const onChunk = async (chunk: Uint8Array, isCopied: boolean) => {
+      signal.throwIfAborted();
+      this.#requireOpen();
+      if (isCopied) reservation.take(chunk.length);
+      await hash?.add([chunk]);
+    };
+    try {
+      for (const part of parts) await writer.append(part, onChunk);
+      return { ...sink, checksum: writer.finish(), sha256: await hash?.digest() };
+    } catch (error) {
+      await sink.abort();
+      throw error;
+    } finally {
+      hash?.drop();
+    }
+  }
+
+  /** @throws {DepositoError} `not-enough-space`; `too-many-requests` when too much waits for the disk already. */
+  async storeSmall(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
+    let bytes = 0;
+    for (const blob of blobs) bytes += blob.bytes.length;
+    if (this.#waitingBytes > 0 && this.#waitingBytes + bytes > maxWaitingBytes)
+      throw new DepositoError("too-many-requests", `${this.#waitingBytes} bytes wait for this node's disk already`);
+    const reservation = this.#budget.reserve(bytes);
+    this.#waitingBytes += bytes;
+    try {
+      reservation.take(bytes);
+      return await this.#options.blobs.store(blobs);
+    } finally {
+      reservation.release();
+      this.#waitingBytes -= bytes;
+    }
+  }
+
+  /** The result must be iterated or returned from: until then it may hold a file open. */
+  async read(
+    blobId: BlobId,
+    range: { readonly start: number; readonly end: number },
+    buffers?: ReadBufferPool,
+  ): Promise<AsyncIterable<Uint8Array>> {
+    const reader = await this.#options.blobs.open(blobId);
+    try {
+      return reader.read(range, buffers);
+    } catch (error) {
+      await reader.close();
+      throw error;
+    }
+  }
+
+  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged> {
+    const inFlight = this.#pulls.get(info.blobId);
+    if (inFlight !== undefined) return inFlight;
+    const pull = this.#pull(from, info, onBytes).finally(() => this.#pulls.delete(info.blobId));
+    this.#pulls.set(info.blobId, pull);
+    return pull;
+  }
+
+  async copy(source: BlobId, info: BlobInfo): Promise<Staged> {
+    const read = () => this.read(source, { start: 0, end: info.sizeBytes });
+    if (info.sizeBytes > maxBufferedBytes) return await this.#storeStream(info, read);
+    const bytes = Buffer.concat(await Array.fromAsync(await read()));
+    const [stored] = await this.storeSmall([{ info, bytes }]);
+    if (stored !== undefined && !("failed" in stored)) return stored.staged;
+    throw new DepositoError(
+      "digest-mismatch",
+      `blob ${source} has other bytes than its copy ${info.blobId} is to have`,
+    );
+  }
+
+  blobIds(after?: BlobId): AsyncIterable<readonly BlobId[]> {
+    return this.#options.blobs.blobIds(after);
+  }
+
+  awayIds(): AsyncIterable<readonly BlobId[]> {
+    return this.#options.blobs.missingIds();
+  }
+
+  get lastStaged(): Staged {
+    return this.#options.blobs.lastStaged;
+  }
+
+  lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): Staged | undefined {
+    return this.#uncommitted.lowestStaged(isReferenced);
+  }
+
+  collect(blobIds: readonly BlobId[], upTo: Staged): Promise<CollectResult> {
+    return this.#options.blobs.collect(blobIds, upTo);
+  }
+
+  reserve(bytes: number): Reservation {
+    return this.#budget.reserve(bytes);
+  }
+
+  discard(blobIds: readonly BlobId[]): Promise<void> {
+    this.#uncommitted.discard(blobIds);
+    return this.#options.blobs.remove(blobIds);
+  }
+
+  /** Ends pulls. The blob store stays open, and waits for what is being stored when it closes. */
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await Promise.allSettled(this.#pulls.values());
+  }
+
+  /** Undefined where the spool is better copied into a segment, or cannot be linked. */
+  async #stageFromSpool(blobId: BlobId, spool: FileExtent): Promise<BlobWriter | undefined> {
+    const { blobs } = this.#options;
+    if (spool.sizeBytes <= blobs.smallBytes) return undefined;
+    const writer = await blobs.stageLinked(blobId);
+    if (await writer.link(spool)) return writer;
+    await writer.cancel();
+    return undefined;
+  }
+
+  #createSink(writer: BlobWriter, reservation: Reservation): BlobSink {
+    const { clock } = this.#options;
+    const startedMs = clock.monotonicMs();
+    return {
+      node: this.#options.self,
+      write: async (chunks) => {
+        const sizeBytes = totalLength(chunks);
+        if (sizeBytes === 0) return;
+        reservation.take(sizeBytes);
+        for (const chunk of chunks) await writer.write(chunk);
+      },
+      commit: async (info, checksum) => {
+        invariant(info.blobId === writer.blobId, () => `${info.blobId} committed into the sink of ${writer.blobId}`);
+        try {
+          const { staged } = await writer.commit(info, checksum);
+          this.#uncommitted.add(info.blobId, staged, clock.monotonicMs() - startedMs);
+          return staged;
+        } finally {
+          reservation.release();
+        }
+      },
+      abort: async () => {
+        reservation.release();
+        await writer.cancel();
+      },
+    };
+  }
+
+  async #pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged> {
+    const isLocal = from === this.#options.self;
+    if (info.sizeBytes <= maxBufferedBytes && !isLocal) return await this.#pullBatcher.pull(from, info);
+    const existing = await this.#findIntactCopy(info);
+    if (existing !== undefined) return existing;
+    if (isLocal) return await this.#rewriteLocalCopy(info, onBytes);
+    const stop = new AbortController();
+    const signal = AbortSignal.any([stop.signal, this.#closing.signal]);
+    try {
+      return await this.#storeStream(info, async () => this.#readFrom(from, info, signal), onBytes);
+    } catch (error) {
+      stop.abort();
+      throw error;
+    }
+  }
+
+  /** Right bytes get another number where they lie behind the fence, and a new header and checksums where only those have rotted. */
+  async #rewriteLocalCopy(info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged> {
+    try {
+      return await this.#storeStream(info, async () => this.#readUnverified(info), onBytes);
+    } catch (error) {
+      if (!hasCode(error, "digest-mismatch") && !hasCode(error, "size-mismatch")) throw error;
+      throw new DepositoError("blob-damaged", `blob ${info.blobId}: its bytes are wrong`, { cause: error });
+    }
+  }
+
+  async *#readUnverified({ blobId, sizeBytes }: BlobInfo): AsyncGenerator<Uint8Array, void, undefined> {
+    for (let offset = 0; offset < sizeBytes; offset += maxBufferedBytes)
+      yield await this.#options.blobs.readUnverified(blobId, offset, Math.min(maxBufferedBytes, sizeBytes - offset));
+  }
+
+  async #storeStream(
+    info: BlobInfo,
+    read: () => Promise<AsyncIterable<Uint8Array>>,
+    onBytes?: (bytes: number) => void,
+  ): Promise<Staged> {
+    const sink = await this.openSink(info.blobId, info.sizeBytes);
+    try {
+      for await (const chunk of await read()) {
+        this.#requireOpen();
+        onBytes?.(chunk.length);
+        await sink.write([chunk]);
+      }
+      return await sink.commit(info);
+    } catch (error) {
+      await sink.abort();
+      throw error;
+    }
+  }
+
+  /**
+   * A peer's replica. A copy that takes hours goes on after a connection that broke, instead of beginning anew; the peer is waited for as
+   * long as the copy has taken, since that is what the beginning costs.
+   */
+  async *#readFrom(
+    from: NodeId,
+    { blobId, sizeBytes: end }: BlobInfo,
+    signal: AbortSignal,
+  ): AsyncGenerator<Uint8Array, void, undefined> {
+    const { peers, clock } = this.#options;
+    const startedMs = clock.monotonicMs();
+    for (let offset = 0, disconnectedMs = startedMs; ; ) {
+      const start = offset;
+      try {
+        for await (const chunk of await peers.readBlob(from, blobId, { start, end }, signal)) {
+          offset += chunk.length;
+          yield chunk;
+        }
+        return;
+      } catch (error) {
+        if (signal.aborted || !hasCode(error, "peer-unreachable")) throw error;
+        const nowMs = clock.monotonicMs();
+        if (offset > start) disconnectedMs = nowMs;
+        else if (nowMs - disconnectedMs >= Math.min(disconnectedMs - startedMs, maxReconnectWaitMs)) throw error;
+        else await sleep(clock, retryMs, signal);
+      }
+    }
+  }
+
+  /**
+   * The staged number of the blob if every byte of it is here, and the number can still be named. Its bytes are read, not
+   * only its header: a pull is asked for when a replica was found damaged, and the damaged one still stands in its place.
+   */
+  async #findIntactCopy(info: BlobInfo): Promise<Staged | undefined> {
+    let reader: BlobReader;
+    try {
+      reader = await this.#options.blobs.open(info.blobId);
+    } catch (error) {
+      return this.#handleUnreadable(info, error);
+    }
+    const { sizeBytes, sha256, staged } = reader.blob;
+    // What lies behind the fence may be deleted at any moment; a new copy takes its place under a new number.
+    const isCollected = staged <= this.#options.collectionFence();
+    if (isCollected || sizeBytes !== info.sizeBytes || sha256 !== info.sha256) {
+      await reader.close();
+      return undefined;
+    }
+    try {
+      const digest = createHash("sha256");
+      for await (const chunk of reader.read({ start: 0, end: sizeBytes })) {
+        this.#requireOpen();
+        digest.update(chunk);
+      }
+      if (digest.digest("hex") !== sha256) return undefined;
+      // Another request may be storing it right now: it can be read before it is durable.
+      await this.#options.blobs.ensureDurable(info.blobId);
+      return (await this.#isStillStored(info.blobId, staged)) ? staged : undefined;
+    } catch (error) {
+      return this.#handleUnreadable(info, error);
+    }
+  }
+
+  /** What is deleted, or replaced, can be read to its end by who has opened it before. @throws as `BlobStore.open` */
+  async #isStillStored(blobId: BlobId, staged: Staged): Promise<boolean> {
+    const reader = await this.#options.blobs.open(blobId);
+    await reader.close();
+    return reader.blob.staged === staged;
+  }
+
+  #requireOpen(): void {
+    if (this.#closing.signal.aborted) throw new DepositoError("upload-aborted", "this node is closing");
+  }
+
+  #handleUnreadable(info: BlobInfo, error: unknown): undefined {
+    if (hasCode(error, "blob-not-found")) return;
+    if (!hasCode(error, "blob-damaged") && !hasCode(error, "storage-unreadable")) throw error;
+    this.#options.logger.warn({ blobId: info.blobId, why: error.code }, "a replica that cannot be read is replaced");
+  }
+}

@@ -1,0 +1,119 @@
+import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
+import type { LogIndex } from "../../base/ids.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
+import { allFilesRange, parseFileKey } from "../../catalog/tables/keys.ts";
+import { asListed, listedFile } from "../../catalog/tables/listed-file.ts";
+import { readMeta } from "../../catalog/tables/meta.ts";
+import type { ChangedRow } from "../../catalog/tables/overlay.ts";
+import type { Row } from "../../catalog/tables/read-rows.ts";
+import type { Replication } from "../../consensus/types.ts";
+import type { CatalogSnapshot } from "../../storage/types.ts";
+
+/** Files that want the same number of replicas, and have them on the same nodes: their present holders. */
+export interface Placement extends Pick<FileRecord, "replicas" | "holders"> {
+  readonly files: number;
+}
+
+interface PlacementCounter extends Placement {
+  files: number;
+}
+
+export interface PlacementCountsOptions {
+  readonly cluster: Pick<Replication, "applied" | "files">;
+  readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
+  readonly throttle: Throttle;
+}
+
+const pageRows = 200;
+/** Rows say the same in many ways, as their holders may stand in any order; so many of these are remembered. */
+const maxCachedKeys = 10_000;
+
+/**
+ * How many files lie on the same nodes, so that what the absence of a node means is known without a look at the files:
+ *
+ *   the catalog as it was at one moment ──► counted in pieces ──┐
+ *   the changes of each apply since then ───────────────────────┴─► one sum for each set of nodes
+ *
+ * Each node makes it from its own catalog, once in its life.
+ */
+export class PlacementCounts {
+  readonly #options: PlacementCountsOptions;
+  readonly #counters = new Map<string, PlacementCounter>();
+  readonly #byKey = new Map<string, PlacementCounter>();
+  #isComplete = false;
+
+  constructor(options: PlacementCountsOptions) {
+    this.#options = options;
+  }
+
+  /** Undefined until all files are counted. */
+  get all(): Iterable<Placement> | undefined {
+    return this.#isComplete ? this.#counters.values() : undefined;
+  }
+
+  /** Counts all files, and their changes from then on until `signal` aborts. @throws what reading the catalog throws; it can be tried again */
+  async start(signal: AbortSignal): Promise<void> {
+    const { cluster, snapshotCatalog, throttle } = this.#options;
+    this.#counters.clear();
+    this.#byKey.clear();
+    const buffered: { readonly applied: LogIndex; readonly rows: readonly ChangedRow[] }[] = [];
+    let onChange = (rows: readonly ChangedRow[]): void => {
+      buffered.push({ applied: cluster.applied, rows });
+    };
+    const stop = cluster.files.watchAll((rows) => onChange(rows));
+    try {
+      const catalog = await snapshotCatalog();
+      try {
+        const { index } = readMeta(catalog).applied;
+        onChange = (rows) => this.#applyChanges(rows);
+        for (const { applied, rows } of buffered) if (applied > index) this.#applyChanges(rows);
+        for await (const rows of throttlePages(throttle, signal, filePages(catalog)))
+          for (const row of rows) this.#add(row, 1);
+      } finally {
+        await catalog.close();
+      }
+    } catch (error) {
+      stop();
+      throw error;
+    }
+    signal.addEventListener("abort", stop, { once: true });
+    this.#isComplete = true;
+  }
+
+  #applyChanges(rows: readonly ChangedRow[]): void {
+    for (const { key, before, value } of rows) {
+      if (before !== undefined) this.#add({ key, value: before }, -1);
+      if (value !== undefined) this.#add({ key, value }, 1);
+    }
+  }
+
+  #add(row: Row, files: 1 | -1): void {
+    const { clientId, name } = parseFileKey(row.key);
+    const file = asListed(listedFile(clientId, row, name));
+    const { placementKey } = file;
+    let counter = this.#byKey.get(placementKey);
+    if (counter === undefined) {
+      if (this.#byKey.size === maxCachedKeys) this.#byKey.clear();
+      this.#byKey.set(placementKey, (counter = this.#counterFor(file)));
+    }
+    counter.files += files;
+  }
+
+  #counterFor({ replicas, holders }: Pick<FileRecord, "replicas" | "holders">): PlacementCounter {
+    const present = holders.filter(({ state }) => state === "present");
+    const nodes = present.map(({ node }) => node).sort();
+    const text = `${replicas} ${nodes.join()}`;
+    const counter = this.#counters.get(text) ?? { replicas, holders: present, files: 0 };
+    this.#counters.set(text, counter);
+    return counter;
+  }
+}
+
+async function* filePages(catalog: CatalogSnapshot): AsyncGenerator<readonly Row[]> {
+  let after: Uint8Array | undefined;
+  do {
+    const rows = await catalog.range({ ...allFilesRange(after), limit: pageRows });
+    yield rows;
+    after = rows.length < pageRows ? undefined : rows.at(-1)?.key;
+  } while (after !== undefined);
+}

@@ -1,0 +1,217 @@
+/**
+ * Reads everything that this node keeps again and again, so that damage is found while others still have what it took:
+ *
+ *   round  ── catalog ── 00… ── 4a… ──► cursor ── …ff ──► next round ──►
+ *          0                              (written down)     0.45 × interval
+ *
+ * Blob ids are random, so where a blob stands in their order says when its turn is: the reads of a round are spread over its
+ * whole time, and a node that was down catches up as fast as repair may read. Two rounds fit into the interval: so what was
+ * read at the start of one is never older than that before the next one has read it again, wherever it stands.
+ */
+
+import { hasCode } from "../../base/errors.ts";
+import { sleep } from "../../base/flow/abort.ts";
+import { type Throttle, unthrottled } from "../../base/flow/background-throttle.ts";
+import { ByteThrottle } from "../../base/flow/byte-throttle.ts";
+import { PeriodicTask } from "../../base/flow/periodic-task.ts";
+import type { BlobId } from "../../base/ids.ts";
+import type { BlobInfo } from "../../catalog/model/types.ts";
+import { blobRange } from "../../catalog/tables/keys.ts";
+import { blobOfRow, type Row, readBlob } from "../../catalog/tables/read-rows.ts";
+import type { LostReplica } from "../../storage/local-holder.ts";
+import type { CatalogSnapshot, ScrubProgress, ScrubProgressStore } from "../../storage/types.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import { checkReplica, type ReplicaCondition } from "../replica-check.ts";
+import { idFraction } from "../scrub-progress.ts";
+import { checkCatalog } from "./catalog-check.ts";
+import { createScrubMetrics } from "./metrics.ts";
+import { throttledScan } from "./throttled-scan.ts";
+
+/** How much of the interval a round takes; the rest is for reads that take long. */
+const roundShare = 0.45;
+const retryMs = 5000;
+const saveEveryMs = 30_000;
+/** Timers of the runtime do not go beyond weeks. */
+const maxPauseMs = 3_600_000;
+/** What one look at a replica costs beside its bytes. */
+const checkOverheadBytes = 4096;
+
+export interface ScrubOptions
+  extends Pick<
+    MaintenanceOptions,
+    "self" | "replication" | "holder" | "clock" | "logger" | "repair" | "metrics" | "onFatal"
+  > {
+  readonly throttle: Throttle;
+  /** The applied catalog as it stands now; must be closed. */
+  readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
+  readonly record: ScrubProgressStore;
+  /** False when too much waits to be mended already: it must be told again. */
+  readonly reportLost: (lost: LostReplica) => boolean;
+  /** Puts another holder's copy in the place of a replica that the disk does not show; whether there was one. */
+  readonly replaceUnreadable: (blobId: BlobId) => Promise<boolean>;
+  /**
+   * Set when the catalog came from a backup, so that the disk may not be as it says: everything is read once,
+   * as fast as repair may, and then this is called.
+   */
+  readonly onCompared: (() => Promise<void>) | undefined;
+}
+
+/** Verifies this node's replicas and its catalog in rounds, from `start` to `close`. */
+export class Scrub {
+  readonly #options: ScrubOptions;
+  readonly #rate: ByteThrottle;
+  readonly #metrics: ReturnType<typeof createScrubMetrics>;
+  readonly #loop: PeriodicTask;
+  #progress: ScrubProgress;
+  /** When the round began, on the monotonic clock. */
+  #startedMs: number;
+  #savedMs: number;
+  #isUrgent: boolean;
+
+  constructor(options: ScrubOptions) {
+    const { clock, logger, repair, record, onCompared, metrics, onFatal } = options;
+    this.#options = options;
+    this.#loop = new PeriodicTask({
+      clock,
+      runOnce: (signal) => this.#runRound(signal),
+      onFailure: (error) => {
+        if (error.code === "catalog-damaged") throw error;
+        logger.info({ err: error }, "the scrub was interrupted; it goes on where it was");
+        return retryMs;
+      },
+      onFatal,
+    });
+    this.#rate = new ByteThrottle(clock, repair.maxMiBPerSecond);
+    const wallMs = clock.wallMs();
+    this.#isUrgent = onCompared !== undefined;
+    this.#progress = (this.#isUrgent ? undefined : record.saved) ?? firstRound(wallMs);
+    const { cursor, roundStartedAt } = this.#progress;
+    // A wall clock that was set back must not make the round longer: what stands at the cursor was not read before its turn.
+    const minElapsedMs = cursor === undefined ? 0 : this.#roundMs * idFraction(cursor);
+    const elapsedMs = Math.max(minElapsedMs, wallMs - roundStartedAt);
+    this.#startedMs = clock.monotonicMs() - elapsedMs;
+    this.#savedMs = clock.monotonicMs();
+    this.#metrics = createScrubMetrics(metrics, { progress: () => this.#progress, clock });
+  }
+
+  get progress(): ScrubProgress {
+    return this.#progress;
+  }
+
+  start(): void {
+    this.#loop.start();
+  }
+
+  async close(): Promise<void> {
+    this.#rate.close();
+    await this.#loop.close();
+    await this.#options.record.save(this.#progress);
+  }
+
+  async #runRound(signal: AbortSignal): Promise<number> {
+    await this.#verifyRemaining(signal);
+    if (!signal.aborted && this.#isUrgent) await this.#options.onCompared?.();
+    if (!signal.aborted) await this.#nextRound(signal);
+    return 0;
+  }
+
+  /** Goes on behind the cursor, to the end. */
+  async #verifyRemaining(signal: AbortSignal): Promise<void> {
+    const { replication, self } = this.#options;
+    // What is to be known soon does not wait for spare time.
+    const throttle = this.#isUrgent ? unthrottled : this.#options.throttle;
+    const { cursor: after } = this.#progress;
+    if (after === undefined) await this.#checkCatalog(throttle, signal);
+    const read = (row: Row) => {
+      const { blob, present } = blobOfRow(row);
+      return present.includes(self) ? blob : undefined;
+    };
+    for await (const blobs of throttledScan({ replication, throttle }, { signal, range: blobRange(after), read }))
+      for (const blob of blobs) {
+        await this.#sleepUntil(this.#dueMs(blob.blobId), signal);
+        if (signal.aborted) return;
+        // Long after its page was read: what was given up or lost meanwhile is looked after already.
+        if (readBlob(replication.catalog, blob.blobId)?.present.includes(self) === true) {
+          const condition = await this.#check(blob);
+          if (condition === "stopped" || !(await this.#rate.acquire(checkOverheadBytes))) return;
+          this.#metrics.checked(condition, blob.sizeBytes);
+          if (condition === "unreadable") await this.#replaceUnreadable(blob);
+          else if (condition !== "sound") await this.#report({ blobId: blob.blobId, how: condition }, signal);
+        }
+        await this.#advanceCursor(blob.blobId);
+      }
+  }
+
+  async #check(blob: BlobInfo): Promise<ReplicaCondition | "unreadable"> {
+    try {
+      return await checkReplica(this.#options.holder, blob, (bytes) => this.#rate.acquire(bytes));
+    } catch (error) {
+      if (!hasCode(error, "storage-unreadable")) throw error;
+      return "unreadable";
+    }
+  }
+
+  /** Where that does not succeed, the next round looks at it again. */
+  async #replaceUnreadable({ blobId, sizeBytes }: BlobInfo): Promise<void> {
+    if (!(await this.#rate.acquire(sizeBytes))) return;
+    const isRenewed = await this.#options.replaceUnreadable(blobId);
+    this.#options.logger.warn({ blob: blobId, isRenewed }, "the disk does not show a replica");
+  }
+
+  async #checkCatalog(throttle: Throttle, signal: AbortSignal): Promise<void> {
+    const view = await this.#options.snapshotCatalog();
+    try {
+      const rows = await checkCatalog(view, { throttle, signal, takeBytes: (bytes) => this.#rate.acquire(bytes) });
+      if (rows !== undefined) this.#metrics.checkedRows(rows);
+    } finally {
+      await view.close();
+    }
+  }
+
+  async #report(lost: LostReplica, signal: AbortSignal): Promise<void> {
+    const { clock, logger, reportLost } = this.#options;
+    logger.warn({ blob: lost.blobId, how: lost.how }, "the scrub found a replica that must be made anew");
+    while (!reportLost(lost) && !signal.aborted) await sleep(clock, retryMs, signal);
+  }
+
+  async #advanceCursor(cursor: BlobId): Promise<void> {
+    const { clock, record } = this.#options;
+    this.#progress = { ...this.#progress, cursor };
+    if (clock.monotonicMs() - this.#savedMs < saveEveryMs) return;
+    this.#savedMs = clock.monotonicMs();
+    await record.save(this.#progress);
+  }
+
+  async #nextRound(signal: AbortSignal): Promise<void> {
+    const { clock, record, logger } = this.#options;
+    const { roundStartedAt } = this.#progress;
+    logger.info({ lastedMs: clock.monotonicMs() - this.#startedMs }, "every replica was verified");
+    this.#isUrgent = false;
+    await this.#sleepUntil(this.#startedMs + this.#roundMs, signal);
+    if (signal.aborted) return;
+    this.#startedMs = clock.monotonicMs();
+    this.#progress = { ...firstRound(clock.wallMs()), previousRoundStartedAt: roundStartedAt };
+    await record.save(this.#progress);
+  }
+
+  get #roundMs(): number {
+    return this.#options.repair.scrubIntervalHours * 3_600_000 * roundShare;
+  }
+
+  #dueMs(blobId: BlobId): number {
+    return this.#isUrgent ? 0 : this.#startedMs + this.#roundMs * idFraction(blobId);
+  }
+
+  async #sleepUntil(dueMs: number, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#options;
+    for (;;) {
+      const remainingMs = dueMs - clock.monotonicMs();
+      if (remainingMs <= 0 || signal.aborted) return;
+      await sleep(clock, Math.min(remainingMs, maxPauseMs), signal);
+    }
+  }
+}
+
+function firstRound(roundStartedAt: number): ScrubProgress {
+  return { roundStartedAt, cursor: undefined, previousRoundStartedAt: undefined };
+}

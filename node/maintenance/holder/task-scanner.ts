@@ -1,0 +1,120 @@
+import type { DepositoError } from "../../base/errors.ts";
+import { sleep } from "../../base/flow/abort.ts";
+import type { Throttle } from "../../base/flow/background-throttle.ts";
+import { PeriodicTask } from "../../base/flow/periodic-task.ts";
+import type { TaskRow } from "../../catalog/model/types.ts";
+import { taskRange } from "../../catalog/tables/keys.ts";
+import { type Row, taskOfRow } from "../../catalog/tables/read-rows.ts";
+import type { Replication } from "../../consensus/types.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import type { LostFileSearch } from "./lost-file-search.ts";
+import { throttledScan } from "./throttled-scan.ts";
+
+/** Between the end of one scan and the next, at least; and at least as long as the scan took. */
+const minPauseMs = 30_000;
+/** While those who look after the tasks have no room for more. */
+const retryMs = 1000;
+
+export interface TaskScannerOptions extends Pick<MaintenanceOptions, "self" | "clock" | "logger" | "onFatal"> {
+  readonly replication: Pick<Replication, "catalog" | "totals">;
+  readonly throttle: Throttle;
+}
+
+type Search = Pick<LostFileSearch, "isDue" | "markStarted" | "reschedule">;
+const noSearch: Search = { isDue: () => false, markStarted: () => undefined, reschedule: () => undefined };
+
+/** When the tasks of one kind are read next. */
+interface ScanSchedule {
+  readonly state: TaskRow["state"];
+  dueMs: number;
+  isRequested: boolean;
+}
+
+/**
+ * Looks from time to time for what one node has to do, in case it was not heard when that was ordered: before its start,
+ * mostly. The catalog counts the tasks, so that they are read only where there are any. Each kind is read for itself: what is
+ * to be made does not wait until millions of replicas are deleted.
+ */
+export class TaskScanner {
+  readonly #options: TaskScannerOptions;
+  readonly #enqueue: (row: TaskRow, isSearch: boolean) => boolean;
+  readonly #search: Search;
+  readonly #schedules: readonly ScanSchedule[];
+  readonly #loops: readonly PeriodicTask[];
+
+  /**
+   * `enqueue` takes a task, or answers false when it has no room for it now; when `search` is due, all that are to be made are
+   * read with `isSearch`.
+   */
+  constructor(
+    options: TaskScannerOptions,
+    enqueue: (row: TaskRow, isSearch: boolean) => boolean,
+    search: Search = noSearch,
+  ) {
+    const { clock, logger, onFatal } = options;
+    this.#options = options;
+    this.#enqueue = enqueue;
+    this.#search = search;
+    this.#schedules = (["missing", "doomed"] as const).map((state) => ({ state, dueMs: 0, isRequested: true }));
+    const onFailure = (error: DepositoError) => {
+      logger.info({ err: error }, "the tasks of this node could not be read to the end; they are read again later");
+      return retryMs;
+    };
+    this.#loops = this.#schedules.map(
+      (schedule) =>
+        new PeriodicTask({ clock, runOnce: (signal) => this.#runPass(schedule, signal), onFailure, onFatal }),
+    );
+  }
+
+  start(): void {
+    for (const loop of this.#loops) loop.start();
+  }
+
+  /** A task of this kind, or perhaps of any, had to be passed over: do not wait for the regular time. */
+  requestScan(state?: TaskRow["state"]): void {
+    for (const schedule of this.#schedules)
+      if (state === undefined || state === schedule.state) schedule.isRequested = true;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#loops.map((loop) => loop.close()));
+  }
+
+  async #runPass(schedule: ScanSchedule, signal: AbortSignal): Promise<number> {
+    const { clock } = this.#options;
+    const startedMs = clock.monotonicMs();
+    const isSearch = schedule.state === "missing" && this.#search.isDue();
+    if (!schedule.isRequested && !isSearch && startedMs < schedule.dueMs) return retryMs;
+    schedule.isRequested = false;
+    if (isSearch) this.#search.markStarted();
+    try {
+      if (this.#hasTasks(schedule)) await this.#scan(schedule, isSearch, signal);
+    } catch (error) {
+      if (isSearch) this.#search.reschedule();
+      throw error;
+    } finally {
+      const nowMs = clock.monotonicMs();
+      schedule.dueMs = nowMs + Math.max(minPauseMs, nowMs - startedMs);
+    }
+    return retryMs;
+  }
+
+  async #scan({ state }: ScanSchedule, isSearch: boolean, signal: AbortSignal): Promise<void> {
+    const { clock, self } = this.#options;
+    const range = taskRange(self, undefined);
+    const read = (row: Row) => {
+      const task = taskOfRow(row);
+      return task.state === state ? task : undefined;
+    };
+    for await (const tasks of throttledScan(this.#options, { signal, range, read }))
+      for (const task of tasks) {
+        while (!signal.aborted && !this.#enqueue(task, isSearch)) await sleep(clock, retryMs, signal);
+        if (signal.aborted) return;
+      }
+  }
+
+  #hasTasks({ state }: ScanSchedule): boolean {
+    const { replication, self } = this.#options;
+    return (replication.totals().nodes.get(self)?.[state] ?? 0) > 0;
+  }
+}

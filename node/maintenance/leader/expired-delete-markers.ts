@@ -1,0 +1,64 @@
+/** When a delete marker of S3 hides nothing. Only then may it expire: otherwise what it deleted would come back. */
+import type { BlobId } from "../../base/ids.ts";
+import { noncurrentName, noncurrentPrefixOf } from "../../catalog/model/names.ts";
+import type { KeyRange } from "../../catalog/tables/key-space.ts";
+import { fileKey, fileRange, keyAfter, rangeFrom } from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { type Row, readFile } from "../../catalog/tables/read-rows.ts";
+import { eventRange } from "../../catalog/tables/version-keys.ts";
+import { type DeleteMarker, eventOfRow, isS3Version, keyOfEvent } from "../../catalog/versions/history-entries.ts";
+import type { Replication } from "../../consensus/types.ts";
+import { rangePages } from "./range-pages.ts";
+
+type ClusterView = Pick<Replication, "catalog">;
+
+/** The first row mostly decides. */
+const pageRows = 8;
+
+/** Whether S3 lists no older entry of its name, but for the markers `removing`. That lasts, since entries are added at the newest end. */
+export function isOldestVersion(
+  cluster: ClusterView,
+  marker: DeleteMarker,
+  removing: ReadonlySet<BlobId>,
+): Promise<boolean> {
+  const { clientId, name, position } = marker;
+  const { versions, events } = rangesOf(marker);
+  const older = {
+    versions: rangeFrom(versions, fileKey(clientId, noncurrentName(name, position))),
+    events: rangeFrom(events, keyAfter(keyOfEvent(clientId, name, marker))),
+  };
+  return hasNoS3Versions(cluster, marker, older, removing);
+}
+
+/** Whether it is all that S3 lists of its name, but for the markers `removing`. */
+export async function isLoneMarker(
+  cluster: ClusterView,
+  marker: DeleteMarker,
+  removing: ReadonlySet<BlobId>,
+): Promise<boolean> {
+  if (readFile(cluster.catalog, marker.clientId, marker.name) !== undefined) return false;
+  return await hasNoS3Versions(cluster, marker, rangesOf(marker), removing);
+}
+
+function rangesOf({ clientId, name }: DeleteMarker): Readonly<Record<"versions" | "events", KeyRange>> {
+  return {
+    versions: fileRange(clientId, noncurrentPrefixOf(`${name}\0`), undefined),
+    events: eventRange(clientId, `${name}\0`),
+  };
+}
+
+async function hasNoS3Versions(
+  cluster: ClusterView,
+  { clientId, id }: DeleteMarker,
+  { versions, events }: ReturnType<typeof rangesOf>,
+  removing: ReadonlySet<BlobId>,
+): Promise<boolean> {
+  const isOtherMarker = (row: Row) => {
+    const event = eventOfRow(row);
+    return event.type === "marker" && isS3Version(event) && event.id !== id && !removing.has(event.id);
+  };
+  for await (const rows of rangePages(cluster, versions, pageRows))
+    if (rows.some((row) => isS3Version(listedFile(clientId, row)))) return false;
+  for await (const rows of rangePages(cluster, events, pageRows)) if (rows.some(isOtherMarker)) return false;
+  return true;
+}

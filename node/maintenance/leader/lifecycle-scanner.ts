@@ -1,0 +1,135 @@
+/**
+ * Does what the rules of folders ask for files that are there: another replica count, or the end, once they are old enough.
+ * Each is an ordinary edit or removal, with the record's version as its condition, and so counts once whoever orders it.
+ *
+ *   clients with rules ──► their folders with such rules ──► pages of files ──► edit, remove
+ *                      └─► their unfinished uploads (`upload-expiry.ts`)       ──► remove
+ *
+ * Nothing has to be remembered: the next leader finds the same in the catalog. A round that found nothing is followed by a long rest,
+ * unless the rules were changed.
+ */
+import type { ClientId, Sha256 } from "../../base/ids.ts";
+import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
+import { dueRuleAction, type RuleAction } from "../../catalog/folders/rule-actions.ts";
+import { isLocked } from "../../catalog/model/locks.ts";
+import { fileTag, recordTag } from "../../catalog/model/preconditions.ts";
+import { ageStartOf } from "../../catalog/model/record-updates.ts";
+import type { FileCommand, FileRecord, WallMs } from "../../catalog/model/types.ts";
+import { presentNodes } from "../../catalog/placement/holders.ts";
+import { placementMembers, storingMembers } from "../../catalog/placement/members.ts";
+import { clientRange, fileRange } from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { clientOfRow, readClient } from "../../catalog/tables/read-rows.ts";
+import type { FolderRules } from "../../catalog/tables/rules.ts";
+import type { AgeClock } from "../../consensus/cluster-clock.ts";
+import type { Replication } from "../../consensus/types.ts";
+import { proposeInBatches } from "../propose-batch.ts";
+import { rankCandidates } from "../replica-ranking.ts";
+import type { DiskFillOptions } from "./disk-fills.ts";
+import { IncrementalJob } from "./incremental-job.ts";
+import { rangePages } from "./range-pages.ts";
+import { RulesCache } from "./rules-cache.ts";
+import { expireUploads } from "./upload-expiry.ts";
+
+export interface LifecycleScannerOptions extends DiskFillOptions {
+  readonly cluster: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
+  readonly clock: AgeClock;
+}
+
+/** Rules speak of days; but somebody may wait for what was just changed. */
+const fileScanIntervalMs = 3_600_000;
+const ruleCheckIntervalMs = 10_000;
+
+export class LifecycleScanner {
+  readonly #options: LifecycleScannerOptions;
+  readonly #job: IncrementalJob;
+  readonly #rules = new RulesCache();
+  /** When all files of a client were looked at, and by which rules. */
+  readonly #lastScans = new Map<ClientId, { readonly rules: Sha256; readonly atMs: number }>();
+
+  constructor(options: LifecycleScannerOptions) {
+    this.#options = options;
+    this.#job = new IncrementalJob(options.clock, ruleCheckIntervalMs, () => this.#runPass());
+  }
+
+  /** Begins anew, with the next leader. */
+  reset(): void {
+    this.#job.reset();
+    this.#rules.clear();
+    this.#lastScans.clear();
+  }
+
+  /** One page. True: there are more. @throws {DepositoError} what `propose` and the catalog throw; the round begins anew then */
+  step(): Promise<boolean> {
+    return this.#job.step();
+  }
+
+  async *#runPass(): AsyncGenerator<void, void> {
+    const { clock } = this.#options;
+    const { catalog } = this.#options.cluster;
+    for await (const rows of rangePages(this.#options.cluster, clientRange(undefined))) {
+      for (const client of rows.map(clientOfRow)) {
+        if (client.hasRules !== true && client.folders === undefined) continue;
+        const { clientId } = client;
+        const { all, fingerprint } = await this.#rules.of(catalog, client);
+        const lastScan = this.#lastScans.get(clientId);
+        const nowMs = clock.monotonicMs();
+        if (lastScan?.rules === fingerprint && nowMs - lastScan.atMs < fileScanIntervalMs) continue;
+        for (const folder of foldersToScan(all)) yield* this.#scanFolder(clientId, folder);
+        if (all.some(({ endUploadsMs = 0 }) => endUploadsMs > 0))
+          yield* expireUploads(this.#options.cluster, { clientId, nowMs: clock.wallMs() });
+        this.#lastScans.set(clientId, { rules: fingerprint, atMs: nowMs });
+      }
+      yield;
+    }
+  }
+
+  async *#scanFolder(clientId: ClientId, folder: string): AsyncGenerator<void, void> {
+    const { clock, cluster } = this.#options;
+    for await (const rows of rangePages(cluster, fileRange(clientId, folder, undefined))) {
+      const client = readClient(cluster.catalog, clientId);
+      const nowMs = clock.wallMs();
+      const maxReplicas = storingMembers(cluster.members()).length;
+      const commands = rows.flatMap((row) => {
+        const file = listedFile(clientId, row);
+        const work = dueRuleAction(rulesOfClient(cluster.catalog, client, file.name), file, { nowMs, maxReplicas });
+        return (work && this.#commandFor(file, work, nowMs)) ?? [];
+      });
+      yield* proposeInBatches(cluster, commands);
+      yield;
+    }
+  }
+
+  /** Undefined: it has to wait for free space, or for the end of a lock. */
+  #commandFor(file: FileRecord, work: RuleAction, at: WallMs): FileCommand | undefined {
+    const { cluster } = this.#options;
+    const { clientId, name, version, blob } = file;
+    const ifMatchTag = (tag: string) => ({ ifMatch: { type: "tags", tags: [tag] }, ifNoneMatch: undefined }) as const;
+    if (work.type === "keep") return undefined;
+    if (work.type === "remove") {
+      const preconditions = ifMatchTag(fileTag(blob.sha256));
+      return { type: "remove", clientId, name, preconditions, at, agesFrom: ageStartOf(file) };
+    }
+    if (work.replicas < file.replicas && isLocked(file, at)) return undefined;
+    const capacity = { ...this.#options, totals: cluster.totals() };
+    const { fit } = rankCandidates(file, placementMembers(cluster.members()), capacity);
+    const { replicas } = work;
+    if (replicas - file.replicas > fit.length) return undefined;
+    // Of the nodes that have one, those that are up keep theirs.
+    const liveHolders = presentNodes(file.holders).filter((node) => this.#options.gossipOf(node)?.alive === true);
+    const changes = { replicas, contentType: undefined, ranking: [...fit, ...liveHolders], isByRule: true } as const;
+    return { type: "edit", clientId, name, preconditions: ifMatchTag(recordTag(version)), at, ...changes };
+  }
+}
+
+/** Those with rules for the files that are in them, without those that lie in another one. */
+function foldersToScan(rules: readonly FolderRules[]): readonly string[] {
+  const folders: string[] = [];
+  // They are sorted, so the folders in one follow it directly.
+  for (const { folder, replicas, later, removeAfterMs } of rules) {
+    const last = folders.at(-1);
+    const isCovered = last !== undefined && folder.startsWith(last);
+    if (!isCovered && (replicas ?? later ?? removeAfterMs) !== undefined) folders.push(folder);
+  }
+  return folders;
+}

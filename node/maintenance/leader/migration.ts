@@ -1,0 +1,123 @@
+/**
+ * Finds the rows that still have the form of level 3, and proposes their migration a page at a time (`catalog/apply/migrate.ts`).
+ *
+ *   each client ──► its rules and publications ──► the marker files of its buckets ──► its noncurrent versions ──► finish
+ *
+ * Nothing is remembered: the next leader passes over what is migrated. Current files need no change, and are not read.
+ */
+import type { ClientId } from "../../base/ids.ts";
+import type { Logger } from "../../base/telemetry/logger.ts";
+import { isMigrated } from "../../catalog/apply/migrate.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
+import { readPrefixes } from "../../catalog/folders/read-folders.ts";
+import { type FileName, noncurrentPrefixOf, originalName } from "../../catalog/model/names.ts";
+import {
+  afterFilePrefix,
+  clientRange,
+  fileRange,
+  keyAfter,
+  migrationKey,
+  parseFileKeyName,
+  publicationsKey,
+  rangeFrom,
+} from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { clientOfRow } from "../../catalog/tables/read-rows.ts";
+import { isS3Version } from "../../catalog/versions/history-entries.ts";
+import type { Replication } from "../../consensus/types.ts";
+import { rangePages } from "./range-pages.ts";
+
+type ClusterView = Pick<Replication, "catalog" | "propose">;
+
+interface MigrationOptions {
+  readonly cluster: ClusterView & Pick<Replication, "totals">;
+  readonly logger: Logger;
+}
+
+/** Every node applies them, and clients wait for that. */
+const pageRows = 64;
+const stepsPerReport = 1000;
+
+export class Migration {
+  readonly #options: MigrationOptions;
+  #walk: AsyncGenerator<void, void> | undefined;
+
+  constructor(options: MigrationOptions) {
+    this.#options = options;
+  }
+
+  /** Begins again, with the next leader. */
+  reset(): void {
+    this.#walk = undefined;
+  }
+
+  /** One page. True: there are more. @throws {DepositoError} what `propose` and the catalog throw; the walk begins again then */
+  async step(): Promise<boolean> {
+    if (this.#options.cluster.catalog.get(migrationKey) === undefined) return false;
+    const walk = (this.#walk ??= this.#migrateAll());
+    const { done = false } = await walk.next();
+    if (done) this.reset();
+    return true;
+  }
+
+  async *#migrateAll(): AsyncGenerator<void, void> {
+    const { cluster, logger } = this.#options;
+    logger.info("migrating the settings of folders and the versions of files to level 4");
+    let versions = 0;
+    let steps = 0;
+    for await (const rows of rangePages(cluster, clientRange(undefined)))
+      for (const { clientId, hasRules } of rows.map(clientOfRow)) {
+        if (hasRules === true || cluster.catalog.get(publicationsKey(clientId)) !== undefined)
+          await cluster.propose({ type: "migrate", clientId, buckets: [], versions: [] });
+        yield* migrateMarkers(cluster, clientId);
+        for await (const migrated of migrateVersions(cluster, clientId, "")) {
+          versions += migrated;
+          if (++steps % stepsPerReport === 0)
+            logger.info({ versions, of: cluster.totals().noncurrent?.files }, "the migration to level 4 goes on");
+          yield;
+        }
+      }
+    await cluster.propose({ type: "finish-migration" });
+    logger.info({ versions }, "the migration to level 4 is finished");
+  }
+}
+
+/** A marker file is the first of its bucket, so the rest of each bucket is passed over. */
+async function* migrateMarkers(cluster: ClusterView, clientId: ClientId): AsyncGenerator<void, void> {
+  for (let range = fileRange(clientId, "", undefined); ; ) {
+    const rows = await cluster.catalog.range({ ...range, limit: pageRows });
+    const names = rows.map(({ key }) => parseFileKeyName(key));
+    const buckets = names.filter(
+      (name) => name === bucketOf(name) && readPrefixes(cluster.catalog, clientId, name).length === 0,
+    );
+    if (buckets.length > 0) await cluster.propose({ type: "migrate", clientId, buckets, versions: [] });
+    const last = rows.at(-1);
+    if (last === undefined || rows.length < pageRows) return;
+    const bucket = bucketOf(parseFileKeyName(last.key));
+    range = rangeFrom(range, bucket === "" ? keyAfter(last.key) : afterFilePrefix(clientId, bucket));
+    yield;
+  }
+}
+
+/** The noncurrent versions of the names that begin with `prefix`; with a NUL at its end, of that name. Yields how many each step migrated. */
+export async function* migrateVersions(
+  cluster: ClusterView,
+  clientId: ClientId,
+  prefix: string,
+): AsyncGenerator<number, void> {
+  let lastListedName: FileName | undefined;
+  for await (const rows of rangePages(cluster, fileRange(clientId, noncurrentPrefixOf(prefix), undefined))) {
+    const versions = rows.flatMap((row) => {
+      const file = listedFile(clientId, row);
+      const isNewest = lastListedName !== originalName(file.name);
+      if (isS3Version(file)) lastListedName = originalName(file.name);
+      return isMigrated(file) ? [] : { name: file.name, isNewest };
+    });
+    for (let offset = 0; offset < versions.length; offset += pageRows) {
+      const batch = versions.slice(offset, offset + pageRows);
+      await cluster.propose({ type: "migrate", clientId, buckets: [], versions: batch });
+      yield batch.length;
+    }
+    yield 0;
+  }
+}

@@ -1,0 +1,18 @@
+import type { KeyRange } from "../../catalog/tables/key-space.ts";
+import { keyAfter } from "../../catalog/tables/keys.ts";
+import type { Row } from "../../catalog/tables/read-rows.ts";
+import type { Replication } from "../../consensus/types.ts";
+
+/** All rows of a range, a page at a time. */
+export async function* rangePages(
+  { catalog }: Pick<Replication, "catalog">,
+  range: KeyRange,
+  pageRows = 256,
+): AsyncGenerator<readonly Row[], void> {
+  for (let from: Uint8Array | undefined = range.from; from !== undefined; ) {
+    const rows: readonly Row[] = await catalog.range({ ...range, from, limit: pageRows });
+    yield rows;
+    const last = rows.length < pageRows ? undefined : rows.at(-1);
+    from = last && keyAfter(last.key);
+  }
+}

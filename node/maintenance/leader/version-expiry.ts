@@ -1,0 +1,261 @@
+/**
+ * Removes noncurrent entries of histories: those that have expired by the present rules of their folder, and before that the oldest
+ * of the undo history where space is short (`eviction.ts`).
+ *
+ *   the clients that have any ──► the oldest of each, as far as one may be due ──► remove, remove-entry
+ *
+ * Nothing has to be remembered. It rests during the migration to level 4, until which the counters and the markers are incomplete.
+ */
+import type { BlobId, ClientId, Sha256 } from "../../base/ids.ts";
+import { isEvictable } from "../../catalog/apply/destruction-guards.ts";
+import { rulesOf } from "../../catalog/folders/read-folders.ts";
+import { dueAt } from "../../catalog/folders/rule-actions.ts";
+import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
+import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
+import { originalName } from "../../catalog/model/names.ts";
+import type { FileCommand, FileRecord, WallMs } from "../../catalog/model/types.ts";
+import { migrationKey } from "../../catalog/tables/keys.ts";
+import { type Row, readClient, readFileByBlob, readLevel } from "../../catalog/tables/read-rows.ts";
+import { type FolderRules, type Rules, rulesFor } from "../../catalog/tables/rules.ts";
+import { expiryRange, expiryRangeAfter, parseExpiryKey } from "../../catalog/tables/version-keys.ts";
+import {
+  eventRefOfExpiryRow,
+  type HistoryEvent,
+  historyRetentionMs,
+  isS3Version,
+  readEvent,
+} from "../../catalog/versions/history-entries.ts";
+import type { AgeClock } from "../../consensus/cluster-clock.ts";
+import type { Replication } from "../../consensus/types.ts";
+import { proposeBatch } from "../propose-batch.ts";
+import type { DiskFillOptions } from "./disk-fills.ts";
+import { bytesOverQuota, DiskShortage, undoBytesOf } from "./eviction.ts";
+import { isLoneMarker, isOldestVersion } from "./expired-delete-markers.ts";
+import { IncrementalJob } from "./incremental-job.ts";
+import { rangePages } from "./range-pages.ts";
+import { RulesCache } from "./rules-cache.ts";
+
+export interface VersionExpiryOptions extends DiskFillOptions {
+  readonly cluster: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
+  readonly clock: AgeClock;
+}
+
+const pageRows = 64;
+const passIntervalMs = 10_000;
+/** A client's entries are scanned again after so long at the latest. */
+const maxScanIntervalMs = 3_600_000;
+/** Entries that stay for ever are passed by every scan, so a long scan is followed by a long rest. */
+const pauseMsPerRow = 10;
+
+/** What the last scan of a client has left. */
+interface ScanSummary {
+  readonly rules: Sha256;
+  /** Until when nothing expires by these rules. */
+  readonly untilMs: WallMs;
+  /** When the oldest version ended that could be evicted. */
+  readonly oldestMs: WallMs;
+  /** What the client has above its quota and cannot be evicted. */
+  readonly excessBytes: number;
+}
+
+export class VersionExpiry {
+  readonly #options: VersionExpiryOptions;
+  readonly #job: IncrementalJob;
+  readonly #rules = new RulesCache();
+  readonly #lastScans = new Map<ClientId, ScanSummary>();
+
+  constructor(options: VersionExpiryOptions) {
+    this.#options = options;
+    this.#job = new IncrementalJob(options.clock, passIntervalMs, () => this.#runPass());
+  }
+
+  /** Begins anew, with the next leader. */
+  reset(): void {
+    this.#job.reset();
+    this.#rules.clear();
+    this.#lastScans.clear();
+  }
+
+  /** A part of a round. True: there is more. @throws {DepositoError} what `propose` and the catalog throw; the round begins anew then */
+  async step(): Promise<boolean> {
+    if (this.#options.cluster.catalog.get(migrationKey) === undefined) return await this.#job.step();
+    this.reset();
+    return false;
+  }
+
+  async *#runPass(): AsyncGenerator<void, void> {
+    const { cluster, clock } = this.#options;
+    const shortage = await DiskShortage.find(this.#options, clock.wallMs(), (id) => this.#lastScans.get(id)?.oldestMs);
+    for (let clientId: ClientId | undefined; ; ) {
+      const [first] = await cluster.catalog.range({ ...expiryRangeAfter(clientId), limit: 1 });
+      if (first === undefined) return;
+      ({ clientId } = parseExpiryKey(first.key));
+      yield* this.#scanIfDue(clientId, shortage);
+      yield;
+    }
+  }
+
+  async *#scanIfDue(clientId: ClientId, shortage: DiskShortage): AsyncGenerator<void, void> {
+    const { cluster, clock } = this.#options;
+    const client = readClient(cluster.catalog, clientId);
+    if (client === undefined) return;
+    const rules = await this.#rules.of(cluster.catalog, client);
+    const excessBytes = await bytesOverQuota(cluster, clientId);
+    const nowMs = clock.wallMs();
+    const lastScan = this.#lastScans.get(clientId);
+    const isUnchanged =
+      lastScan?.rules === rules.fingerprint && nowMs < lastScan.untilMs && excessBytes <= lastScan.excessBytes;
+    if (isUnchanged && !shortage.mayEvict(clientId, lastScan.oldestMs)) return;
+    const [minRetentionMs, hasUndo] = [shortestRetentionMs(rules.all), undoBytesOf(client) > 0];
+    const scan = new ClientScan({ cluster, clientId, shortage, nowMs, minRetentionMs, hasUndo }, excessBytes);
+    for await (const rows of rangePages(cluster, expiryRange(clientId), pageRows)) {
+      const hasMore = await scan.processPage(rows);
+      yield;
+      if (!hasMore) break;
+    }
+    this.#lastScans.set(clientId, { rules: rules.fingerprint, ...scan.summary });
+  }
+}
+
+interface ClientScanOptions {
+  readonly cluster: VersionExpiryOptions["cluster"];
+  readonly clientId: ClientId;
+  readonly shortage: DiskShortage;
+  readonly nowMs: WallMs;
+  /** Nothing that is younger expires. */
+  readonly minRetentionMs: number;
+  readonly hasUndo: boolean;
+}
+
+/** Goes through the noncurrent entries of one client, from the oldest up to the first after which none is due. */
+class ClientScan {
+  readonly #options: ClientScanOptions;
+  #excessBytes: number;
+  #untilMs: WallMs;
+  #oldestMs: WallMs | undefined;
+  #keptRows = 0;
+  /** A marker has expired, but an older entry of its name is left. */
+  #isMarkerWaiting = false;
+
+  constructor(options: ClientScanOptions, excessBytes: number) {
+    this.#options = options;
+    this.#excessBytes = excessBytes;
+    this.#untilMs = options.nowMs + maxScanIntervalMs;
+  }
+
+  get summary(): Omit<ScanSummary, "rules"> {
+    const pauseUntilMs = this.#options.nowMs + Math.min(this.#keptRows * pauseMsPerRow, maxScanIntervalMs);
+    const untilMs = Math.max(this.#untilMs, pauseUntilMs);
+    return { untilMs, oldestMs: this.#oldestMs ?? this.#options.nowMs, excessBytes: Math.max(0, this.#excessBytes) };
+  }
+
+  /** False: no later entry is due. */
+  async processPage(rows: readonly Row[]): Promise<boolean> {
+    const { cluster, clientId } = this.#options;
+    const removals: FileCommand[] = [];
+    const events: HistoryEvent[] = [];
+    let hasMore = true;
+    for (const row of rows) {
+      const { endedAt, blobId } = parseExpiryKey(row.key);
+      hasMore = this.#mayBeDue(endedAt);
+      if (!hasMore) break;
+      const ref = eventRefOfExpiryRow(row);
+      const event = ref && readEvent(cluster.catalog, clientId, ref.name, ref);
+      const record = ref === undefined ? readFileByBlob(cluster.catalog, blobId) : undefined;
+      const removal = record?.ended && this.#versionRemoval(record, endedAt);
+      if (removal !== undefined) removals.push(removal);
+      if (event !== undefined) events.push(event);
+    }
+    this.#keptRows += rows.length;
+    // The versions first: a marker stays if the removal of the version below it is refused.
+    await this.#propose(removals);
+    await this.#propose(await this.#eventRemovals(events));
+    return hasMore;
+  }
+
+  #mayBeDue(endedAt: WallMs): boolean {
+    const { clientId, shortage, nowMs, minRetentionMs, hasUndo } = this.#options;
+    // The row of an event is a millisecond later than the event.
+    const earliestExpiryMs = endedAt - 1 + minRetentionMs;
+    if (minRetentionMs === 0 || earliestExpiryMs <= nowMs) return true;
+    const mayEvict = this.#oldestMs === undefined || this.#excessBytes > 0 || shortage.mayEvict(clientId, endedAt);
+    if (hasUndo && mayEvict) return true;
+    this.#untilMs = Math.min(this.#untilMs, earliestExpiryMs);
+    return false;
+  }
+
+  #versionRemoval(record: FileRecord, endedAt: WallMs): FileCommand | undefined {
+    const { cluster, shortage, nowMs } = this.#options;
+    const { clientId, name, blob } = record;
+    if (isLocked(record, nowMs)) {
+      this.#untilMs = Math.min(this.#untilMs, lockedUntil(record));
+      return undefined;
+    }
+    const rules = rulesOf(cluster.catalog, { clientId, name: originalName(name) ?? name });
+    const isExpired = this.#isExpired(endedAt, historyRetentionMs(rules, record));
+    const isEvicted =
+      !isExpired && isEvictable(record) && (this.#excessBytes > 0 || shortage.shouldEvict(record, endedAt));
+    if (!isExpired && !isEvicted) {
+      if (isEvictable(record) && !shortage.isOnOtherDisks(record)) this.#oldestMs ??= endedAt;
+      return undefined;
+    }
+    this.#excessBytes -= blob.sizeBytes;
+    shortage.noteFreed(record);
+    const isEviction = isEvicted && hasFolderAndVersionRows(readLevel(cluster.catalog)) ? true : undefined;
+    const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+    return { type: "remove", clientId, name, preconditions, at: nowMs, isEviction };
+  }
+
+  async #eventRemovals(events: readonly HistoryEvent[]): Promise<readonly FileCommand[]> {
+    const { clientId, nowMs } = this.#options;
+    const removing = new Set<BlobId>();
+    const removals: FileCommand[] = [];
+    for (const event of events.toSorted((one, other) => one.position - other.position)) {
+      if (!(await this.#isDue(event, removing))) continue;
+      const { name, type, position, id } = event;
+      removing.add(id);
+      removals.push({ type: "remove-entry", clientId, name, entry: { type, position }, at: nowMs });
+    }
+    return removals;
+  }
+
+  async #isDue(event: HistoryEvent, removing: ReadonlySet<BlobId>): Promise<boolean> {
+    const { cluster } = this.#options;
+    const rules = rulesOf(cluster.catalog, event);
+    const isExpired = this.#isExpired(event.at, historyRetentionMs(rules, event));
+    if (event.type !== "marker" || !isS3Version(event)) return isExpired;
+    if (!isExpired && !this.#expiresIfLone(event, rules)) return false;
+    const isDue = await (isExpired ? isOldestVersion : isLoneMarker)(cluster, event, removing);
+    this.#isMarkerWaiting ||= !isDue;
+    return isDue;
+  }
+
+  /** As at Amazon, a rule that expires files by their age does the same to lone markers. */
+  #expiresIfLone({ at }: HistoryEvent, { expiresLoneMarkers, removeAfterMs = 0 }: Rules): boolean {
+    return expiresLoneMarkers === true || (removeAfterMs > 0 && this.#isExpired(at, dueAt(at, removeAfterMs) - at));
+  }
+
+  /** What no rule keeps has expired, also where the clock was ahead by which it ended. */
+  #isExpired(endedAt: WallMs, retentionMs: number): boolean {
+    if (retentionMs === 0 || endedAt + retentionMs <= this.#options.nowMs) return true;
+    this.#untilMs = Math.min(this.#untilMs, endedAt + retentionMs);
+    return false;
+  }
+
+  async #propose(removals: readonly FileCommand[]): Promise<void> {
+    await proposeBatch(this.#options.cluster, removals);
+    this.#keptRows -= removals.length;
+    // One of them may be the entry that the marker waits for.
+    if (removals.length > 0 && this.#isMarkerWaiting) this.#untilMs = this.#options.nowMs;
+  }
+}
+
+/** The shortest time for which any folder keeps entries. */
+function shortestRetentionMs(rules: readonly FolderRules[]): number {
+  if (rules.some(({ expiresLoneMarkers }) => expiresLoneMarkers === true)) return 0;
+  const atRoot = rulesFor(rules, "").keepUndoMs ?? 0;
+  return rules.reduce(
+    (min, { keepFormerMs = min, removeAfterMs }) => Math.min(min, keepFormerMs, removeAfterMs || min),
+    atRoot,
+  );
+}

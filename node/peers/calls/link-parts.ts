@@ -1,0 +1,92 @@
+import type { Clock } from "../../base/clock.ts";
+import { parseSha256, type Staged } from "../../base/ids.ts";
+import type { BlobInfo } from "../../catalog/model/types.ts";
+import type { LinkedParts, LinkRequest } from "../../storage/local-holder.ts";
+import type { ConnectionPool } from "../rpc/connection-pool.ts";
+import { type CallHandler, malformedCall } from "../rpc/serve-calls.ts";
+import { unreachableError } from "../transport/handshake.ts";
+import {
+  decodeBlobId,
+  decodeBlobInfo,
+  decodeList,
+  decodeStaged,
+  encodeBlobInfo,
+  isNonNegativeInteger,
+  malformedResponse,
+} from "./arguments.ts";
+
+const checksumBytes = 4;
+
+/**
+ * Has a peer make one blob of parts that it holds. Older releases refuse it.
+ *
+ *   caller   blob id, parts, whether to hash ─────────────────────────► facts, checksum
+ *   peer                      verifies and links ─► checksum, sha256 ───────────────────► commits ─► staged
+ *
+ * The peer drops the blob when the call ends before the facts.
+ */
+export async function linkParts(
+  pool: ConnectionPool,
+  { blobId, parts, hashes }: LinkRequest,
+  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
+): Promise<LinkedParts> {
+  const { peer, deadlines } = pool;
+  const exchange = await pool.startCall("own", "link", [blobId, parts.map(encodeBlobInfo), hashes]);
+  // Another holder may take hours longer to read its parts.
+  const stopKeepAlive = exchange.startKeepAlive();
+  const abandon = (reason: string) => {
+    stopKeepAlive();
+    exchange.abandon(unreachableError(`node ${peer}`, reason));
+  };
+  const abort = () => abandon("the blob was given up");
+  const commit = async (info: BlobInfo, checksum?: number): Promise<Staged> => {
+    stopKeepAlive();
+    exchange.end([encodeBlobInfo(info), checksum]);
+    const cancel = clock.after(deadlines.commitMs, () => abandon("does not make the blob durable"));
+    try {
+      return decodeStaged(
+        peer,
+        (await exchange.withTimeout(deadlines.progressMs, "is silent", exchange.finalMessage, true)).args,
+      );
+    } finally {
+      cancel();
+    }
+  };
+  signal.addEventListener("abort", abort);
+  try {
+    signal.throwIfAborted();
+    const first = await exchange.withTimeout(deadlines.progressMs, "is silent", exchange.pieces().next(), true);
+    const piece = first.done === true ? Buffer.alloc(0) : first.value;
+    const sha256 = parseSha256(piece.toString("hex", checksumBytes));
+    if (piece.length < checksumBytes || (hashes && sha256 === undefined))
+      throw malformedResponse(peer, "digest of parts");
+    return { node: peer, checksum: piece.readUInt32BE(), sha256, commit, abort: async () => abort() };
+  } catch (error) {
+    abort();
+    throw error;
+  } finally {
+    signal.removeEventListener("abort", abort);
+  }
+}
+
+export const serveLink: CallHandler = async ({ args, exchange, services }) => {
+  const [id, rows, hashes] = Array.isArray(args) ? (args as readonly unknown[]) : [];
+  const request = { blobId: decodeBlobId(id), parts: decodeList(rows, decodeBlobInfo), hashes: hashes === true };
+  const linked = await services.holder.linkParts(request, exchange.signal);
+  try {
+    const checksumField = Buffer.alloc(checksumBytes);
+    checksumField.writeUInt32BE(linked.checksum);
+    await exchange.send(checksumField, Buffer.from(linked.sha256 ?? "", "hex"));
+    // Unlike `last`, this gives up on a caller that falls silent.
+    if ((await exchange.pieces().next()).done !== true) throw malformedCall("a blob");
+    const last = (await exchange.finalMessage).args;
+    const [row, checksum] = Array.isArray(last) ? (last as readonly unknown[]) : [];
+    const info = decodeBlobInfo(row);
+    if (info.blobId !== request.blobId || !isNonNegativeInteger(checksum))
+      throw malformedCall("the blob that was begun");
+    return { args: await linked.commit(info, checksum) };
+  } catch (error) {
+    await linked.abort();
+    throw error;
+  }
+};

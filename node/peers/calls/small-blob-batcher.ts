@@ -1,0 +1,69 @@
+import type { DepositoError } from "../../base/errors.ts";
+import type { Staged } from "../../base/ids.ts";
+import type { SmallBlob } from "../../storage/types.ts";
+
+/** One for each blob, in their order. Undefined: it arrived damaged. */
+export type StagedBlobs = readonly (Staged | undefined)[];
+
+export interface BatcherOptions {
+  /** Blob bytes in one request; a larger batch travels alone. */
+  readonly maxBytes: number;
+  /** Makes one request. */
+  readonly send: (blobs: readonly SmallBlob[]) => Promise<StagedBlobs>;
+}
+
+interface PendingBatch extends PromiseWithResolvers<StagedBlobs> {
+  readonly blobs: readonly SmallBlob[];
+}
+
+const maxBlobs = 512;
+
+/** Keeps one request for small blobs in flight to a peer. The batches that come meanwhile share the next. */
+export class SmallBlobBatcher {
+  readonly #options: BatcherOptions;
+  readonly #pending: PendingBatch[] = [];
+  #isSending = false;
+
+  constructor(options: BatcherOptions) {
+    this.#options = options;
+  }
+
+  store(blobs: readonly SmallBlob[]): Promise<StagedBlobs> {
+    const { promise, resolve, reject } = Promise.withResolvers<StagedBlobs>();
+    this.#pending.push({ blobs, promise, resolve, reject });
+    if (!this.#isSending) void this.#sendAll();
+    return promise;
+  }
+
+  /** Fails all waiting batches. */
+  failAll(error: DepositoError): void {
+    for (const { reject } of this.#pending.splice(0)) reject(error);
+  }
+
+  async #sendAll(): Promise<void> {
+    this.#isSending = true;
+    await Promise.resolve(); // the batches of several clients begin at the same moment
+    while (this.#pending.length > 0) {
+      const batches = this.#takeNext();
+      try {
+        const results = await this.#options.send(batches.flatMap(({ blobs }) => blobs));
+        let offset = 0;
+        for (const { blobs, resolve } of batches) resolve(results.slice(offset, (offset += blobs.length)));
+      } catch (error) {
+        for (const { reject } of batches) reject(error);
+      }
+    }
+    this.#isSending = false;
+  }
+
+  #takeNext(): readonly PendingBatch[] {
+    let [taken, count, sizeBytes] = [0, 0, 0];
+    for (const { blobs } of this.#pending) {
+      count += blobs.length;
+      for (const { bytes } of blobs) sizeBytes += bytes.length;
+      if (taken > 0 && (sizeBytes > this.#options.maxBytes || count > maxBlobs)) break;
+      taken += 1;
+    }
+    return this.#pending.splice(0, taken);
+  }
+}

@@ -1,0 +1,223 @@
+import type { Clock } from "../../base/clock.ts";
+import { DepositoError } from "../../base/errors.ts";
+import type { NodeId } from "../../base/ids.ts";
+import type { PeerConnection } from "../transport/connection.ts";
+import { type EncodedFrame, frameTypes } from "../transport/frames.ts";
+import { type DialTarget, unreachableError } from "../transport/handshake.ts";
+import type { PeerDirectory } from "../types.ts";
+import { Exchange, encodeMessage, keepAliveEveryMs, type Message } from "./exchange.ts";
+
+/** Opens a line. @throws {DepositoError} `peer-unreachable`, `not-a-member` */
+export type Dial = (target: DialTarget) => Promise<PeerConnection>;
+
+/** How long a peer may keep this node waiting, in each kind of wait. */
+export interface PeerDeadlines {
+  readonly progressMs: number;
+  readonly commitMs: number;
+}
+
+/**
+ * `shared`, `copies`: many short calls on one line each, so that calls for clients do not wait behind copies for nodes.
+ * `options`: a line for one call, which lasts as long as a client takes to read or send.
+ */
+export type ConnectionKind = "shared" | "copies" | "own";
+
+export interface CallConnectionOptions {
+  readonly peer: string;
+  readonly connection: PeerConnection;
+  readonly kind: ConnectionKind;
+  readonly clock: Clock;
+  /** The last call under way has ended. */
+  readonly onIdle?: (connection: CallConnection) => void;
+  readonly onClosed?: (connection: CallConnection) => void;
+}
+
+/** The caller's end of one line: its calls, by number. */
+export class CallConnection {
+  readonly #options: CallConnectionOptions;
+  readonly #exchanges = new Map<number, Exchange>();
+  #lastCallId = 0;
+  /** Calls without an answer in time since the last frame of the peer. */
+  #unanswered = 0;
+  #closedBy: Error | undefined;
+
+  constructor(options: CallConnectionOptions) {
+    this.#options = options;
+    // What the callee does not have yet waits for the link, whichever call's bytes are before it.
+    let lastProgressMs = options.clock.monotonicMs();
+    const noteSendProgress = () => {
+      if (options.clock.monotonicMs() - lastProgressMs < keepAliveEveryMs) return;
+      lastProgressMs = options.clock.monotonicMs();
+      for (const exchange of this.#exchanges.values()) if (!exchange.isDelivered) exchange.noteProgress();
+    };
+    options.connection.listen({
+      drained: noteSendProgress,
+      receiving: (number) => this.#exchanges.get(number)?.noteProgress(),
+      frame: (frame) => {
+        this.#unanswered = 0;
+        if (frame.type === frameTypes.working && frame.number === 0) return noteSendProgress();
+        // Late answers are ignored.
+        this.#exchanges.get(frame.number)?.receive(frame);
+        if (frame.type !== frameTypes.answer && frame.type !== frameTypes.refusal) return;
+        if (this.#exchanges.delete(frame.number) && this.#exchanges.size === 0) this.#options.onIdle?.(this);
+      },
+      closed: (reason) => this.close(unreachableError(this.#options.peer, reason)),
+    });
+  }
+
+  call(name: string, args: unknown, { extra, bytes }: CallAttachments = {}): Exchange {
+    this.#lastCallId = (this.#lastCallId + 1) % 2 ** 32;
+    const number = this.#lastCallId;
+    const onAbandoned = (error: Error) => this.#onAbandoned(number, error);
+    const exchange = new Exchange({ ...this.#options, number, onAbandoned });
+    if (this.#closedBy !== undefined) {
+      exchange.fail(this.#closedBy); // since the caller was given this line
+      return exchange;
+    }
+    this.#exchanges.set(number, exchange);
+    this.#options.connection.send(
+      encodeMessage("call", number, extra === undefined ? [name, args ?? null] : [name, args ?? null, extra], bytes),
+      "urgent",
+    );
+    return exchange;
+  }
+
+  /** Ends the line, and every call on it. */
+  close(error: Error): void {
+    this.#closedBy ??= error;
+    this.#options.connection.close();
+    const exchanges = [...this.#exchanges.values()];
+    this.#exchanges.clear();
+    for (const exchange of exchanges) exchange.fail(error);
+    this.#options.onClosed?.(this);
+  }
+
+  /** Ends a line that only this call used, which tells the peer; and a shared one on which nothing is answered any more. */
+  #onAbandoned(number: number, error: Error): void {
+    this.#exchanges.delete(number);
+    this.#unanswered += 1;
+    if (this.#options.kind === "own" || this.#unanswered >= maxUnanswered) this.close(error);
+  }
+}
+
+export interface ConnectionPoolOptions {
+  readonly peer: NodeId;
+  readonly directory: PeerDirectory;
+  readonly dial: Dial;
+  readonly clock: Clock;
+  readonly deadlines: PeerDeadlines;
+}
+
+/** The lines on which this node calls one peer: dialed when they are needed, and kept for the next call. */
+export class ConnectionPool {
+  readonly peer: NodeId;
+  readonly deadlines: PeerDeadlines;
+  /** Reads under way whose bytes come by themselves (`calls/read-blobs.ts`). */
+  activeReadStreams = 0;
+  readonly #options: ConnectionPoolOptions;
+  readonly #shared = new Map<ConnectionKind, Promise<CallConnection>>();
+  readonly #idle = new Map<CallConnection, () => void>();
+  readonly #connections = new Set<CallConnection>();
+  #dialing = new AbortController();
+
+  constructor(options: ConnectionPoolOptions) {
+    this.#options = options;
+    this.peer = options.peer;
+    this.deadlines = options.deadlines;
+  }
+
+  /** The answer to a call without pieces. @throws what `startCall` and `awaitResponse` throw */
+  async call(kind: ConnectionKind, name: string, args: unknown, options: CallOptions = {}): Promise<Message> {
+    return await awaitResponse(await this.startCall(kind, name, args, options), this.deadlines.progressMs, options);
+  }
+
+  /** Begins a call. @throws {DepositoError} `peer-unreachable`, `not-a-member` */
+  async startCall(kind: ConnectionKind, name: string, args: unknown, attachments?: CallAttachments): Promise<Exchange> {
+    const [idle] = kind === "own" ? this.#idle : [];
+    if (idle !== undefined) {
+      const [connection, cancel] = idle;
+      cancel();
+      this.#idle.delete(connection);
+      return connection.call(name, args, attachments);
+    }
+    const shared = this.#shared.get(kind);
+    if (shared !== undefined) return (await shared).call(name, args, attachments);
+    const forget = () => {
+      if (this.#shared.get(kind) === opened) this.#shared.delete(kind);
+    };
+    const opened = this.#open(kind, forget);
+    if (kind !== "own") this.#shared.set(kind, opened);
+    opened.catch(forget);
+    return (await opened).call(name, args, attachments);
+  }
+
+  /** Ends every line, and the calls on them; those to come dial anew. */
+  abortAll(error: DepositoError): void {
+    this.#dialing.abort(error);
+    this.#dialing = new AbortController();
+    this.#shared.clear();
+    for (const connection of this.#connections) connection.close(error);
+  }
+
+  async #open(kind: ConnectionKind, forget: () => void): Promise<CallConnection> {
+    const { signal } = this.#dialing;
+    const { peer, directory, dial, clock } = this.#options;
+    const address = directory.peers().find(({ id }) => id === peer)?.address;
+    if (address === undefined) throw new DepositoError("peer-unreachable", `no address is known for node ${peer}`);
+    const dialed = await dial({ to: peer, address, purpose: "calls", signal });
+    if (signal.aborted) {
+      dialed.close();
+      throw signal.reason;
+    }
+    const connection = new CallConnection({
+      peer: `node ${peer}`,
+      connection: dialed,
+      kind,
+      clock,
+      onIdle: (idleConnection) => {
+        if (kind !== "own") return;
+        const end = () => idleConnection.close(new DepositoError("peer-unreachable", "an idle line was closed"));
+        this.#idle.set(idleConnection, clock.after(idleTimeoutMs, end));
+      },
+      onClosed: (closed) => {
+        this.#connections.delete(closed);
+        this.#idle.get(closed)?.();
+        this.#idle.delete(closed);
+        forget();
+      },
+    });
+    this.#connections.add(connection);
+    return connection;
+  }
+}
+
+/** What goes with the arguments of a call. */
+export interface CallAttachments {
+  readonly bytes?: EncodedFrame;
+  /** What older nodes pass over. */
+  readonly extra?: unknown;
+}
+
+export interface CallOptions extends CallAttachments {
+  readonly isLong?: boolean;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Waits for the answer to a call: for a short time, or with `isLong` as long as the peer signals that it is working. */
+export async function awaitResponse(
+  exchange: Exchange,
+  timeoutMs: number,
+  { isLong = false, signal }: CallOptions = {},
+): Promise<Message> {
+  const abort = () => exchange.abandon(signal?.reason);
+  if (signal?.aborted === true) abort();
+  signal?.addEventListener("abort", abort);
+  try {
+    return await exchange.withTimeout(timeoutMs, "does not answer", exchange.finalMessage, isLong);
+  } finally {
+    signal?.removeEventListener("abort", abort);
+  }
+}
+
+const maxUnanswered = 2;
+const idleTimeoutMs = 30_000;

@@ -1,0 +1,137 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { Throttle } from "../../base/flow/background-throttle.ts";
+import { type ClientId, newClientId, parseClientId } from "../../base/ids.ts";
+import { isClientIdTaken } from "../../catalog/apply/decide-client.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import type { CatalogReader, ClientRecord } from "../../catalog/model/types.ts";
+import { type AccessKey, decodeKeyId, type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
+import { keyBySecretRange } from "../../catalog/tables/keys.ts";
+import type { ServiceOptions } from "../options.ts";
+import { usage } from "../read/usage.ts";
+import { type Grant, hashSecret } from "../request/grant.ts";
+import { requireFullAccess } from "../request/permissions.ts";
+import { proposeAs } from "../request/propose.ts";
+import { proposeOnce, type SettingContext } from "../request/propose-once.ts";
+import type { Credentials, RequestContext } from "../types.ts";
+import { newSecret } from "./authentication.ts";
+import { type ClientOperations, clientOperations } from "./client-operations.ts";
+import { KeyUseRecorder } from "./key-use-recorder.ts";
+import type { Signers } from "./signers.ts";
+
+/** So many can be listed in one piece. */
+const maxKeys = 1000;
+
+const keyFields = ["label", "can", "folder", "endsAt"] as const;
+export type NewKey = Pick<AccessKey, (typeof keyFields)[number]>;
+
+/** The further keys of a client. One that may not do all that the client may neither makes nor removes any. */
+export interface KeyOperations extends ClientOperations {
+  /** By the time that they were made. A key that manages none sees itself. */
+  keys(grant: Grant): Promise<readonly AccessKey[]>;
+  /**
+   * Only the caller gets the secret. `credentials`: what the same request makes each time.
+   * @throws {DepositoError} `forbidden`, `invalid-header`
+   */
+  addKey(
+    grant: Grant,
+    key: NewKey,
+    context?: Partial<Pick<RequestContext, "isAborted">> & { readonly credentials?: Credentials | undefined },
+  ): Promise<{ readonly key: AccessKey; readonly secret: string }>;
+  /** What it has under way ends. @throws {DepositoError} `forbidden`, `key-not-found` */
+  removeKey(grant: Grant, keyId: KeyId, context?: SettingContext): Promise<void>;
+  /** Notes that a request was let in, for `usedAt`. */
+  recordUse(grant: Grant): void;
+  /** The client, with the number and size of the files that are open to the grant. @throws `upload-aborted` once it has left */
+  account(grant: Grant, context?: Partial<Pick<RequestContext, "isAborted">>): Promise<ClientRecord>;
+}
+
+type Options = ServiceOptions & {
+  readonly signers: Signers;
+  readonly throttle: Throttle;
+  readonly closing: AbortSignal;
+};
+
+export function keyOperations(options: Options): KeyOperations {
+  const uses = new KeyUseRecorder(options);
+  return {
+    ...clientOperations(options),
+    keys: async (grant) => await listKeys(options.replication.catalog, grant),
+    recordUse: (grant) => uses.add(grant),
+    addKey: (grant, key, context) => addKey(options, grant, key, context),
+    removeKey: (grant, keyId, context) => removeKey(options, grant, keyId, context),
+    account: (grant, context) => account(options, grant, context),
+  };
+}
+
+async function listKeys(catalog: CatalogReader, grant: Grant): Promise<readonly AccessKey[]> {
+  if (!grant.hasFullAccess) return grant.key === undefined ? [] : [grant.key];
+  const rows = await catalog.range({ ...keyBySecretRange(grant.clientId), limit: maxKeys });
+  const keys = rows.flatMap(({ value }) => readAccessKey(catalog, decodeKeyId(value)) ?? []);
+  return keys.toSorted((one, other) => one.createdAt - other.createdAt);
+}
+
+async function addKey(
+  { replication, clock, random, signers }: Options,
+  grant: Grant,
+  key: NewKey,
+  { credentials, isAborted }: Parameters<KeyOperations["addKey"]>[2] = {},
+): ReturnType<KeyOperations["addKey"]> {
+  requireFullAccess(grant, "manage keys");
+  if ((await listKeys(replication.catalog, grant)).length >= maxKeys)
+    throw new DepositoError("limit-reached", `the client has ${maxKeys} keys: remove some`);
+  const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(random);
+  const { clientId } = grant;
+  const secret = credentials?.secret ?? newSecret(random);
+  const fields = { ...key, keyId, clientId, secretHash: hashSecret(secret), ...(await signers.seal(keyId, secret)) };
+  const outcome = await proposeAs(grant, replication, {
+    type: "add-key",
+    ...fields,
+    at: clock.wallMs(),
+    requester: { isAborted },
+  });
+  if (outcome.type === "refused") {
+    if (credentials === undefined || !isClientIdTaken(replication.catalog, keyId)) throw refusalError(outcome);
+    throw new DepositoError("invalid-header", "Idempotency-Key: the key that it made was removed; send a new one");
+  }
+  const created = readAccessKey(replication.catalog, keyId) ?? { ...fields, createdAt: clock.wallMs() };
+  if (keyFields.every((name) => created[name] === key[name])) return { key: created, secret };
+  throw new DepositoError("invalid-header", "Idempotency-Key: another key was made with it; send a new one for this");
+}
+
+async function removeKey(
+  { replication }: Options,
+  grant: Grant,
+  keyId: KeyId,
+  context: SettingContext = {},
+): Promise<void> {
+  requireFullAccess(grant, "manage keys");
+  const { clientId } = grant;
+  const { catalog } = replication;
+  if (context.idempotency?.storedResponse(catalog)?.type === "done") return;
+  if (readAccessKey(catalog, keyId)?.clientId !== clientId) throw keyNotFound(keyId);
+  const outcome = await proposeOnce(replication, { type: "remove-key", clientId, keyId }, context, grant);
+  if (outcome.type === "refused") throw refusalError(outcome);
+}
+
+async function account(
+  options: Options,
+  grant: Grant,
+  { isAborted }: Parameters<KeyOperations["account"]>[1] = {},
+): Promise<ClientRecord> {
+  const { client, folder } = grant;
+  if (folder === "") return client;
+  const request = {
+    grant,
+    prefix: folder,
+    delimiter: undefined,
+    after: undefined,
+    limit: 1,
+    ...(isAborted && { isAborted }),
+  };
+  const { files, bytes, replicaBytes } = await usage(options, request, Number.POSITIVE_INFINITY);
+  return { ...client, files, bytes, replicaBytes, quotaBytes: undefined };
+}
+
+export function keyNotFound(keyId: ClientId | string): DepositoError {
+  return new DepositoError("key-not-found", `the client has no key ${keyId}`);
+}

@@ -1,0 +1,44 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { ClientId } from "../../base/ids.ts";
+import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
+import type { ClientRecord } from "../../catalog/model/types.ts";
+import { clientRange, parseClientKey } from "../../catalog/tables/keys.ts";
+import { readClient } from "../../catalog/tables/read-rows.ts";
+import type { Requester } from "../../consensus/types.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Service } from "../types.ts";
+
+type Options = Pick<ServiceOptions, "replication">;
+
+/** Every client that is registered, by id, as the newest change left them. @throws {DepositoError} `no-quorum` */
+export async function listClients(
+  { replication }: Options,
+  { after, limit }: Parameters<Service["clients"]>[0],
+): ReturnType<Service["clients"]> {
+  await replication.barrier();
+  const { catalog } = replication;
+  const rows = await catalog.range({ ...clientRange(after), limit: limit + 1 });
+  const ids = rows.slice(0, limit).map(({ key }) => parseClientKey(key));
+  const clients = ids.flatMap((clientId) => readClient(catalog, clientId) ?? []);
+  return { clients, next: rows.length > limit ? ids.at(-1) : undefined };
+}
+
+/** Changes a client's label, quota or whether it is disabled. @throws {DepositoError} `client-not-found` */
+export async function editClient(
+  { replication }: Options,
+  clientId: ClientId,
+  edit: Parameters<Service["editClient"]>[1],
+  requester: Requester = {},
+): Promise<ClientRecord> {
+  // When the request comes again, another operator may have changed the client since.
+  if (requester.id !== undefined) await replication.barrier();
+  const isDone = requester.id !== undefined && isRecentCommand(replication.catalog, requester.id);
+  if (!isDone) await replication.propose({ type: "edit-client", clientId, ...edit, requester });
+  const client = readClient(replication.catalog, clientId);
+  if (client === undefined) throw clientNotFound(clientId);
+  return client;
+}
+
+export function clientNotFound(clientId: ClientId): DepositoError {
+  return new DepositoError("client-not-found", `no client is registered as ${clientId}`);
+}

@@ -1,0 +1,74 @@
+import type { Clock } from "../../base/clock.ts";
+import type { Logger } from "../../base/telemetry/logger.ts";
+import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
+import type { CatalogView, Command, WallMs } from "../../catalog/model/types.ts";
+import { type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
+import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
+import type { Replication } from "../../consensus/types.ts";
+import type { Grant } from "../request/grant.ts";
+
+export interface KeyUseRecorderOptions {
+  readonly replication: Pick<Replication, "catalog" | "propose">;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Aborts when nothing is to be noted any more. */
+  readonly closing: AbortSignal;
+}
+
+const hourMs = 3_600_000;
+const flushIntervalMs = 60_000;
+const maxUsesPerCommand = 1000;
+
+/**
+ * When clients and keys were last used. The catalog has the hour; so a door gathers what it does not have yet, and notes
+ * that in the log by one command a minute at most.
+ */
+export class KeyUseRecorder {
+  readonly #options: KeyUseRecorderOptions;
+  readonly #pending = new Map<KeyId, WallMs>();
+  #cancel: (() => void) | undefined;
+
+  constructor(options: KeyUseRecorderOptions) {
+    this.#options = options;
+    options.closing.addEventListener("abort", () => this.#cancel?.(), { once: true });
+  }
+
+  /** Called for each request. A use of a key is one of its client, too. */
+  add({ client, key }: Pick<Grant, "client" | "key">): void {
+    const nowMs = this.#options.clock.wallMs();
+    const at = nowMs - (nowMs % hourMs);
+    this.#record(client.clientId, client.usedAt, at);
+    if (key !== undefined) this.#record(key.keyId, key.usedAt, at);
+  }
+
+  #record(id: KeyId, recordedAt: WallMs | undefined, at: WallMs): void {
+    if (recordedAt !== undefined && recordedAt >= at) return;
+    this.#pending.set(id, at);
+    const { clock, closing } = this.#options;
+    if (!closing.aborted) this.#cancel ??= clock.after(flushIntervalMs, () => void this.#flush());
+  }
+
+  /** What fails or is too much for one command comes with the next. */
+  async #flush(): Promise<void> {
+    this.#cancel = undefined;
+    await this.#propose().catch((error: unknown) => {
+      this.#options.logger.debug({ err: error }, "uses of keys are noted later");
+    });
+  }
+
+  async #propose(): Promise<void> {
+    const { replication } = this.#options;
+    const { catalog } = replication;
+    // Other doors may have noted them meanwhile.
+    for (const [keyId, at] of this.#pending) if (lastUseOf(catalog, keyId) >= at) this.#pending.delete(keyId);
+    const uses = [...this.#pending].slice(0, maxUsesPerCommand).map(([keyId, at]) => ({ keyId, at }));
+    const command: Command = { type: "note-uses", uses };
+    if (uses.length === 0 || levelOfCommand(command) > readLevel(catalog)) return;
+    await replication.propose(command);
+    for (const { keyId, at } of uses) if (this.#pending.get(keyId) === at) this.#pending.delete(keyId);
+  }
+}
+
+function lastUseOf(catalog: CatalogView, id: KeyId): WallMs {
+  return (readAccessKey(catalog, id) ?? readClient(catalog, id))?.usedAt ?? 0;
+}

@@ -1,0 +1,124 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { ClientId } from "../../base/ids.ts";
+import { isClientIdTaken } from "../../catalog/apply/decide-client.ts";
+import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
+import { configuredBuckets, readPrefixes } from "../../catalog/folders/read-folders.ts";
+import { hiddenPrefix } from "../../catalog/model/names.ts";
+import type { ClientRecord, Command, FileCommand } from "../../catalog/model/types.ts";
+import { decodeKeyId } from "../../catalog/tables/access-keys.ts";
+import { fileRange, keyBySecretRange } from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { type Row, readClient, readLevel } from "../../catalog/tables/read-rows.ts";
+import { eventRange } from "../../catalog/tables/version-keys.ts";
+import { eventOfRow } from "../../catalog/versions/history-entries.ts";
+import { type ThrottledCatalog, throttledScan } from "../../maintenance/holder/throttled-scan.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { ChangeListener } from "../request/audit-changes.ts";
+import { proposeAudited } from "../request/propose.ts";
+import type { RequestContext } from "../types.ts";
+import { LockedFiles } from "../versions/locked-files.ts";
+import { clientNotFound, editClient } from "./client-admin.ts";
+
+export interface RemoveClientContext extends Pick<RequestContext, "isAborted"> {
+  readonly onChange?: ChangeListener | undefined;
+}
+
+/** A request goes on for so long before it answers how much is left. */
+const timeBudgetMs = 2000;
+/** While some are left the log refuses to remove the client, and the removal goes round again. */
+const bucketsPerPass = 1000;
+
+/**
+ * Removes a client: it is disabled, so that nothing comes any more, then its files and settings go, then its keys, and itself. A call
+ * removes as much as it can in a short time, so one that is broken off is repeated, and goes on where it ended.
+ * @returns what is left; undefined once the client is removed, also by a former call
+ * @throws {DepositoError} `client-not-found`, `no-quorum`; `forbidden`: only files are left that are locked (`locks.ts`)
+ */
+export async function removeClient(
+  options: Pick<ServiceOptions, "replication" | "clock"> & ThrottledCatalog,
+  clientId: ClientId,
+  { isAborted, onChange }: RemoveClientContext = {},
+): Promise<ClientRecord | undefined> {
+  const { replication, clock } = options;
+  const { catalog } = replication;
+  const propose = (command: Command) => proposeAudited(onChange, replication, { ...command, requester: { isAborted } });
+  const removal = { type: "remove-client", clientId, at: clock.wallMs() } as const;
+  const deadlineMs = clock.monotonicMs() + timeBudgetMs;
+  await replication.barrier();
+  if (levelOfCommand(removal) > readLevel(catalog))
+    throw new DepositoError("no-quorum", "the group is being upgraded, and removes no clients yet: ask again later");
+  if (!isClientIdTaken(catalog, clientId)) throw clientNotFound(clientId);
+  const client = readClient(catalog, clientId);
+  if (client !== undefined && client.isDisabled !== true) await editClient(options, clientId, { isDisabled: true });
+  while (readClient(catalog, clientId) !== undefined && clock.monotonicMs() < deadlineMs)
+    for await (const command of removalCommands(options, removal)) {
+      await propose(command);
+      if (clock.monotonicMs() >= deadlineMs) break;
+    }
+  return readClient(catalog, clientId);
+}
+
+/** Removes the client's files, histories and folders, then its keys, then the client. @throws {DepositoError} `forbidden`: some of the files are locked */
+async function* removalCommands(
+  options: Pick<ServiceOptions, "replication"> & ThrottledCatalog,
+  removal: Extract<Command, { type: "remove-client" }>,
+): AsyncGenerator<Command> {
+  const { clientId, at } = removal;
+  const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+  const fields = { type: "remove", clientId, at, preconditions, isPermanent: true } as const;
+  const locked = new LockedFiles(at);
+  const { signal } = new AbortController();
+  const remove = (row: Row): FileCommand | undefined => {
+    const file = listedFile(clientId, row);
+    return locked.addIfLocked(file) ? undefined : { ...fields, name: file.name };
+  };
+  for (const prefix of ["", hiddenPrefix])
+    for await (const commands of throttledScan(options, {
+      signal,
+      range: fileRange(clientId, prefix, undefined),
+      read: remove,
+    }))
+      yield { type: "batch", commands };
+  const refusal = locked.refusal("the client stays too, disabled, and can be removed then");
+  if (refusal !== undefined) throw refusal;
+  for await (const events of throttledScan(options, { signal, range: eventRange(clientId, ""), read: eventOfRow }))
+    yield* splitIntoBatches(
+      events.map(({ name, type, position }) => ({
+        type: "remove-entry",
+        clientId,
+        name,
+        entry: { type, position },
+        at,
+      })),
+    );
+  yield* folderRemovals(options, removal);
+  const keyOf = ({ value }: Row) => decodeKeyId(value);
+  for await (const keys of throttledScan(options, { signal, range: keyBySecretRange(clientId), read: keyOf }))
+    for (const keyId of keys) yield { type: "remove-key", clientId, keyId };
+  yield removal;
+}
+
+/** A batch changes each name once, so a name's further entries go into the batches that follow. */
+function* splitIntoBatches(all: readonly FileCommand[]): Generator<Command> {
+  const batches: FileCommand[][] = [];
+  for (const ofName of Map.groupBy(all, ({ name }) => name).values())
+    for (const [at, command] of ofName.entries()) {
+      batches[at] ??= [];
+      batches[at].push(command);
+    }
+  for (const commands of batches) yield { type: "batch", commands };
+}
+
+/** Nothing arrives for a disabled client, so its buckets need no second scan. */
+async function* folderRemovals(
+  { replication }: Pick<ServiceOptions, "replication">,
+  { clientId, at }: Extract<Command, { type: "remove-client" }>,
+): AsyncGenerator<Command> {
+  const { catalog } = replication;
+  const buckets = await configuredBuckets(catalog, clientId, { prefix: "", after: undefined, limit: bucketsPerPass });
+  // The empty bucket stands for the folders that lie in none.
+  for (const folder of readPrefixes(catalog, clientId, "").length > 0 ? ["", ...buckets] : buckets) {
+    yield { type: "delete-bucket", clientId, folder, at };
+    yield { type: "delete-bucket", clientId, folder, at, emptyAt: replication.applied };
+  }
+}

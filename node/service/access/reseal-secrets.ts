@@ -1,0 +1,70 @@
+import { DepositoError } from "../../base/errors.ts";
+import { sleep, unlessAborted } from "../../base/flow/abort.ts";
+import type { ClientRecord } from "../../catalog/model/types.ts";
+import { type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
+import { accessKeyRange, parseAccessKeyKey } from "../../catalog/tables/keys.ts";
+import type { ServiceOptions } from "../options.ts";
+import { listClients } from "./client-admin.ts";
+import type { SealedRow } from "./sealed-secrets.ts";
+
+type Options = Pick<ServiceOptions, "replication" | "sealedSecrets" | "clock" | "logger" | "onFatal">;
+
+/**
+ * While the cluster's secret is being changed, seals the clients' secrets under the new one, so that the old one can be
+ * removed. Ends when all are sealed, or `signal` aborts.
+ */
+export async function resealSecrets(options: Options, signal: AbortSignal): Promise<void> {
+  const { sealedSecrets, replication, clock, logger, onFatal } = options;
+  if (sealedSecrets?.isRotating !== true) return;
+  while (!signal.aborted) {
+    try {
+      await unlessAborted(signal, replication.barrier());
+      const sealed = await unlessAborted(signal, resealAll(options, signal));
+      logger.info({ sealed }, "every client's secret is sealed under the cluster's own secret");
+      return;
+    } catch (error) {
+      if (signal.aborted) return;
+      if (!(error instanceof DepositoError)) return onFatal(error);
+      logger.debug({ err: error }, "clients' secrets are sealed anew later");
+      await sleep(clock, retryMs, signal);
+    }
+  }
+}
+
+async function resealAll(options: Options, signal: AbortSignal): Promise<number> {
+  let count = await resealKeys(options, signal);
+  for (let after: ClientRecord["clientId"] | undefined; !signal.aborted; ) {
+    const { clients, next } = await listClients(options, { after, limit: pageSize });
+    const sealed = await Promise.all(clients.map((client) => resealOne(options, client)));
+    count += sealed.filter(Boolean).length;
+    if (next === undefined) break;
+    after = next;
+  }
+  return count;
+}
+
+async function resealKeys(options: Options, signal: AbortSignal): Promise<number> {
+  const { catalog } = options.replication;
+  let count = 0;
+  for (let after: KeyId | undefined; !signal.aborted; ) {
+    const rows = await catalog.range({ ...accessKeyRange(after), limit: pageSize });
+    const keys = rows.flatMap(({ key }) => readAccessKey(catalog, parseAccessKeyKey(key)) ?? []);
+    const sealed = await Promise.all(keys.map((key) => resealOne(options, { ...key, clientId: key.keyId })));
+    count += sealed.filter(Boolean).length;
+    const last = rows.at(-1);
+    if (last === undefined) break;
+    after = parseAccessKeyKey(last.key);
+  }
+  return count;
+}
+
+async function resealOne({ replication, sealedSecrets }: Options, client: SealedRow): Promise<boolean> {
+  const sealedSecret = await sealedSecrets?.reseal(client);
+  if (sealedSecret === undefined) return false;
+  const { clientId, secretHash } = client;
+  await replication.propose({ type: "seal-secret", clientId, secretHash, sealedSecret });
+  return true;
+}
+
+const pageSize = 100;
+const retryMs = 1_000;

@@ -1,0 +1,78 @@
+import type { Clock } from "../../base/clock.ts";
+import { DepositoError } from "../../base/errors.ts";
+import type { ClientId, Sha256 } from "../../base/ids.ts";
+import type { Logger } from "../../base/telemetry/logger.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import type { Replication } from "../../consensus/types.ts";
+import { Grant, readSecretRow } from "../request/grant.ts";
+import type { SharedBarrier } from "../request/shared-barrier.ts";
+import type { Signer } from "../types.ts";
+import type { SealedSecrets } from "./sealed-secrets.ts";
+
+export interface SignersOptions {
+  readonly replication: Pick<Replication, "catalog" | "propose">;
+  readonly barrier: SharedBarrier;
+  readonly clock: Clock;
+  /** Undefined where no node of the configuration speaks S3: no secret is kept then. */
+  readonly sealedSecrets: SealedSecrets | undefined;
+  readonly logger: Logger;
+}
+
+/** The level of a group from which on the catalog takes sealed secrets. */
+const sealingLevel = 2;
+
+/** The secrets of clients that sign their requests instead of sending the secret. */
+export class Signers {
+  readonly #options: SignersOptions;
+  /** Clients and keys whose secret could not be opened, because it was sealed under a former secret of the cluster. */
+  readonly #unopened = new Set<ClientId>();
+  readonly #sealing = new Set<ClientId>();
+
+  constructor(options: SignersOptions) {
+    this.#options = options;
+  }
+
+  /** The sealed form of a new secret, for the command that sets it. */
+  async seal(clientId: ClientId, secret: string): Promise<{ readonly sealedSecret?: Uint8Array }> {
+    const { sealedSecrets, replication } = this.#options;
+    if (sealedSecrets === undefined || readLevel(replication.catalog) < sealingLevel) return {};
+    return { sealedSecret: await sealedSecrets.seal({ clientId }, secret) };
+  }
+
+  /** Seals and keeps the secret that a client has just proved, if the catalog lacks it. */
+  sealIfMissing({ client, key, keyId: clientId }: Grant, secret: string): void {
+    const { secretHash, sealedSecret } = key ?? client;
+    if (this.#options.sealedSecrets === undefined || this.#sealing.has(clientId)) return;
+    if (sealedSecret !== undefined && !this.#unopened.has(clientId)) return;
+    this.#sealing.add(clientId);
+    this.#storeSealed(clientId, secretHash, secret)
+      .catch((error: unknown) => this.#options.logger.debug({ err: error }, "a secret is sealed another time"))
+      .finally(() => this.#sealing.delete(clientId));
+  }
+
+  async #storeSealed(clientId: ClientId, secretHash: Sha256, secret: string): Promise<void> {
+    const { sealedSecret } = await this.seal(clientId, secret);
+    if (sealedSecret === undefined) return;
+    await this.#options.replication.propose({ type: "seal-secret", clientId, secretHash, sealedSecret });
+    this.#unopened.delete(clientId);
+  }
+
+  /** As `Service.signer`. */
+  async signer(accessKey: string): Promise<Signer | undefined> {
+    const { barrier, replication, sealedSecrets, clock } = this.#options;
+    await barrier.pass();
+    const nowMs = clock.wallMs();
+    const row = readSecretRow(replication.catalog, accessKey, nowMs);
+    if (row === undefined) return undefined;
+    const clientId = row.key?.keyId ?? row.client.clientId;
+    const secret = await sealedSecrets?.open({ ...row, clientId });
+    const credentials = secret === undefined ? undefined : { clientId, secret };
+    const grant = credentials && Grant.of(replication.catalog, credentials, nowMs);
+    if (secret !== undefined && grant !== undefined) return { grant, secret };
+    this.#unopened.add(clientId);
+    throw new DepositoError(
+      "unauthenticated",
+      "this client's secret is not known to S3 yet: use it once with the HTTP API, say `deposito ls`, and ask again",
+    );
+  }
+}

@@ -1,0 +1,145 @@
+import { hash } from "node:crypto";
+import type { Clock } from "../../base/clock.ts";
+import { DepositoError } from "../../base/errors.ts";
+import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
+import type { ClientId } from "../../base/ids.ts";
+import type { BatchEffect } from "../../catalog/journal/batch-responses.ts";
+import { matchesMetadata } from "../../catalog/model/file-metadata.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
+import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
+import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import type { Replication } from "../../consensus/types.ts";
+import { fileToCopy } from "../modify/move-copy.ts";
+import { BatchProposer } from "../request/batch-proposer.ts";
+import type { RequestContext } from "../types.ts";
+import { namesOf, storedEffects } from "./stored-effects.ts";
+import type { BatchContext, BatchOperations, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
+import { changeOne, depositOne, type FileOperations, settleEach, unbatchedOperations } from "./unbatched.ts";
+
+/** Moves of S3 versions in one batch copy at the same time, and the first copy waits for the last as an orphaned blob. */
+const maxCopies = 64;
+const maxCopiedBytes = 256 * 1024 * 1024;
+
+export interface BatchOptions {
+  readonly replication: Pick<Replication, "catalog" | "propose">;
+  readonly clock: Pick<Clock, "wallMs">;
+  /** Of the event loop: each begins the work for one batch. */
+  readonly ticks: TickLimiter;
+}
+
+/**
+ * The verbs for many files by those for one, of which the commands travel together. What came of a file when the request was carried
+ * out before is answered again. In a group whose level has no batches each command is an entry.
+ */
+export function batchOperations(options: BatchOptions, service: FileOperations): BatchOperations {
+  const { replication, clock, ticks } = options;
+  const { catalog } = replication;
+  const unbatched = unbatchedOperations(service);
+  const hasBatches = () => hasFeature(readLevel(catalog), "batchCommands");
+
+  async function runBatch<Item extends Pick<FileChange, "name">, Value>(
+    { idempotency, ...context }: BatchContext,
+    items: readonly Item[],
+    run: (item: Item, itemContext: RequestContext) => Promise<Value>,
+    replay: (item: Item) => Value | undefined,
+  ): Promise<readonly ItemResult<Value>[]> {
+    await ticks.acquire();
+    const batch = new BatchProposer(replication, idempotency);
+    return await settleEach(items, (item) =>
+      batch.track(async () => replay(item) ?? (await run(item, { ...context, batch }))),
+    );
+  }
+
+  return {
+    async depositBatch(context, files) {
+      if (!hasBatches()) return await unbatched.depositBatch(context, files);
+      const replay = ({ name, bytes, declaredSha256 }: SmallDeposit) => {
+        const { clientId } = context.grant;
+        const hasBytes = (record: FileRecord | undefined) =>
+          record?.blob.sha256 === (declaredSha256 ?? hash("sha256", bytes));
+        const effect = context.idempotency?.storedDeposit(catalog, name, () =>
+          hasBytes(readFile(catalog, clientId, name)),
+        );
+        return effect && { outcome: outcomeOf(effect), record: requireUnchanged(catalog, clientId, name, hasBytes) };
+      };
+      return await runBatch(context, files, (file, itemContext) => depositOne(service, itemContext, file), replay);
+    },
+    async changeBatch(context, changes) {
+      const results: ItemResult<ChangeResult>[] = [];
+      const known = storedEffects(changes, context.idempotency?.previousAttempt(catalog)?.effects);
+      const replay = (change: FileChange) => {
+        const effect = known.get(change);
+        return effect && replayChange(catalog, context.grant.clientId, change, effect);
+      };
+      const run = (change: FileChange, itemContext: RequestContext) => changeOne(service, itemContext, change);
+      const copied = (change: FileChange) =>
+        change.type === "edit" ? fileToCopy(catalog, context.grant, change, clock.wallMs()) : undefined;
+      for (const chunk of splitIndependent(changes, copied))
+        results.push(
+          ...(await (hasBatches() ? runBatch(context, chunk, run, replay) : unbatched.changeBatch(context, chunk))),
+        );
+      return results;
+    },
+  };
+}
+
+/** Changes that follow each other and are of different files: only these may be decided at the same time. */
+function* splitIndependent(
+  changes: readonly FileChange[],
+  copied: (change: FileChange) => FileRecord | undefined,
+): Generator<readonly FileChange[]> {
+  let chunk: FileChange[] = [];
+  let [copies, copiedBytes] = [0, 0];
+  const names = new Set<string>();
+  for (const change of changes) {
+    const changeNames = namesOf(change);
+    if (copies === maxCopies || copiedBytes >= maxCopiedBytes || changeNames.some((name) => names.has(name))) {
+      yield chunk;
+      chunk = [];
+      [copies, copiedBytes] = [0, 0];
+      names.clear();
+    }
+    const file = copied(change);
+    if (file !== undefined) [copies, copiedBytes] = [copies + 1, copiedBytes + file.blob.sizeBytes];
+    chunk.push(change);
+    for (const name of changeNames) names.add(name);
+  }
+  if (chunk.length > 0) yield chunk;
+}
+
+/** @throws {DepositoError} `precondition-failed` */
+function replayChange(
+  catalog: CatalogView,
+  clientId: ClientId,
+  change: FileChange,
+  effect: BatchEffect | "refused",
+): ChangeResult {
+  if (effect === "refused")
+    throw new DepositoError("precondition-failed", "this change was refused before, and a later one was made");
+  if (change.type === "remove") return { type: "removed" };
+  if (change.type === "deposit") {
+    const record = requireUnchanged(catalog, clientId, change.name, ({ blob }) => blob.sha256 === change.sha256);
+    return { type: "deposited", outcome: outcomeOf(effect), record };
+  }
+  const { name, newName = name, metadata } = change;
+  return {
+    type: "edited",
+    record: requireUnchanged(catalog, clientId, newName, (record) => matchesMetadata(record, metadata)),
+  };
+}
+
+function outcomeOf(effect: BatchEffect) {
+  return effect === "edited" || effect === "done" ? "unchanged" : effect;
+}
+
+/** @throws {DepositoError} `precondition-failed`: another request has changed the file since */
+function requireUnchanged(
+  catalog: CatalogView,
+  clientId: ClientId,
+  name: FileRecord["name"],
+  isSame: (record: FileRecord) => boolean,
+): FileRecord {
+  const record = readFile(catalog, clientId, name);
+  if (record !== undefined && isSame(record)) return record;
+  throw new DepositoError("precondition-failed", "this request has changed the file before, and another one has since");
+}

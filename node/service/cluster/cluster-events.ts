@@ -1,0 +1,95 @@
+import { type Clock, repeatEvery } from "../../base/clock.ts";
+import { DepositoError } from "../../base/errors.ts";
+import { Listeners } from "../../base/listeners.ts";
+import type { Replication } from "../../consensus/types.ts";
+import type { ClusterEvent, ClusterStatus } from "../types.ts";
+
+export interface ClusterEventsOptions {
+  readonly replication: Pick<Replication, "onClusterChange">;
+  readonly clock: Clock;
+  /** @throws {DepositoError} while this node has no catalog to look into. */
+  readonly status: () => ClusterStatus;
+}
+
+/** Nodes that fall silent cause no event, so the state is polled. */
+const pollIntervalMs = 500;
+
+/** Reports changes in the group, as this node sees it, by comparing its state with the last one. */
+export class ClusterEvents {
+  readonly #options: ClusterEventsOptions;
+  readonly #listeners = new Listeners<ClusterEvent>();
+  #listenerCount = 0;
+  #seen: ReadonlyMap<string, ClusterEvent> = new Map();
+  #unsubscribers: readonly (() => void)[] = [];
+
+  constructor(options: ClusterEventsOptions) {
+    this.#options = options;
+  }
+
+  /** Calls `listener` with the present state, and then with each change; the result ends it, and may be called twice. */
+  listen(listener: (event: ClusterEvent) => void): () => void {
+    if (this.#listenerCount === 0) this.#start();
+    this.#poll();
+    this.#listenerCount += 1;
+    for (const event of this.#seen.values()) listener(event);
+    const remove = this.#listeners.add(listener);
+    let ended = false;
+    return () => {
+      if (ended) return;
+      ended = true;
+      remove();
+      this.#listenerCount -= 1;
+      if (this.#listenerCount === 0) this.#stop();
+    };
+  }
+
+  #start(): void {
+    const { replication, clock } = this.#options;
+    const poll = () => this.#poll();
+    this.#unsubscribers = [replication.onClusterChange(poll), repeatEvery(clock, pollIntervalMs, poll)];
+  }
+
+  #stop(): void {
+    for (const unsubscribe of this.#unsubscribers) unsubscribe();
+    this.#seen = new Map();
+  }
+
+  #poll(): void {
+    const now = this.#readState();
+    if (now === undefined) return;
+    const before = this.#seen;
+    this.#seen = now;
+    for (const [key, event] of now) if (!isSame(before.get(key), event)) this.#listeners.emit(event);
+    for (const [key, event] of before)
+      if (!now.has(key) && event.type === "member") this.#listeners.emit({ ...event, membership: "removed" });
+  }
+
+  #readState(): ReadonlyMap<string, ClusterEvent> | undefined {
+    try {
+      return eventsOf(this.#options.status());
+    } catch (error) {
+      if (error instanceof DepositoError) return undefined; // the catalog is closed already
+      throw error;
+    }
+  }
+}
+
+function eventsOf({ leader, term, nodes, replicas: all, risk }: ClusterStatus): ReadonlyMap<string, ClusterEvent> {
+  const { missing, damaged, away, unplaced } = all;
+  const { short, atRisk, unreadable, lost } = risk;
+  const events = new Map<string, ClusterEvent>([
+    ["leader", { type: "leader", leader, term }],
+    ["repair", { type: "repair", missing, damaged, away, unplaced, short, atRisk, unreadable, lost }],
+  ]);
+  for (const { member, state, membership, condition, replicas } of nodes) {
+    const isEmptied = member.state !== "member" || member.away;
+    if (isEmptied) events.set(`emptying ${member.id}`, { type: "emptying", node: member.id, condition, replicas });
+    events.set(`node ${member.id}`, { type: "node", node: member.id, state });
+    events.set(`member ${member.id}`, { type: "member", node: member.id, membership });
+  }
+  return events;
+}
+
+function isSame(one: ClusterEvent | undefined, other: ClusterEvent): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
+}

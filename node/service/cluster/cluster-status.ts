@@ -1,0 +1,85 @@
+import type { NodeId } from "../../base/ids.ts";
+import type { CatalogTotals, MemberRecord } from "../../catalog/model/types.ts";
+import { isStaying, seatOf } from "../../catalog/placement/members.ts";
+import { readMeta } from "../../catalog/tables/meta.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { noNodeTotals } from "../../catalog/tables/totals.ts";
+import { lagOf } from "../../consensus/raft-metrics.ts";
+import { lowSpaceWarning } from "../../maintenance/disk/capacity.ts";
+import { type ClusterView, reachabilityOf } from "../../maintenance/health/file-state.ts";
+import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
+import type { NodeStatus } from "../../peers/streams/node-status.ts";
+import type { Configuration } from "../../raft/types.ts";
+import { currentNodes } from "../health/file-health.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { ClusterStatus, FollowerProgress, Membership, NodeCondition, NodeState, ReplicaTotals } from "../types.ts";
+
+/** The state of the cluster as this node knows it, without asking others: so it answers in a minority too. */
+export function clusterStatus(options: ServiceOptions, survey: Pick<RiskCounter, "read">): ClusterStatus {
+  const { self, replication, gossip, limits } = options;
+  const { leader, term, commitIndex } = replication.raft();
+  const configuration = replication.configuration();
+  const members = replication.members();
+  const leaderStatus = leader === undefined ? undefined : gossip.of(leader)?.status;
+  const totals = replication.totals();
+  const disks = members.flatMap(({ id }) => {
+    const status = gossip.of(id)?.status;
+    return status === undefined ? [] : [{ id, freeBytes: status.freeBytes, usedBytes: status.bytes }];
+  });
+  return {
+    cluster: readMeta(replication.catalog).clusterName,
+    leader,
+    term,
+    commitIndex,
+    level: readLevel(replication.catalog),
+    nodes: members.map((member) => {
+      const heard = gossip.of(member.id);
+      const isUp = member.id === self || heard?.alive === true;
+      const state = isUp ? "up" : heard === undefined ? "unknown" : "down";
+      return {
+        member,
+        membership: membershipOf(member, configuration),
+        state,
+        condition: conditionOf(member, state),
+        replicas: totals.nodes.get(member.id) ?? noNodeTotals,
+        status: heard?.status,
+        progress: progressOf(member.id, leaderStatus),
+        lastSeenWallMs: heard?.lastSeenWallMs,
+      };
+    }),
+    totals,
+    replicas: replicaTotals(totals, currentNodes(options)),
+    risk: survey.read(),
+    trouble: replication.operatorAlert() ?? lowSpaceWarning(disks, limits),
+  };
+}
+
+function progressOf(node: NodeId, leader: NodeStatus | undefined): FollowerProgress | undefined {
+  const reported = leader?.consensus.followers.find((follower) => follower.node === node);
+  if (leader === undefined || reported === undefined) return undefined;
+  const { matchIndex, state, isActive } = reported;
+  return {
+    matchIndex,
+    state,
+    isActive,
+    lagEntries: lagOf(reported, { last: leader.match, logEntries: leader.consensus.log.entries }),
+  };
+}
+
+function conditionOf({ state, away }: MemberRecord, liveness: NodeState): NodeCondition {
+  if (state !== "member") return state;
+  return away ? "away" : liveness;
+}
+
+function replicaTotals(totals: CatalogTotals, nodes: ClusterView): ReplicaTotals {
+  const absent = nodes.members.filter(({ id }) => reachabilityOf(nodes, id) !== "here");
+  const away = absent.reduce((sum, { id }) => sum + (totals.nodes.get(id)?.present ?? 0), 0);
+  const { wanted, present, missing, damaged, unplaced } = totals;
+  return { wanted, present: present - away, missing, damaged, away, unplaced };
+}
+
+/** A member's present part in the group. */
+export function membershipOf(member: MemberRecord, configuration: Configuration): Membership {
+  if (!isStaying(member)) return "leaving";
+  return seatOf(member.id, configuration) === "voter" ? "voter" : "learner";
+}

@@ -1,0 +1,55 @@
+import { DepositoError } from "../../base/errors.ts";
+import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
+import { currentFileTotals } from "../../catalog/tables/totals.ts";
+import type { ClusterStatus } from "../types.ts";
+
+/** Shows the files, replicas and nodes of `GET /v1/cluster` at `/metrics`. */
+export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: () => ClusterStatus): void {
+  const { labeledGauge } = meterOf(metrics);
+  const status = () => unlessClosed(readStatus);
+  labeledGauge("deposito_cluster_replicas", "Replicas over all files, as GET /v1/cluster counts them", ["state"], () =>
+    Object.entries(status()?.replicas ?? {}).map(([state, count]) => [{ state }, count]),
+  );
+  labeledGauge("deposito_cluster_files", "Files in all, and those that lack replicas", ["state"], () => {
+    const { totals, risk } = status() ?? {};
+    if (totals === undefined || risk === undefined) return [];
+    return [
+      [{ state: "total" }, currentFileTotals(totals).files],
+      [{ state: "former" }, totals.noncurrent?.files ?? 0],
+      [{ state: "short" }, risk.short],
+      [{ state: "at-risk" }, risk.atRisk],
+      [{ state: "unreadable" }, risk.unreadable],
+      [{ state: "lost" }, risk.lost],
+    ];
+  });
+  const nodes = () => status()?.nodes ?? [];
+  labeledGauge("deposito_node_replicas", "What each node has, shall get and shall delete", ["node", "state"], () =>
+    nodes().flatMap(({ member, replicas }) =>
+      (["present", "missing", "doomed"] as const).map(
+        (state) => [{ node: member.id, state }, replicas[state]] as const,
+      ),
+    ),
+  );
+  labeledGauge(
+    "deposito_node_takes_bytes",
+    "1 while the node takes new bytes, 0 while it does not; nothing if never heard of",
+    ["node"],
+    () =>
+      nodes().flatMap(({ member, status: reported }) =>
+        reported ? [[{ node: member.id }, Number(reported.takesBytes)]] : [],
+      ),
+  );
+  labeledGauge("deposito_node_condition", "1 for the condition that each node is in", ["node", "condition"], () =>
+    nodes().map(({ member, condition }) => [{ node: member.id, condition }, 1]),
+  );
+}
+
+/** Undefined where this node's catalog is closed already. */
+function unlessClosed(status: () => ClusterStatus): ClusterStatus | undefined {
+  try {
+    return status();
+  } catch (error) {
+    if (error instanceof DepositoError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,187 @@
+import { DepositoError } from "../base/errors.ts";
+import { TickLimiter } from "../base/flow/tick-limiter.ts";
+import type { FileName } from "../catalog/model/names.ts";
+import { readFile, readFileByBlob } from "../catalog/tables/read-rows.ts";
+import { clusterClock } from "../consensus/cluster-clock.ts";
+import { RiskCounter } from "../maintenance/health/risk-counter.ts";
+import { createReplicaMaintenance } from "../maintenance/replica-maintenance.ts";
+import { ownerOf } from "../storage/uploads/upload-record.ts";
+import { keyOperations } from "./access/access-keys.ts";
+import {
+  authenticate,
+  authenticateOptimistically,
+  isValid,
+  registerClient,
+  replaceSecret,
+  unauthenticated,
+} from "./access/authentication.ts";
+import { editClient, listClients } from "./access/client-admin.ts";
+import { resealSecrets } from "./access/reseal-secrets.ts";
+import { Signers } from "./access/signers.ts";
+import { batchOperations } from "./batch/batch-operations.ts";
+import { ClusterEvents } from "./cluster/cluster-events.ts";
+import { clusterStatus } from "./cluster/cluster-status.ts";
+import { moveLeadership } from "./cluster/leadership.ts";
+import { addMember, drainMember, raiseLevel, removeMember } from "./cluster/members.ts";
+import { registerStatusMetrics } from "./cluster/status-metrics.ts";
+import { deposit, precheckDeposit } from "./deposit/deposit.ts";
+import { DepositBatcher } from "./deposit/deposit-batcher.ts";
+import { storedDeposit } from "./deposit/replay-deposit.ts";
+import { hasReadableReplica } from "./deposit/replica-probe.ts";
+import { bucketOperations } from "./folders/buckets.ts";
+import { publicationOperations } from "./folders/publications.ts";
+import { ruleOperations } from "./folders/rules.ts";
+import { fileEvents } from "./health/file-events.ts";
+import { currentHealthView, currentNodes, healthOf } from "./health/file-health.ts";
+import { heldFiles, unsafeFiles } from "./health/unsafe-files.ts";
+import { verify } from "./health/verify.ts";
+import { whatIf } from "./health/what-if.ts";
+import { whenReplicated } from "./health/when-replicated.ts";
+import { edit, planEdit } from "./modify/edit.ts";
+import { remove } from "./modify/remove.ts";
+import type { ServiceOptions } from "./options.ts";
+import { precheckQuota } from "./placement/quota.ts";
+import { SpaceLedger } from "./placement/space-ledger.ts";
+import { BlobCache, withBlobCache } from "./read/blob-cache.ts";
+import { list } from "./read/list.ts";
+import { retrieve, withTrafficTracking } from "./read/retrieve.ts";
+import { usage } from "./read/usage.ts";
+import { Grant } from "./request/grant.ts";
+import { forbidden, withDepositPermissions } from "./request/permissions.ts";
+import { readRecord } from "./request/read-record.ts";
+import { SharedBarrier } from "./request/shared-barrier.ts";
+import type { DepositRequest, EditRequest, RemoveRequest, RunningService } from "./types.ts";
+import { LocalUploads, type LocalUploadsOptions } from "./uploads/local-uploads.ts";
+import { UploadRouter } from "./uploads/upload-router.ts";
+import { versionOperations } from "./versions/operations.ts";
+
+/** The depot of one node: its verbs, one file each, and the upkeep of this node's own replicas. */
+export function createService(node: ServiceOptions): RunningService {
+  const { clients, replication, gossip } = node;
+  // What clients order has the time of the group: a node whose clock is years ahead would end what is locked.
+  const clock = clusterClock({ cluster: replication, gossipOf: (id) => gossip.of(id), clock: node.clock });
+  const options = { ...node, clock };
+  const { urgentThrottle } = clients;
+  const blobCache = new BlobCache(options.blobCacheBytes);
+  const localReplicas = createReplicaMaintenance(node);
+  const ticks = new TickLimiter(options.clock);
+  const survey = new RiskCounter({
+    ...options,
+    cluster: options.replication,
+    isSilent: (node) => currentNodes(options).isSilent(node),
+    throttle: urgentThrottle,
+  });
+  const status = () => clusterStatus(options, survey);
+  registerStatusMetrics(options.metrics, status);
+  const ledger = new SpaceLedger(options);
+  const coordinator = { ...options, ledger, blobCache, buffers: clients.buffers, reportLost: localReplicas.reportLost };
+  const barrier = new SharedBarrier({ clock, barrier: () => replication.barrier() });
+  const signers = new Signers({ ...options, barrier, sealedSecrets: options.sealedSecrets });
+  const authOptions = { replication, clock, barrier, signers };
+  const closing = new AbortController();
+  let resealing = Promise.resolve();
+  const events = new ClusterEvents({ ...options, status });
+  const depositOptions = { ...coordinator, batcher: new DepositBatcher(coordinator) };
+  const runDeposit = (request: DepositRequest) =>
+    clients.track(() => withDepositPermissions(request, (allowed) => deposit(depositOptions, allowed)));
+  const localUploads = createLocalUploads(node, runDeposit);
+  const uploads = new UploadRouter({
+    ...options,
+    local: localUploads,
+    precheck: (grant, info) => precheckDeposit(options, { ...info, grant, declaredBytes: info.sizeBytes }),
+  });
+  const fileOperations = {
+    deposit: runDeposit,
+    edit: (request: EditRequest) => clients.track(() => edit(coordinator, ledger, request)),
+    remove: (name: FileName, terms: RemoveRequest) => clients.track(() => remove(options, name, terms)),
+  };
+  const folders = { ...options, throttle: urgentThrottle, ticks, files: fileOperations };
+  return {
+    ...fileOperations,
+    ...batchOperations({ replication, clock, ticks: new TickLimiter(options.clock, 1) }, fileOperations),
+    registerClient: (label, context) => registerClient({ ...options, signers }, label, context),
+    authenticate: (credentials) => authenticate(authOptions, credentials),
+    authenticateOptimistically: (credentials) => authenticateOptimistically(authOptions, credentials),
+    isValid: (grant) => isValid(options, grant),
+    signer: (accessKey) => signers.signer(accessKey),
+    rotateSecret: async (grant, context) => {
+      if (grant.key !== undefined) throw forbidden("not replace a secret: remove the key, and make another");
+      return await replaceSecret({ ...options, signers }, { clientId: grant.clientId, grant }, context);
+    },
+    resetSecret: (clientId, context) => replaceSecret({ ...options, signers }, { clientId }, context),
+    ...keyOperations({ ...options, signers, throttle: urgentThrottle, closing: closing.signal }),
+    publications: publicationOperations(folders, barrier),
+    buckets: bucketOperations(folders),
+    clients: (page) => listClients(options, page),
+    editClient: (clientId, change, context) => editClient(options, clientId, change, context),
+    storedDeposit: (request) => storedDeposit(options, request),
+    uploads,
+    rules: ruleOperations(folders),
+    versions: versionOperations({ ...coordinator, ticks, deposit: runDeposit }),
+    retrieve: async (grant, name) => withTrafficTracking(clients, retrieve(coordinator, grant, name)),
+    record: async (grant, name) => readRecord(options.replication.catalog, grant, name),
+    health: (record) => healthOf(options, record),
+    healthView: () => currentHealthView(options),
+    verify: (record, signal) => verify(options, localReplicas, record, signal),
+    planEdit: (request) => planEdit(options, ledger, request),
+    list: (request) => clients.track(() => list(options.replication.catalog, ticks, request)),
+    usage: (request) => usage({ replication, throttle: urgentThrottle }, request),
+    clusterStatus: async () => {
+      await survey.waitUntilExact();
+      return status();
+    },
+    unsafeFiles: (request) => unsafeFiles({ ...options, throttle: urgentThrottle }, survey, request),
+    whatIf: (request) => whatIf({ ...options, throttle: urgentThrottle }, survey, request),
+    heldFiles: (request) => heldFiles({ ...options, throttle: urgentThrottle }, request),
+    clusterEvents: (listener) => events.listen(listener),
+    fileEvents: (grant, listener) => fileEvents(options, grant, listener),
+    whenReplicated: (record, until) => whenReplicated(options, record, until),
+    addMember: (id, peer, context) => addMember(options, id, peer, context),
+    removeMember: (id, how) => removeMember(options, id, how),
+    drainMember: (id, how) => drainMember(options, id, how),
+    moveLeadership: (to) => moveLeadership(options, to),
+    raiseLevel: () => raiseLevel(options),
+    start: () => {
+      localReplicas.start();
+      resealing = resealSecrets(options, closing.signal);
+    },
+    reportLost: (lost) => localReplicas.reportLost(lost),
+    prove: (blobs, signal) => localReplicas.prove(blobs, signal),
+    scrub: () => localReplicas.scrubProgress(),
+    peerHolder: withBlobCache(clients.trackHolder(options.holder), blobCache),
+    localUploads,
+    close: async () => {
+      closing.abort();
+      await Promise.all([resealing, ...[localReplicas, survey, localUploads].map((part) => part.close())]);
+    },
+  };
+}
+
+/** When an upload is complete, its first request may be long ago, so the barrier is passed again. */
+function createLocalUploads(options: ServiceOptions, deposit: LocalUploadsOptions["deposit"]): LocalUploads {
+  const { replication, holder, limits } = options;
+  return new LocalUploads({
+    ...options,
+    files: options.uploadFiles,
+    expiryMs: limits.uploadExpiryMs,
+    reserve: (bytes) => holder.reserve(bytes),
+    checkQuota: (info, otherUploadBytes) => {
+      const grant = Grant.forwarded(replication.catalog, info.clientId, undefined);
+      const refusal =
+        grant && precheckQuota(options, grant, { name: info.name, sizeBytes: info.sizeBytes + otherUploadBytes });
+      if (refusal?.type !== "refused") return;
+      const others = `unfinished uploads take ${otherUploadBytes} more: finish or delete some`;
+      throw new DepositoError("not-enough-space", `${refusal.detail}; ${others}`);
+    },
+    deposit,
+    grantOf: async ({ clientId }, provenBy) => {
+      await replication.barrier();
+      const grant = Grant.forwarded(replication.catalog, clientId, provenBy);
+      if (grant === undefined) throw unauthenticated();
+      return grant;
+    },
+    existingFile: (info) => readFile(replication.catalog, ownerOf(info), info.name),
+    fileOf: (blobId) => readFileByBlob(replication.catalog, blobId),
+    hasReadableReplica: (record) => hasReadableReplica(options, record),
+  });
+}

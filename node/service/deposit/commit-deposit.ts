@@ -1,0 +1,202 @@
+/** The last stage of a deposit: its command goes through the log, and the outcome decides what becomes of its copies. */
+import { DepositoError } from "../../base/errors.ts";
+import type { BlobId, NodeId } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
+import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
+import { writeQuorum } from "../../catalog/placement/replica-count.ts";
+import type { ProposalResult } from "../../consensus/types.ts";
+import type { ServiceOptions } from "../options.ts";
+import { planCountChange } from "../placement/count-change.ts";
+import type { SpaceLedger } from "../placement/space-ledger.ts";
+import { proposeEachAudited } from "../request/propose.ts";
+import {
+  buildProposal,
+  type ChangeProposal,
+  checkOutcome,
+  DecidedElsewhereError,
+  proposeChange,
+} from "../request/run-change.ts";
+import type { DepositResult } from "../types.ts";
+import { addCopies, type CopyPlan, type DurableCopies, discardCopies } from "./copies.ts";
+import type { PendingDeposit } from "./pending-deposit.ts";
+import { hasReadableReplica } from "./replica-probe.ts";
+
+/** A deposit whose copies are durable. */
+export interface StoredDeposit {
+  readonly deposit: PendingDeposit;
+  readonly plan: CopyPlan;
+  readonly durable: DurableCopies;
+}
+
+/** A promise only where copies must be added or deleted first, or the request fails. */
+export type DepositResponse = DepositResult | Promise<DepositResult>;
+
+/** The same with the way to answer its request. */
+export interface BatchedDeposit extends StoredDeposit {
+  readonly respond: (response: DepositResponse) => void;
+}
+
+/**
+ * Proposes the deposits of one batch, and responds to each. One that fails does not affect the others. After `no-quorum` a
+ * deposit may still happen, so its copies stay.
+ */
+export async function commitDeposits(options: ServiceOptions, batch: readonly BatchedDeposit[]): Promise<void> {
+  const proposed: BatchedDeposit[] = [];
+  const proposals: ChangeProposal[] = [];
+  for (const item of batch) {
+    try {
+      if (item.deposit.request.isAborted?.() === true) item.respond(abandon(options, item.durable));
+      else {
+        proposals.push(buildDepositProposal(options, item));
+        proposed.push(item);
+      }
+    } catch (error) {
+      item.respond(Promise.reject(error));
+    }
+  }
+  const listeners = proposed.map(({ deposit }) => deposit.request.grant.onChange);
+  const results = await proposeEachAudited(
+    listeners,
+    batch[0]?.deposit.request.batch ?? options.replication,
+    proposals,
+  );
+  for (const [at, item] of proposed.entries()) {
+    const { request, consistency } = item.deposit;
+    try {
+      item.respond(
+        handleOutcome(
+          options,
+          item,
+          checkOutcome(proposals[at] as ChangeProposal, results[at] as ProposalResult, request, consistency),
+        ),
+      );
+    } catch (error) {
+      item.respond(Promise.reject(error));
+    }
+  }
+}
+
+/** The same for a batch of one. */
+export function commitDeposit(options: ServiceOptions, stored: StoredDeposit): Promise<DepositResult> {
+  return new Promise((respond, reject) => void commitDeposits(options, [{ ...stored, respond }]).catch(reject));
+}
+
+/**
+ * Deposits the bytes that `existing` has already, if a node can still show them; undefined if they must be stored after all.
+ * @throws {DepositoError} `not-enough-space`: there is no room for as many replicas as are wanted now.
+ */
+export async function commitIdentical(
+  options: ServiceOptions & { readonly ledger: SpaceLedger },
+  deposit: PendingDeposit,
+  existing: FileRecord,
+): Promise<DepositResult | undefined> {
+  const { ledger, replication } = options;
+  const { grant, isAborted } = deposit.request;
+  if (!(await hasReadableReplica(options, existing))) return undefined;
+  if (isAborted?.() === true) throw clientAborted();
+  const { sha256, sizeBytes } = existing.blob;
+  const { ranking, release } = await ledger.runPlan(() => {
+    const { copyTo, ranking } = planCountChange(options, ledger, existing, deposit.count);
+    return { ranking, release: ledger.reserve({ nodes: copyTo, sizeBytes, grant }) };
+  });
+  try {
+    const command = deposit.command({ blobId: undefined, sha256, sizeBytes, copies: [], ranking });
+    const outcome = await proposeChange(replication, command, deposit.request, deposit.consistency);
+    if (outcome.type === "refused") throw refusalError(outcome);
+    return outcome.type === "bytes-needed" ? undefined : resultOf(outcome);
+  } finally {
+    release();
+  }
+}
+
+function buildDepositProposal(options: ServiceOptions, { deposit, plan, durable }: StoredDeposit): ChangeProposal {
+  const { blob, copies, failed } = durable;
+  const ranking = failed.length === 0 ? plan.ranking : rankAfterFailures(options, plan, durable);
+  const { blobId, sizeBytes, sha256 } = blob;
+  const command = deposit.command({
+    blobId,
+    sizeBytes,
+    sha256,
+    copies,
+    ranking,
+    renews: blobToRenew(deposit, durable),
+  });
+  return buildProposal(options.replication.catalog, command, deposit.request);
+}
+
+/** For copies that are still missing, untried nodes are better than one that just failed. */
+function rankAfterFailures(
+  { replication }: ServiceOptions,
+  { candidates, ranking }: CopyPlan,
+  { copies, failed }: DurableCopies,
+): readonly NodeId[] {
+  const holding = copies.map(({ node }) => node);
+  const untried = candidates.filter(
+    (node) => !holding.includes(node) && failed.every((failure) => failure.node !== node),
+  );
+  return [...new Set([...rankAdditional(replication.members(), untried, holding), ...ranking])];
+}
+
+/** The file's blob if it has the same bytes: the new copies were just verified, while the stored ones may be damaged. */
+function blobToRenew(deposit: PendingDeposit, { blob }: DurableCopies): BlobId | undefined {
+  if (deposit.request.preconditions.ifNoneMatch?.type === "any") return undefined;
+  const stored = deposit.current()?.blob;
+  return stored?.sha256 === blob.sha256 && stored.sizeBytes === blob.sizeBytes ? stored.blobId : undefined;
+}
+
+function handleOutcome(options: ServiceOptions, stored: StoredDeposit, outcome: Outcome): DepositResponse {
+  if (outcome.type === "refused") return handleRefusal(options, stored, outcome);
+  const result = resultOf(outcome);
+  return result.record.blob.blobId === stored.durable.blob.blobId
+    ? result
+    : handleUnusedCopies(options, stored, result);
+}
+
+/** The file keeps its identical bytes, or another node has proposed the same request first. */
+async function handleUnusedCopies(
+  options: ServiceOptions,
+  { deposit, durable }: StoredDeposit,
+  result: DepositResult,
+): Promise<DepositResult> {
+  await discardCopies(options, durable);
+  // That node may have died with the only copies, which a retry restores.
+  if (deposit.request.idempotency === undefined || (await hasReadableReplica(options, result.record))) return result;
+  throw new DecidedElsewhereError();
+}
+
+async function handleRefusal(
+  options: ServiceOptions,
+  { deposit, plan, durable }: StoredDeposit,
+  refusal: Extract<Outcome, { readonly type: "refused" }>,
+): Promise<DepositResult> {
+  // The file's count was raised meanwhile. Nodes copy from each other, so the client need not send the bytes again.
+  if (refusal.code === "too-few-copies") {
+    const minCopies = writeQuorum(deposit.copyCount(deposit.current()), options.replication.members());
+    const more = await addCopies(options, plan, durable, minCopies);
+    if (more.copies.length > durable.copies.length)
+      return await commitDeposit(options, { deposit, plan, durable: more });
+  }
+  // After these two an older command may have named the copies, so they are left to the garbage collection.
+  if (refusal.code !== "behind-fence" && refusal.code !== "expired") await discardCopies(options, durable);
+  throw refusalError(refusal);
+}
+
+async function abandon(options: ServiceOptions, durable: DurableCopies): Promise<never> {
+  await discardCopies(options, durable);
+  throw clientAborted();
+}
+
+/**
+ * After a pause a node finds requests whose clients left long ago. They may have deposited through other nodes since, and an
+ * older deposit must not replace that.
+ */
+function clientAborted(): DepositoError {
+  return new DepositoError("upload-aborted", "the client went away before its deposit was proposed");
+}
+
+function resultOf(outcome: Outcome): DepositResult {
+  invariant(outcome.type === "deposited", () => `a deposit was answered with ${outcome.type}`);
+  return { outcome: outcome.how, record: outcome.record };
+}

@@ -1,0 +1,281 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { BlobId, ClientId, LogIndex, NodeId, Staged } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { BlobInfo, Copy, FileRecord } from "../../catalog/model/types.ts";
+import { memberInEpoch } from "../../catalog/placement/members.ts";
+import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
+import { readBlob } from "../../catalog/tables/read-rows.ts";
+import type { FileExtent, SmallBlob } from "../../storage/types.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { RequestContext } from "../types.ts";
+
+/** Where the bytes of a deposit go. */
+export interface CopyPlan extends Pick<RequestContext, "onAbort" | "hasUnreadBytes"> {
+  readonly clientId: ClientId;
+  readonly blobId: BlobId;
+  /** Live nodes with room, best first; more than `count` are spares. */
+  readonly candidates: readonly NodeId[];
+  /** All nodes that store, best first, for replicas that are still to be made. */
+  readonly ranking: readonly NodeId[];
+  readonly epochs: ReadonlyMap<NodeId, LogIndex>;
+  /** How many copies are wanted. */
+  readonly count: number;
+  /** How many must be durable before the deposit may be ordered. */
+  readonly minCopies: number;
+  /** What a limited key may send at most, where its body has no declared length. */
+  readonly maxBytes?: number | undefined;
+  /** Where the first bytes of the body lie on this node's disk, for its own copy to link. */
+  readonly spool?: FileExtent | undefined;
+}
+
+/** Copies on disk that no command has named yet. */
+export interface DurableCopies {
+  readonly blob: BlobInfo;
+  readonly copies: readonly Copy[];
+  /** Nodes that were tried and failed. */
+  readonly failed: readonly FailedCopy[];
+}
+
+/** A small blob, held in memory, and where it goes. */
+export interface SmallCopy {
+  readonly plan: CopyPlan;
+  readonly blob: SmallBlob;
+}
+
+/** Stores small blobs on their chosen nodes, with one call to each node. Where nodes fail, a blob may be left with too few copies. */
+export async function storeSmallCopies(
+  options: ServiceOptions,
+  items: readonly SmallCopy[],
+): Promise<readonly DurableCopies[]> {
+  const byNode = new Map<NodeId, SmallBlob[]>();
+  for (const { plan, blob } of items)
+    for (const node of plan.candidates.slice(0, plan.count))
+      if (byNode.get(node)?.push(blob) === undefined) byNode.set(node, [blob]);
+  const calls = await tryEach([...byNode], ([node, blobs]) => storeOn(options, node, blobs));
+  const errors = new Map(calls.failed.map(({ target: [node], error }) => [node, error]));
+  const results = new Map(calls.succeeded.map(({ target: [node], result }) => [node, result.values()]));
+  for (const [node, error] of errors) logFailures(options, [{ node, error }]);
+  return items.map(({ plan, blob }) => {
+    const copies: Copy[] = [];
+    const failed: FailedCopy[] = [];
+    for (const node of plan.candidates.slice(0, plan.count)) {
+      const staged = results.get(node)?.next().value;
+      if (staged !== undefined) copies.push(copyOf(plan, { node, staged }));
+      else failed.push({ node, error: errors.get(node) ?? arrivedDamaged(options, node, blob) });
+    }
+    return { blob: blob.info, copies, failed };
+  });
+}
+
+/**
+ * Stores a small blob on spare nodes until there are enough copies.
+ * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; nothing is kept then.
+ */
+export function storeOnSpares(
+  options: ServiceOptions,
+  { plan, blob }: SmallCopy,
+  durable: DurableCopies,
+): Promise<DurableCopies> {
+  return topUpCopies(options, plan, durable, async (node) => {
+    const [staged] = await storeOn(options, node, [blob]);
+    if (staged === undefined) throw arrivedDamaged(options, node, blob);
+    return staged;
+  });
+}
+
+/**
+ * Of larger bodies no copy waits until other nodes have pulled theirs: that may take so long that it is collected, since no command names it
+ * yet. Those that a door sends to all nodes at once are ready at the same time.
+ */
+const maxPulledBytes = 16 * 1024 * 1024;
+
+/**
+ * Has the holders of `source` copy their own replicas, and the other chosen nodes pull from these. Undefined if the door has to send the bytes:
+ * the holders have no room, lost it, or are of an older release, or are too few for a large file.
+ * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; nothing is kept then.
+ */
+export async function copyReplicas(
+  options: ServiceOptions,
+  plan: CopyPlan,
+  source: FileRecord,
+): Promise<DurableCopies | undefined> {
+  const { self, holder, peers, logger, replication } = options;
+  const blob: BlobInfo = { ...source.blob, blobId: plan.blobId };
+  const holding = source.holders.filter(({ state }) => state === "present").map(({ node }) => node);
+  const sourceHolders = plan.candidates.filter((node) => holding.includes(node)).slice(0, plan.count);
+  const isLarge = blob.sizeBytes > maxPulledBytes;
+  if (isLarge && sourceHolders.length < plan.count) return undefined;
+  const localCopies = await tryEach(sourceHolders, (node) =>
+    node === self ? holder.copy(source.blob.blobId, blob) : peers.requestCopy(node, source.blob.blobId, blob),
+  );
+  for (const { target, error } of localCopies.failed)
+    logger.debug({ holder: target, blob: source.blob.blobId, err: error }, "a holder did not copy its own replica");
+  if (localCopies.succeeded.length === 0) return undefined;
+  const copies = localCopies.succeeded.map(({ target, result }) => copyOf(plan, { node: target, staged: result }));
+  const copiedNodes = copies.map(({ node }) => node);
+  const others = plan.candidates.filter((node) => !copiedNodes.includes(node));
+  const next = rankAdditional(replication.members(), others, copiedNodes).slice(
+    0,
+    isLarge ? 0 : plan.count - copiedNodes.length,
+  );
+  const pulled = await tryEach(next, (node) => pullTo(options, node, copies, blob));
+  const failed = pulled.failed.map(({ target, error }) => ({ node: target, error }));
+  logFailures(options, failed);
+  copies.push(...pulled.succeeded.map(({ target, result }) => copyOf(plan, { node: target, staged: result })));
+  return await topUpCopies(options, plan, { blob, copies, failed }, (node, present) =>
+    pullTo(options, node, present, blob),
+  );
+}
+
+/**
+ * Has spare nodes pull more copies until there are `minCopies`, because the count was raised after `made` was begun.
+ * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; nothing is kept then.
+ */
+export function addCopies(
+  options: ServiceOptions,
+  plan: CopyPlan,
+  durable: DurableCopies,
+  minCopies: number,
+): Promise<DurableCopies> {
+  return topUpCopies(options, { ...plan, minCopies }, durable, (node, copies) =>
+    pullTo(options, node, copies, durable.blob),
+  );
+}
+
+/** Removes copies that no command names from the nodes that can be reached; elsewhere they are orphaned blobs. */
+export async function discardCopies(options: ServiceOptions, durable: DurableCopies): Promise<void> {
+  const { self, holder, peers, logger, replication } = options;
+  // Where an answer was lost, the deposit may have been decided, and its file have another name by now.
+  if (readBlob(replication.catalog, durable.blob.blobId) !== undefined) return;
+  const blobIds = [durable.blob.blobId];
+  const { failed } = await tryEach(durable.copies, ({ node }) =>
+    node === self ? holder.discard(blobIds) : peers.discard(node, blobIds),
+  );
+  for (const { target, error } of failed) {
+    logger.warn(
+      { holder: target.node, blob: durable.blob.blobId, err: error },
+      "a copy that is not needed stays for now",
+    );
+  }
+}
+
+/**
+ * Has spare nodes make copies until there are enough; those on a node that left the group meanwhile do not count.
+ * @throws {DepositoError} when there are not enough; the copies that were made are discarded then.
+ */
+export async function topUpCopies(
+  options: ServiceOptions,
+  plan: CopyPlan,
+  durable: DurableCopies,
+  make: (node: NodeId, copies: readonly Copy[]) => Promise<Staged>,
+): Promise<DurableCopies> {
+  if (hasEnoughCopies(options, plan, durable)) return durable;
+  const copies = [...durable.copies];
+  const failed = [...durable.failed];
+  const tried = new Set([...copies, ...failed].map(({ node }) => node));
+  const missingCount = () => plan.minCopies - countUsable(options, copies);
+  while (missingCount() > 0) {
+    const untried = plan.candidates.filter((node) => !tried.has(node));
+    const holding = copies.map(({ node }) => node);
+    const spares = rankAdditional(options.replication.members(), untried, holding).slice(0, missingCount());
+    if (spares.length === 0) break;
+    for (const node of spares) tried.add(node);
+    const attempts = await tryEach(spares, (node) => make(node, copies));
+    copies.push(...attempts.succeeded.map(({ target, result }) => copyOf(plan, { node: target, staged: result })));
+    const more = attempts.failed.map(({ target, error }) => ({ node: target, error }));
+    logFailures(options, more);
+    failed.push(...more);
+  }
+  if (missingCount() <= 0) return { blob: durable.blob, copies, failed };
+  await discardCopies(options, { blob: durable.blob, copies, failed });
+  throw tooFewCopies(plan, copies.length, failed);
+}
+
+/** Whether the deposit may be proposed with these copies. */
+export function hasEnoughCopies(options: ServiceOptions, plan: CopyPlan, durable: DurableCopies): boolean {
+  return countUsable(options, durable.copies) >= plan.minCopies;
+}
+
+function countUsable({ replication }: ServiceOptions, copies: readonly Copy[]): number {
+  const members = replication.members();
+  return copies.filter(({ node, life }) => memberInEpoch(members, node, life)?.state === "member").length;
+}
+
+export function copyOf(plan: CopyPlan, { node, staged }: StagedCopy): Copy {
+  const life = plan.epochs.get(node);
+  invariant(life !== undefined, () => `node ${node} made a copy, but was not chosen`);
+  return { node, life, staged };
+}
+
+async function storeOn(
+  { self, holder, peers }: ServiceOptions,
+  node: NodeId,
+  blobs: readonly SmallBlob[],
+): Promise<readonly (Staged | undefined)[]> {
+  if (node !== self) return await peers.storeSmall(node, blobs);
+  return (await holder.storeSmall(blobs)).map((result) => ("failed" in result ? undefined : result.staged));
+}
+
+function arrivedDamaged({ logger }: ServiceOptions, node: NodeId, { info }: SmallBlob): DepositoError {
+  logger.warn({ holder: node, blob: info.blobId }, "a blob arrived damaged at a holder");
+  return new DepositoError("digest-mismatch", `blob ${info.blobId} arrived damaged`);
+}
+
+export async function pullTo(
+  options: ServiceOptions,
+  node: NodeId,
+  copies: readonly Copy[],
+  blob: BlobInfo,
+): Promise<Staged> {
+  const [source] = copies;
+  invariant(source !== undefined, () => `blob ${blob.blobId} has no copy to pull from`);
+  return node === options.self
+    ? options.holder.pull(source.node, blob)
+    : options.peers.requestPull(node, source.node, blob);
+}
+
+/** A deposit goes on without the nodes that failed. */
+export function logFailures({ logger }: ServiceOptions, failed: readonly FailedCopy[]): void {
+  for (const { node, error } of failed) logger.warn({ holder: node, err: error }, "a chosen node took no copy");
+}
+
+/** The error for too few copies: lack of space, if the nodes without room would have been enough. */
+export function tooFewCopies(plan: CopyPlan, copyCount: number, failed: readonly FailedCopy[]): DepositoError {
+  const full = failed.filter(({ error }) => error.code === "not-enough-space");
+  const code = full.length > 0 && copyCount + full.length >= plan.minCopies ? "not-enough-space" : "not-enough-nodes";
+  const reasons = failed.map(({ node, error }) => `${node}: ${error.code}`).join("; ");
+  const message = `${copyCount} of at least ${plan.minCopies} copies could be made${reasons === "" ? "" : ` (${reasons})`}`;
+  return new DepositoError(code, message, { cause: failed[0]?.error });
+}
+
+/** A node that has made its copy durable. */
+export type StagedCopy = Pick<Copy, "node" | "staged">;
+
+/** A node that could not make its copy, and why. */
+export interface FailedCopy {
+  readonly node: NodeId;
+  readonly error: DepositoError;
+}
+
+/** The results and failures of the same action on several targets, in their order. */
+interface Attempts<T, R> {
+  readonly succeeded: readonly { readonly target: T; readonly result: R }[];
+  readonly failed: readonly { readonly target: T; readonly error: DepositoError }[];
+}
+
+/**
+ * Acts on all targets at once and waits for all of them. Expected failures are part of the answer.
+ * @throws any error that is no `DepositoError`: a bug.
+ */
+export async function tryEach<T, R>(targets: readonly T[], action: (target: T) => Promise<R>): Promise<Attempts<T, R>> {
+  const succeeded: { target: T; result: R }[] = [];
+  const failed: { target: T; error: DepositoError }[] = [];
+  const settled = await Promise.allSettled(targets.map(action));
+  for (const [index, target] of targets.entries()) {
+    const outcome = settled[index];
+    if (outcome?.status === "fulfilled") succeeded.push({ target, result: outcome.value });
+    else if (outcome?.reason instanceof DepositoError) failed.push({ target, error: outcome.reason });
+    else throw outcome?.reason;
+  }
+  return { succeeded, failed };
+}

@@ -1,0 +1,162 @@
+/**
+ * Small deposits that wait at the same time pass all stages as one batch; a lone deposit is a batch of one.
+ *
+ *   add ──► gathered ──► one placement ──► one share of memory ──► one call to each holder ──► one submission
+ *              ▲                                                                   │
+ *              └──────────────── what came meanwhile is the next batch ◄───────────┘
+ *
+ * A batch has the deposits of one key, so that clients stay apart in placement and memory, or the files of one archive, which
+ * share a log entry too.
+ */
+import { Coalescer } from "../../base/flow/coalescer.ts";
+import type { OnAbort } from "../../base/flow/semaphore.ts";
+import type { BlobInfo } from "../../catalog/model/types.ts";
+import { checksumsOf } from "../../storage/blobs/blob-format.ts";
+import type { SmallBlob } from "../../storage/types.ts";
+import type { ServiceOptions } from "../options.ts";
+import { chooseNodesFor } from "../placement/choose-nodes.ts";
+import type { BlobCache } from "../read/blob-cache.ts";
+import type { DepositResult } from "../types.ts";
+import { type BatchedDeposit, commitDeposit, commitDeposits, type DepositResponse } from "./commit-deposit.ts";
+import { type CopyPlan, type DurableCopies, hasEnoughCopies, storeOnSpares, storeSmallCopies } from "./copies.ts";
+import type { PendingDeposit } from "./pending-deposit.ts";
+
+type BatchOptions = ServiceOptions & { readonly blobCache: BlobCache };
+
+interface Write {
+  readonly deposit: PendingDeposit;
+  readonly blob: SmallBlob;
+  readonly respond: (response: DepositResponse) => void;
+}
+
+type PlacedWrite = Write & { readonly plan: CopyPlan };
+
+/** A batch fits into one call to a peer. */
+const maxWrites = 256;
+const maxBytes = 4 << 20;
+/** The longest that batches wait for the copies of those before them, whose holder may hang or be far away. */
+const maxHoldMs = 100;
+
+export class DepositBatcher {
+  readonly #options: BatchOptions;
+  readonly #coalescer: Coalescer;
+  #queue: Write[] = [];
+  /** Resolves when the batches that began last have their copies; undefined once they have. */
+  #storing: Promise<unknown> | undefined;
+
+  constructor(options: BatchOptions) {
+    this.#options = options;
+    this.#coalescer = new Coalescer(options.clock);
+  }
+
+  /** Stores and commits a deposit whose verified bytes are in memory. */
+  add(deposit: PendingDeposit, info: BlobInfo, bytes: Uint8Array): Promise<DepositResult> {
+    // Computed at once, because holders compare this instead of the hash.
+    const blob = { info, bytes, checksum: checksumsOf(info.blobId, bytes).tableCrc };
+    return new Promise((respond) => {
+      if (this.#queue.push({ deposit, blob, respond }) === 1) void this.#scheduleFlush();
+    });
+  }
+
+  /** Messages and syncs cost the same for one deposit and for many, so what comes while copies are made shares the next ones. */
+  async #scheduleFlush(): Promise<void> {
+    if (this.#storing !== undefined) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const cancel = this.#options.clock.after(maxHoldMs, resolve);
+      await Promise.race([this.#storing, promise]);
+      cancel();
+    }
+    this.#coalescer.schedule(() => this.#flush());
+  }
+
+  #flush(): void {
+    const writes = this.#queue;
+    this.#queue = [];
+    this.#coalescer.recordBatchSize(writes.length);
+    const groups = Map.groupBy(writes, ({ deposit: { request } }) => request.batch ?? request.grant.keyId);
+    const batches = [...groups.values()].flatMap((group) => [...splitByLimits(group)]);
+    const storing = Promise.all(batches.map((batch) => this.#run(batch))).then(() => {
+      if (this.#storing === storing) this.#storing = undefined;
+    });
+    this.#storing = storing;
+  }
+
+  /** Resolves when the batch has its copies, or has failed. */
+  async #run(batch: readonly Write[]): Promise<void> {
+    const fail = (error: unknown): void => {
+      const failure = Promise.reject(error);
+      failure.catch(() => undefined); // requests that have their response ignore it
+      for (const { respond } of batch) respond(failure);
+    };
+    try {
+      commitDeposits(this.#options, await storeBatch(this.#options, batch)).catch(fail);
+    } catch (error) {
+      fail(error);
+    }
+  }
+}
+
+/** Makes the copies, and returns the writes that have enough. The others go on alone. */
+async function storeBatch(options: BatchOptions, batch: readonly Write[]): Promise<readonly BatchedDeposit[]> {
+  const writes = placeBatch(options, batch);
+  const [first] = writes;
+  if (first === undefined) return [];
+  const sizeBytes = writes.reduce((sum, { blob }) => sum + blob.bytes.length, 0);
+  const release = await options.clients.transferMemory.acquire(first.plan.clientId, sizeBytes, {
+    onAbort: onAllAborted(writes),
+  });
+  const copies = await storeSmallCopies(options, writes).finally(release);
+  const stored: BatchedDeposit[] = [];
+  for (const [at, write] of writes.entries()) {
+    const { deposit, plan, blob, respond } = write;
+    const durable = copies[at] as DurableCopies;
+    // The files of an archive would push out what clients read.
+    if (deposit.request.batch === undefined) options.blobCache.put(plan.blobId, blob.bytes);
+    if (hasEnoughCopies(options, plan, durable)) stored.push({ deposit, plan, durable, respond });
+    else
+      respond(
+        storeOnSpares(options, write, durable).then((more) => commitDeposit(options, { deposit, plan, durable: more })),
+      );
+  }
+  return stored;
+}
+
+/** Chooses the same nodes for all, so that each gets one message. Refuses the writes for which there are too few. */
+function placeBatch(options: ServiceOptions, batch: readonly Write[]): readonly PlacedWrite[] {
+  const largest = batch.reduce((one, other) => (other.blob.bytes.length > one.blob.bytes.length ? other : one));
+  const { blobId, sizeBytes } = largest.blob.info;
+  const shared = chooseNodesFor(options, largest.deposit.request.grant, blobId, sizeBytes);
+  const placed: PlacedWrite[] = [];
+  for (const { deposit, blob, respond } of batch) {
+    try {
+      placed.push({ deposit, blob, respond, plan: deposit.plan(blob.info.blobId, blob.info.sizeBytes, shared) });
+    } catch (error) {
+      respond(Promise.reject(error));
+    }
+  }
+  return placed;
+}
+
+function* splitByLimits(writes: readonly Write[]): Generator<readonly Write[]> {
+  let [from, sizeBytes] = [0, 0];
+  for (const [at, { blob }] of writes.entries()) {
+    if (at - from === maxWrites || sizeBytes + blob.bytes.length > maxBytes) {
+      yield writes.slice(from, at);
+      [from, sizeBytes] = [at, 0];
+    }
+    sizeBytes += blob.bytes.length;
+  }
+  yield writes.slice(from);
+}
+
+/** A batch stops waiting for memory when the last of its clients has left. */
+function onAllAborted(writes: readonly PlacedWrite[]): OnAbort {
+  return (listener) => {
+    const clients = new Set(writes.map(({ plan }) => plan.onAbort));
+    let waiting = clients.size;
+    const unsubscribers = [...clients].map((onAbort) => onAbort?.(() => --waiting === 0 && listener()));
+    return () => {
+      for (const unsubscribe of unsubscribers) unsubscribe?.();
+    };
+  };
+}

@@ -1,0 +1,98 @@
+/**
+ * Copies of a file that was uploaded in parts, made without writing its bytes again.
+ *
+ *   every holder verifies and links its own parts ──► one of them also computes the sha256 ──► all commit with that digest
+ *
+ * Each commit compares the checksum of the bytes that were hashed with that of the holder's own.
+ */
+
+import type { NodeId } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
+import type { BlobInfo, FileRecord } from "../../catalog/model/types.ts";
+import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
+import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import type { LinkedParts } from "../../storage/local-holder.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { DepositRequest } from "../types.ts";
+import { addCopies, type CopyPlan, copyOf, type DurableCopies, logFailures, tooFewCopies, tryEach } from "./copies.ts";
+
+/**
+ * Adapts a plan to the upload that a deposit belongs to. The parts of an S3 upload, and the object, go first to the holders of
+ * the upload's own file: that ranking is the same at every node, and does not drift as the parts fill the disks.
+ */
+export function planForUpload(
+  options: ServiceOptions,
+  plan: CopyPlan,
+  { completes, spool }: Pick<DepositRequest, "completes" | "spool">,
+): CopyPlan {
+  const { replication } = options;
+  if (spool !== undefined) return mayLink(options) ? { ...plan, spool } : plan;
+  const upload = completes && readFile(replication.catalog, plan.clientId, completes.name);
+  if (upload === undefined) return plan;
+  const members = replication.members();
+  const isUsable = (node: NodeId) =>
+    plan.candidates.includes(node) && members.some(({ id, away }) => id === node && !away);
+  const first = upload.holders.map(({ node }) => node).filter(isUsable);
+  const others = plan.candidates.filter((node) => !first.includes(node));
+  const candidates = [...first, ...rankAdditional(members, others, first)];
+  return { ...plan, candidates, ranking: [...new Set([...candidates, ...plan.ranking])] };
+}
+
+/**
+ * Has the holders of `parts` link them into one blob. Undefined if the coordinator has to send the bytes, because too few nodes
+ * have all parts undamaged, or the cluster's level is too low. No blob of the plan's id is visible anywhere then.
+ * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; nothing is kept then.
+ */
+export async function linkReplicas(
+  options: ServiceOptions,
+  plan: CopyPlan,
+  parts: readonly FileRecord[],
+): Promise<DurableCopies | undefined> {
+  const hasAll = (node: NodeId) =>
+    parts.every(({ holders }) => holders.some((holder) => holder.node === node && holder.state === "present"));
+  const nodes = rankAdditional(options.replication.members(), plan.candidates.filter(hasAll), []).slice(0, plan.count);
+  if (!mayLink(options) || nodes.length < Math.min(plan.count, plan.candidates.length)) return undefined;
+  const partInfos = parts.map(({ blob }) => blob);
+  const linked = await linkOnAll(options, plan, nodes, partInfos);
+  if (linked === undefined) return undefined;
+  const { sha256, checksum } = linked[0] ?? {};
+  invariant(sha256 !== undefined, () => `no holder hashed blob ${plan.blobId}`);
+  const sizeBytes = partInfos.reduce((sum, part) => sum + part.sizeBytes, 0);
+  const blob: BlobInfo = { blobId: plan.blobId, sizeBytes, sha256 };
+  const committed = await tryEach(linked, (each) => each.commit(blob, checksum));
+  const copies = committed.succeeded.map(({ target, result }) => copyOf(plan, { node: target.node, staged: result }));
+  const failed = committed.failed.map(({ target, error }) => ({ node: target.node, error }));
+  logFailures(options, failed);
+  if (copies.length === 0) throw tooFewCopies(plan, 0, failed);
+  return await addCopies(options, plan, { blob, copies, failed }, plan.minCopies);
+}
+
+/** The first node hashes. Undefined as soon as one fails. */
+async function linkOnAll(
+  { self, holder, peers, logger }: ServiceOptions,
+  { blobId }: CopyPlan,
+  nodes: readonly NodeId[],
+  parts: readonly BlobInfo[],
+): Promise<readonly LinkedParts[] | undefined> {
+  const failure = new AbortController();
+  const { signal } = failure;
+  const { succeeded, failed } = await tryEach(nodes, async (node) => {
+    const request = { blobId, parts, hashes: node === nodes[0] };
+    try {
+      return await (node === self ? holder.linkParts(request, signal) : peers.linkParts(node, request, signal));
+    } catch (error) {
+      if (!signal.aborted) logger.warn({ holder: node, blob: blobId, err: error }, "a holder could not link its parts");
+      failure.abort(error);
+      throw error;
+    }
+  });
+  const linked = succeeded.map(({ result }) => result);
+  if (failed.length === 0) return linked;
+  await tryEach(linked, (each) => each.abort());
+  return undefined;
+}
+
+function mayLink({ replication }: ServiceOptions): boolean {
+  return hasFeature(readLevel(replication.catalog), "linkedBlobs");
+}

@@ -1,0 +1,52 @@
+import { DepositoError } from "../../base/errors.ts";
+import { sleep } from "../../base/flow/abort.ts";
+import type { BlobId, NodeId } from "../../base/ids.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
+import { presentSources } from "../../maintenance/read-sources.ts";
+import { checkReplica } from "../../maintenance/replica-check.ts";
+import type { ServiceOptions } from "../options.ts";
+
+export type ProbeOptions = Pick<
+  ServiceOptions,
+  "self" | "replication" | "gossip" | "holder" | "peers" | "clock" | "logger"
+>;
+
+/** How long a client waits for the answer: receiving its bytes again takes no longer. */
+const timeoutMs = 2000;
+/** A replica up to this size is verified whole, a larger one by its first block. */
+const smallBytes = 64 * 1024;
+
+/** Whether a node proves by a read that it has the bytes of a file, as the record says. False when none answers in time. */
+export async function hasReadableReplica(options: ProbeOptions, record: FileRecord): Promise<boolean> {
+  const probe = new AbortController();
+  const timeoutError = new DepositoError("peer-unreachable", `no holder answered within ${timeoutMs} ms`);
+  void sleep(options.clock, timeoutMs, probe.signal).then(() => probe.abort(timeoutError));
+  try {
+    for (const node of presentSources(options, record)) {
+      if (await probeReplica(options, node, record, probe.signal)) return true;
+      if (probe.signal.aborted) return false;
+    }
+    return false;
+  } finally {
+    probe.abort(timeoutError);
+  }
+}
+
+async function probeReplica(
+  { self, holder, peers, logger }: ProbeOptions,
+  node: NodeId,
+  { blob }: FileRecord,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const read = (blobId: BlobId, range: { readonly start: number; readonly end: number }) =>
+    node === self ? holder.read(blobId, range) : peers.readBlob(node, blobId, range, signal);
+  try {
+    if (blob.sizeBytes <= smallBytes) return (await checkReplica({ read }, blob, async () => true)) === "sound";
+    for await (const _ of await read(blob.blobId, { start: 0, end: 1 })) return true;
+    return false;
+  } catch (error) {
+    if (!(error instanceof DepositoError)) throw error;
+    logger.debug({ holder: node, blob: blob.blobId, err: error }, "a holder does not show its replica");
+    return false;
+  }
+}

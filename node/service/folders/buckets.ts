@@ -1,0 +1,130 @@
+import { hasCode } from "../../base/errors.ts";
+import type { BucketChange, BucketSettings, Folder } from "../../catalog/folders/folder.ts";
+import { foldersIn, isConfigured, readFolder } from "../../catalog/folders/read-folders.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import type { CommandOf } from "../../catalog/model/types.ts";
+import type { RulesChange } from "../../catalog/tables/rules.ts";
+import type { Grant } from "../request/grant.ts";
+import { forbidden, requireDeposit, requireFullAccess } from "../request/permissions.ts";
+import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
+import { type DeleteBucketContext, deleteBucket } from "./delete-bucket.ts";
+import { createMarkedBucket, prepareVersioning, setInMarker, tryLegacyWrite } from "./legacy-buckets.ts";
+import { checkFolderLimit } from "./limits.ts";
+import type { FolderOptions } from "./options.ts";
+import { mapNameTakenError } from "./publications.ts";
+import { setRules } from "./rules.ts";
+
+export type NewBucket = Pick<CommandOf<"create-bucket">, "settings" | "hasLocks" | "listedAs">;
+export interface CreateBucketContext extends SettingContext {
+  /** Level 3 needs several commands, and each is idempotent under an id of its own. */
+  readonly step?: ((name: string) => SettingContext) | undefined;
+}
+export type VersioningChange = Pick<RulesChange, "s3Versions" | "hasLocks" | "retention">;
+
+/** A bucket is a top-level folder, and is named with its `/`. Reads go by what this node has applied. */
+export interface BucketOperations {
+  /** The bucket's own row. The caller decides what the key may learn of it. */
+  row(grant: Grant, bucket: string): Folder | undefined;
+  /** Empty where none were made. Likewise. */
+  settings(grant: Grant, bucket: string): BucketSettings;
+  /** Whether the bucket exists even without files, as far as the key can see. */
+  isConfigured(grant: Grant, bucket: string): boolean;
+  /** Whether an earlier attempt of the request has created a bucket. */
+  wasCreated(context: SettingContext): boolean;
+  /** Changes nothing if the bucket has settings already. @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached` */
+  create(grant: Grant, bucket: string, wanted: NewBucket, context?: CreateBucketContext): Promise<void>;
+  /** @throws {DepositoError} `forbidden` */
+  set(grant: Grant, bucket: string, change: BucketChange, context?: SettingContext): Promise<void>;
+  /** False: refused, since object lock needs versioning to be enabled. @throws as `RuleOperations.set` */
+  setVersioning(grant: Grant, bucket: string, change: VersioningChange, context?: SettingContext): Promise<boolean>;
+  /** False: it is not empty. @throws {DepositoError} `forbidden` */
+  remove(grant: Grant, bucket: string, context?: DeleteBucketContext): Promise<boolean>;
+}
+
+export function bucketOperations(options: FolderOptions): BucketOperations {
+  const { catalog } = options.replication;
+  return {
+    row: ({ clientId }, bucket) => readFolder(catalog, clientId, bucket),
+    settings: ({ clientId }, bucket) => readFolder(catalog, clientId, bucket)?.settings ?? {},
+    isConfigured: (grant, bucket) => grant.covers(bucket) && isConfigured(catalog, grant.clientId, bucket),
+    wasCreated: ({ idempotency }) => (idempotency?.storedResponse(catalog)?.type ?? "refused") !== "refused",
+    create: (grant, bucket, wanted, context = {}) => createBucket(options, grant, bucket, wanted, context),
+    set: (grant, bucket, change, context = {}) => setBucket(options, grant, bucket, change, context),
+    setVersioning: (grant, bucket, change, context = {}) => setVersioning(options, grant, bucket, change, context),
+    async remove(grant, bucket, context = {}) {
+      // It may not see all that is in the bucket.
+      if (!grant.covers(bucket) || !grant.may("write"))
+        throw forbidden(`only ${grant.key?.can} files in ${grant.folder || "buckets"}`);
+      return await deleteBucket(options, grant, bucket, context);
+    },
+  };
+}
+
+/** @throws {DepositoError} `forbidden` */
+export function requireBucketWrite(grant: Grant, bucket: string): void {
+  if (!grant.may("write") || !grant.covers(bucket)) throw forbidden("not change the settings of this bucket");
+}
+
+/** @throws {DepositoError} `forbidden` */
+export function requireBucketCreate(grant: Grant, bucket: string, { hasLocks, listedAs }: NewBucket): void {
+  requireDeposit(grant, bucket as FileName);
+  if (hasLocks !== undefined) requireFullAccess(grant, "change the rules of folders");
+  if (listedAs !== undefined) requireFullAccess(grant, "publish folders");
+}
+
+async function createBucket(
+  options: FolderOptions,
+  grant: Grant,
+  bucket: string,
+  wanted: NewBucket,
+  context: CreateBucketContext,
+): Promise<void> {
+  const { replication, clock } = options;
+  const { clientId } = grant;
+  requireBucketCreate(grant, bucket, wanted);
+  await checkFolderLimit(replication.catalog, clientId, "rules", wanted.hasLocks === undefined ? 0 : 1);
+  await checkFolderLimit(replication.catalog, clientId, "publication", wanted.listedAs === undefined ? 0 : 1);
+  const command = { type: "create-bucket", clientId, folder: bucket, at: clock.wallMs(), ...wanted } as const;
+  try {
+    if (await tryLegacyWrite(options, () => createMarkedBucket(options, grant, bucket, wanted, context))) return;
+    await proposeSetting(replication, command, context, grant);
+  } catch (error) {
+    throw mapNameTakenError(error);
+  }
+}
+
+async function setBucket(
+  options: FolderOptions,
+  grant: Grant,
+  bucket: string,
+  change: BucketChange,
+  context: SettingContext,
+): Promise<void> {
+  const { replication, clock } = options;
+  const { clientId } = grant;
+  requireBucketWrite(grant, bucket);
+  const isPublished = foldersIn(replication.catalog, clientId, bucket).some(({ publication }) => publication);
+  if (isPublished && (change.blocks !== undefined || change.ownership !== undefined))
+    requireFullAccess(grant, "change what is public");
+  if (await tryLegacyWrite(options, () => setInMarker(options, grant, bucket, change, context))) return;
+  const command = { type: "set-bucket", clientId, folder: bucket, change, at: clock.wallMs() } as const;
+  await proposeSetting(replication, command, context, grant);
+}
+
+async function setVersioning(
+  options: FolderOptions,
+  grant: Grant,
+  bucket: string,
+  change: VersioningChange,
+  context: SettingContext,
+): Promise<boolean> {
+  requireFullAccess(grant, "change the rules of folders");
+  try {
+    await tryLegacyWrite(options, () => prepareVersioning(options, grant, bucket, change));
+    await setRules(options, grant, bucket, change, context);
+    return true;
+  } catch (error) {
+    if (hasCode(error, "precondition-failed")) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,111 @@
+import { DepositoError, hasCode } from "../../base/errors.ts";
+import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
+import { accessTo, aclEpochAt, hasPublicAcl, type PublicAccess } from "../../catalog/folders/public-access.ts";
+import { allFolders, readFolder } from "../../catalog/folders/read-folders.ts";
+import { originalName } from "../../catalog/model/names.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
+import type { Publication, PublicationChange, PublicName } from "../../catalog/tables/publications.ts";
+import { list } from "../read/list.ts";
+import { Grant } from "../request/grant.ts";
+import { requireFullAccess } from "../request/permissions.ts";
+import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
+import type { SharedBarrier } from "../request/shared-barrier.ts";
+import { isLegacyLevel, withBlocks } from "./legacy-buckets.ts";
+import { checkFolderLimit } from "./limits.ts";
+import type { FolderOptions } from "./options.ts";
+
+/** The folders that a client shows to everyone. A key that may not do all that the client may is refused. */
+export interface PublicationOperations {
+  /** In the order of the folders. @throws {DepositoError} `forbidden` */
+  list(grant: Grant): Promise<readonly Publication[]>;
+  /** Undefined: the folder is not public any more. @throws likewise, `name-taken`, `limit-reached` */
+  set(
+    grant: Grant,
+    folder: string,
+    change: PublicationChange,
+    context?: SettingContext,
+  ): Promise<Publication | undefined>;
+  /** What a publication of the client comes to, after its bucket's blocks and ownership. */
+  access(grant: Grant, publication: Publication): PublicAccess | undefined;
+  /** Whether a version's ACL is `public-read`, and was set since its bucket was last unpublished. */
+  hasPublicAcl(version: FileRecord): boolean;
+  /** What may be done by those who have no credentials; undefined: no folder has this public name. Passes the read barrier. */
+  anonymousGrant(name: PublicName): Promise<Grant | undefined>;
+}
+
+export function publicationOperations(options: FolderOptions, barrier: SharedBarrier): PublicationOperations {
+  const { replication } = options;
+  const { catalog } = replication;
+  return {
+    async list(grant) {
+      requireFullAccess(grant, "publish folders");
+      return (await allFolders(catalog, grant.clientId)).flatMap((folder) => publicationOf(folder) ?? []);
+    },
+    async set(grant, folder, change, context = {}) {
+      requireFullAccess(grant, "publish folders");
+      const { clientId } = grant;
+      const current = () => publicationOf(readFolder(catalog, clientId, folder));
+      const isNew = typeof change.name === "string" && current() === undefined;
+      await checkFolderLimit(catalog, clientId, "publication", isNew ? 1 : 0);
+      if (change.name === null) await requireNoPublicAcl(options, grant, folder, context);
+      const fields = { ...withBlocks(options, grant, folder), ...change };
+      try {
+        await proposeSetting(replication, { type: "set-publication", clientId, folder, ...fields }, context, grant);
+      } catch (error) {
+        throw mapNameTakenError(error);
+      }
+      return current();
+    },
+    access: ({ clientId }, { folder: prefix, ...publication }) =>
+      accessTo(catalog, clientId, { ...readFolder(catalog, clientId, prefix), prefix, publication }),
+    hasPublicAcl: (version) =>
+      hasPublicAcl(catalog, version.clientId, originalName(version.name) ?? version.name, version),
+    async anonymousGrant(name) {
+      await barrier.pass();
+      return Grant.ofAnonymous(catalog, name);
+    },
+  };
+}
+
+const namesPerPage = 1000;
+
+/** The log refuses to unpublish what a folder above shows, but cannot look for ACLs. @throws {DepositoError} `forbidden` */
+async function requireNoPublicAcl(
+  options: FolderOptions,
+  grant: Grant,
+  prefix: string,
+  { isAborted = () => false, idempotency }: SettingContext,
+): Promise<void> {
+  const { catalog } = options.replication;
+  const { clientId } = grant;
+  const bucket = bucketOf(prefix);
+  if (prefix === bucket || isLegacyLevel(options) || aclEpochAt(catalog, clientId, prefix) === undefined) return;
+  if (idempotency?.storedResponse(catalog)?.type === "done") return;
+  for (let after: string | undefined, isLast = false; !isLast; isLast = after === undefined) {
+    const page = await list(catalog, options.ticks, {
+      grant,
+      prefix,
+      delimiter: undefined,
+      after,
+      limit: namesPerPage,
+      isAborted,
+    });
+    const file = page.records.find((each) => hasPublicAcl(catalog, clientId, each.name, each));
+    if (file !== undefined)
+      throw new DepositoError(
+        "forbidden",
+        `${file.name} is public by its ACL: make that private, or unpublish ${bucket}`,
+      );
+    after = page.next;
+  }
+}
+
+function publicationOf(folder: Folder | undefined): Publication | undefined {
+  return folder?.publication && { folder: folder.prefix, ...folder.publication };
+}
+
+/** The log refuses a public name that is taken as a failed precondition. */
+export function mapNameTakenError(error: unknown): unknown {
+  if (!hasCode(error, "precondition-failed") || !error.message.startsWith("the public name")) return error;
+  return new DepositoError("name-taken", `${error.message}: choose another`, { cause: error });
+}

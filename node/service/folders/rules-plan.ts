@@ -1,0 +1,122 @@
+/** The dry run of a change of rules: what the leader's `LifecycleScanner` and `VersionExpiry` would do to a folder. */
+import { DepositoError } from "../../base/errors.ts";
+import type { Throttle } from "../../base/flow/background-throttle.ts";
+import type { ClientId } from "../../base/ids.ts";
+import { dueRuleAction } from "../../catalog/folders/rule-actions.ts";
+import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
+import { uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-names.ts";
+import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
+import { ageStartOf } from "../../catalog/model/record-updates.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
+import { storingMembers } from "../../catalog/placement/members.ts";
+import { fileRange } from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
+import type { Row } from "../../catalog/tables/read-rows.ts";
+import { type FolderRules, rulesFor } from "../../catalog/tables/rules.ts";
+import { historyRetentionMs } from "../../catalog/versions/history-entries.ts";
+import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
+import type { ServiceOptions } from "../options.ts";
+import { versionRefOf } from "../versions/list-versions.ts";
+
+/** What a change of a folder's rules would bring about at once. */
+export interface RulesPlan {
+  /** In the folder. */
+  readonly files: number;
+  readonly removed: { readonly files: number; readonly bytes: number };
+  readonly recounted: { readonly files: number; readonly bytesToCopy: number; readonly bytesToFree: number };
+  /** Files that keep another count, because it was asked for, or may have been, or because they are locked. */
+  readonly kept: number;
+  /** Noncurrent versions that are deleted at once, their size, and how many others expire earlier than before. */
+  readonly versions: { readonly deleted: number; readonly bytes: number; readonly shortened: number };
+  /** Unfinished multipart uploads that are aborted. */
+  readonly uploads: number;
+}
+
+export interface PlanRequest {
+  readonly clientId: ClientId;
+  readonly folder: string;
+  /** All rules of the client, without the change and with it. */
+  readonly before: readonly FolderRules[];
+  readonly after: readonly FolderRules[];
+  readonly isAborted: (() => boolean) | undefined;
+}
+
+type Options = ServiceOptions & { readonly throttle: Throttle };
+
+/** @throws {DepositoError} `upload-aborted` once the client has disconnected */
+export async function planRules(options: Options, request: PlanRequest): Promise<RulesPlan> {
+  return {
+    ...(await planFiles(options, request)),
+    versions: await planVersions(options, request),
+    uploads: await planUploads(options, request),
+  };
+}
+
+async function planFiles(options: Options, request: PlanRequest): Promise<Omit<RulesPlan, "versions" | "uploads">> {
+  const now = { nowMs: options.clock.wallMs(), maxReplicas: storingMembers(options.replication.members()).length };
+  const removed = { files: 0, bytes: 0 };
+  const recounted = { files: 0, bytesToCopy: 0, bytesToFree: 0 };
+  let [files, kept] = [0, 0];
+  for await (const file of recordsUnder(options, request, request.folder)) {
+    const { sizeBytes } = file.blob;
+    const work = dueRuleAction(rulesFor(request.after, file.name), file, now);
+    files += 1;
+    const isForbidden = work?.type === "recount" && work.replicas < file.replicas && isLocked(file, now.nowMs);
+    if (work?.type === "keep" || isForbidden) kept += 1;
+    if (work?.type === "remove") {
+      removed.files += 1;
+      removed.bytes += sizeBytes;
+    }
+    if (work?.type === "recount" && !isForbidden) {
+      const more = work.replicas - file.replicas;
+      recounted.files += 1;
+      recounted[more > 0 ? "bytesToCopy" : "bytesToFree"] += Math.abs(more) * sizeBytes;
+    }
+  }
+  return { files, removed, recounted, kept };
+}
+
+async function planVersions(options: Options, request: PlanRequest): Promise<RulesPlan["versions"]> {
+  const nowMs = options.clock.wallMs();
+  const versions = { deleted: 0, bytes: 0, shortened: 0 };
+  for await (const version of recordsUnder(options, request, noncurrentPrefixOf(request.folder))) {
+    const expiresAt = expiryOf(version, request.after);
+    if (expiresAt <= nowMs) {
+      versions.deleted += 1;
+      versions.bytes += version.blob.sizeBytes;
+    } else if (expiresAt < expiryOf(version, request.before)) versions.shortened += 1;
+  }
+  return versions;
+}
+
+function expiryOf(version: FileRecord, rules: readonly FolderRules[]): WallMs {
+  const keptMs = historyRetentionMs(rulesFor(rules, versionRefOf(version).name), version);
+  return Math.max(lockedUntil(version), keptMs === 0 ? 0 : (version.ended?.at ?? 0) + keptMs);
+}
+
+async function planUploads(options: Options, request: PlanRequest): Promise<number> {
+  const nowMs = options.clock.wallMs();
+  let uploads = 0;
+  for await (const upload of recordsUnder(options, request, uploadsFolder)) {
+    const name = uploadTargetName(upload);
+    const { endUploadsMs = 0 } = rulesFor(request.after, name);
+    if (name.startsWith(request.folder) && endUploadsMs > 0 && nowMs - ageStartOf(upload) >= endUploadsMs) uploads += 1;
+  }
+  return uploads;
+}
+
+async function* recordsUnder(
+  options: Options,
+  { clientId, isAborted }: PlanRequest,
+  prefix: string,
+): AsyncGenerator<FileRecord> {
+  const scan = {
+    signal: new AbortController().signal,
+    range: fileRange(clientId, prefix, undefined),
+    read: (row: Row) => listedFile(clientId, row),
+  };
+  for await (const page of throttledScan(options, scan)) {
+    if (isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    yield* page;
+  }
+}

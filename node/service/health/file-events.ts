@@ -1,0 +1,28 @@
+import { isHidden } from "../../catalog/model/names.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Grant } from "../request/grant.ts";
+import type { FileEvent } from "../types.ts";
+import { healthOf } from "./file-health.ts";
+
+/**
+ * Reports the progress of the replicas of a client's own files, as they are made, lost and dropped, until the result is
+ * called. New files that have all replicas from the start are not reported.
+ */
+export function fileEvents(
+  options: Pick<ServiceOptions, "replication" | "gossip">,
+  grant: Grant,
+  listener: (event: FileEvent) => void,
+): () => void {
+  return options.replication.files.watch(grant.clientId, undefined, (change) => {
+    if (change.after === undefined || isHidden(change.after.name) || !grant.covers(change.after.name)) return;
+    const { before, after } = change;
+    const isNew = before?.blob.blobId !== after.blob.blobId;
+    const { state, placement } = healthOf(options, after);
+    if (isNew && state === "safe") return;
+    const countOf = (...states: readonly string[]) =>
+      placement.filter((replica) => states.includes(replica.state)).length;
+    const { name, version, replicas } = after;
+    const [present, missing] = [countOf("present"), countOf("missing", "damaged")];
+    listener({ type: "file", name, version, replicas, present, missing, state });
+  });
+}

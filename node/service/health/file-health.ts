@@ -1,0 +1,82 @@
+import type { NodeId } from "../../base/ids.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
+import {
+  type ClusterView,
+  type FileState,
+  fileStateOf,
+  type Reachability,
+  reachabilityOf,
+  remedyOf,
+} from "../../maintenance/health/file-state.ts";
+import { verifiedAt } from "../../maintenance/scrub-progress.ts";
+import type { ServiceOptions } from "../options.ts";
+import { ScrubGroups } from "./scrub-groups.ts";
+import type { FileHealth, HealthView, ReplicaHealth } from "./types.ts";
+
+type HealthOptions = Pick<ServiceOptions, "replication" | "gossip">;
+
+/** The nodes as this one knows them now. */
+export function currentNodes({ replication, gossip }: HealthOptions): ClusterView {
+  return {
+    members: replication.members(),
+    gossipOf: (node) => gossip.of(node),
+    // What a node has is not known either before its disk was compared with a restored catalog.
+    isSilent: (node) => gossip.isSilent(node) || gossip.of(node)?.status.isCompared === false,
+  };
+}
+
+export function currentFileState(options: HealthOptions, file: Pick<FileRecord, "replicas" | "holders">): FileState {
+  const nodes = currentNodes(options);
+  return fileStateOf(file, (node) => reachabilityOf(nodes, node));
+}
+
+type PlacedFile = Pick<FileRecord, "replicas" | "holders" | "blob" | "createdAt">;
+
+/** The state of a file, and of each of its holders in their order. */
+export function healthOf(options: HealthOptions, file: PlacedFile): FileHealth {
+  return currentHealthView(options).of(file);
+}
+
+/** The same for many files, with the state of each node read once. */
+export function currentHealthView(options: HealthOptions): HealthView {
+  return healthViewOf(currentNodes(options));
+}
+
+export function healthViewOf({ members, gossipOf, isSilent }: ClusterView): HealthView {
+  const ofMembers = (node: NodeId) => (members.some(({ id }) => id === node) ? gossipOf(node) : undefined);
+  const nodes: ClusterView = { members, gossipOf: memoizeByNode(ofMembers), isSilent: memoizeByNode(isSilent) };
+  const reach = memoizeByNode((node) => reachabilityOf(nodes, node));
+  let scrubGroups: ScrubGroups | undefined;
+  return {
+    of: (file) => computeHealth(nodes, reach, file),
+    scrubGroupOf(bytes, at, createdAt) {
+      scrubGroups ??= new ScrubGroups(members.flatMap(({ id }) => nodes.gossipOf(id)?.status.scrub ?? []));
+      return scrubGroups.groupOf(bytes, at, createdAt);
+    },
+  };
+}
+
+function computeHealth(nodes: ClusterView, reach: (node: NodeId) => Reachability, file: PlacedFile): FileHealth {
+  // Read once, because a file of a list decodes them at each access.
+  const { replicas, holders, createdAt } = file;
+  const { blobId } = file.blob;
+  const state = fileStateOf({ replicas, holders }, reach);
+  const placement = holders.map((holder): ReplicaHealth => {
+    const { node } = holder;
+    if (holder.state === "missing")
+      return { node, state: holder.damaged ? "damaged" : "missing", verifiedAt: undefined };
+    const since = verifiedAt(nodes.gossipOf(node)?.status.scrub, blobId);
+    // A round that began before the file existed did not verify it.
+    const isOlder = since !== undefined && since < createdAt;
+    return { node, state: reach(node) === "here" ? "present" : "away", verifiedAt: isOlder ? undefined : since };
+  });
+  return { state, remedy: remedyOf({ replicas, holders }, state, nodes), placement };
+}
+
+function memoizeByNode<T>(compute: (node: NodeId) => T): (node: NodeId) => T {
+  const cache = new Map<NodeId, T>();
+  return (node) => {
+    if (!cache.has(node)) cache.set(node, compute(node));
+    return cache.get(node) as T;
+  };
+}

@@ -1,0 +1,144 @@
+/**
+ * Lists files that are not safe, and files that keep a node from being emptied. No record is read beyond those that there are by
+ * the counts, and a limited number for each page, so a page may be short or empty and still have a next.
+ */
+import { DepositoError } from "../../base/errors.ts";
+import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
+import type { BlobId, NodeId } from "../../base/ids.ts";
+import type { CatalogReader } from "../../catalog/model/types.ts";
+import type { KeyRange } from "../../catalog/tables/key-space.ts";
+import {
+  allFilesRange,
+  blobRange,
+  fileKey,
+  fileRange,
+  keyAfter,
+  parseBlobKey,
+  parseFileKey,
+} from "../../catalog/tables/keys.ts";
+import { blobOfRow, fileOfRow, readFile } from "../../catalog/tables/read-rows.ts";
+import { type ClusterView, remedyForCount } from "../../maintenance/health/file-state.ts";
+import type { FilesAtRisk, RiskCounter } from "../../maintenance/health/risk-counter.ts";
+import type { ServiceOptions } from "../options.ts";
+import type {
+  FileCursor,
+  HeldFilesRequest,
+  PageRequest,
+  UnsafeFile,
+  UnsafeFilesRequest,
+  UnsafePage,
+} from "../types.ts";
+import { currentFileState, currentNodes, healthOf } from "./file-health.ts";
+
+export type UnsafeFilesOptions = Pick<ServiceOptions, "replication" | "gossip"> & { readonly throttle: Throttle };
+
+const rowsPerRead = 200;
+/** The rows that are read for one page: some hundredths of a second of work. */
+const rowsPerPage = 20_000;
+
+/** @throws {DepositoError} `upload-aborted` once the client has left. */
+export async function unsafeFiles(
+  options: UnsafeFilesOptions,
+  survey: Pick<RiskCounter, "read">,
+  request: UnsafeFilesRequest,
+): Promise<UnsafePage<FileCursor>> {
+  const { grant, state: wanted, after } = request;
+  const { isExact, ...risk } = survey.read();
+  const total = isExact ? countInState(wanted, risk) : Number.POSITIVE_INFINITY;
+  if (total === 0) return { files: [], next: undefined };
+  // Of one client, or behind the first page, there may be fewer.
+  const maxFiles = grant === undefined && after === undefined ? total : Number.POSITIVE_INFINITY;
+  const range =
+    grant === undefined
+      ? allFilesRange(after && fileKey(after.clientId, after.name))
+      : fileRange(grant.clientId, grant.folder, after?.name);
+  const inspect = (row: Row): UnsafeFile | undefined => {
+    const record = fileOfRow(row);
+    const state = currentFileState(options, record);
+    if (state === "safe" || (wanted !== undefined && state !== wanted)) return undefined;
+    return { record, ...healthOf(options, record) };
+  };
+  return await collectPage(options, range, request, inspect, parseFileKey, maxFiles);
+}
+
+function countInState(state: UnsafeFilesRequest["state"], { short, atRisk, unreadable, lost }: FilesAtRisk): number {
+  switch (state) {
+    case undefined:
+      return short;
+    case "short":
+      return short - atRisk - unreadable;
+    case "at-risk":
+      return atRisk;
+    case "unreachable":
+      return unreadable - lost;
+    case "lost":
+      return lost;
+  }
+}
+
+/** The files whose replica a node keeps until an operator acts, because no other node can take it. */
+export async function heldFiles(options: UnsafeFilesOptions, request: HeldFilesRequest): Promise<UnsafePage<BlobId>> {
+  const { node, after } = request;
+  const { catalog } = options.replication;
+  if (!options.replication.members().some(({ id }) => id === node))
+    throw new DepositoError("node-not-found", `there is no node ${node} in the group`);
+  const inspect = (row: Row): UnsafeFile | undefined => {
+    const { clientId, name, blob } = blobOfRow(row);
+    const record = readFile(catalog, clientId, name);
+    if (record?.blob.blobId !== blob.blobId || !record.holders.some((holder) => holder.node === node)) return undefined;
+    const health = healthOf(options, record);
+    const remedy = health.state === "unreachable" ? health.remedy : remedyForCount(record, nodesWithout(node, options));
+    return remedy === "wait" ? undefined : { record, ...health, remedy };
+  };
+  return await collectPage(options, blobRange(after), request, inspect, parseBlobKey);
+}
+
+function nodesWithout(node: NodeId, options: UnsafeFilesOptions): ClusterView {
+  const nodes = currentNodes(options);
+  return { ...nodes, members: nodes.members.filter(({ id }) => id !== node) };
+}
+
+type Row = Awaited<ReturnType<CatalogReader["range"]>>[number];
+
+async function collectPage<Cursor>(
+  { replication, throttle }: UnsafeFilesOptions,
+  range: KeyRange,
+  { limit, isAborted }: PageRequest<Cursor>,
+  inspect: (row: Row) => UnsafeFile | undefined,
+  cursorOf: (key: Uint8Array) => Cursor,
+  maxFiles = Number.POSITIVE_INFINITY,
+): Promise<UnsafePage<Cursor>> {
+  const files: UnsafeFile[] = [];
+  let seen = 0;
+  let lastKey: Uint8Array | undefined;
+  for await (const chunk of throttlePages(
+    throttle,
+    new AbortController().signal,
+    scanRows(replication.catalog, range, inspect),
+  )) {
+    if (isAborted()) throw new DepositoError("upload-aborted", "the client went away");
+    for (const { key, file } of chunk) {
+      if (lastKey !== undefined && (files.length === limit || seen === rowsPerPage))
+        return { files, next: cursorOf(lastKey) };
+      if (file !== undefined) files.push(file);
+      if (files.length === maxFiles) return { files, next: undefined };
+      seen += 1;
+      lastKey = key;
+    }
+  }
+  return { files, next: undefined };
+}
+
+async function* scanRows(
+  catalog: CatalogReader,
+  { from, before }: KeyRange,
+  inspect: (row: Row) => UnsafeFile | undefined,
+): AsyncGenerator<readonly { readonly key: Uint8Array; readonly file: UnsafeFile | undefined }[]> {
+  let next: Uint8Array | undefined = from;
+  while (next !== undefined) {
+    const rows: readonly Row[] = await catalog.range({ from: next, before, limit: rowsPerRead });
+    yield rows.map((row) => ({ key: row.key, file: inspect(row) }));
+    const last = rows.length < rowsPerRead ? undefined : rows.at(-1);
+    next = last && keyAfter(last.key);
+  }
+}

@@ -1,0 +1,92 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { Throttle } from "../../base/flow/background-throttle.ts";
+import type { NodeId } from "../../base/ids.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import { fileRange } from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
+import type { Row } from "../../catalog/tables/read-rows.ts";
+import { fileStateOf, reachabilityOf } from "../../maintenance/health/file-state.ts";
+import {
+  addRisk,
+  type FilesAtRisk,
+  noFilesAtRisk,
+  type RiskCounter,
+  riskByState,
+} from "../../maintenance/health/risk-counter.ts";
+import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
+import { isQuorum } from "../../raft/quorum.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Grant } from "../request/grant.ts";
+import { currentNodes } from "./file-health.ts";
+
+export interface WhatIfRequest {
+  /** Undefined: for operators, of all files. */
+  readonly grant: Grant | undefined;
+  readonly nodes: readonly NodeId[];
+  readonly isAborted: () => boolean;
+}
+
+/** What a group would be like if some of its nodes were switched off. */
+export interface WhatIf {
+  /** Whether enough voters would be left: without a majority nothing is deposited or retrieved. */
+  readonly hasMajority: boolean;
+  readonly files: FilesAtRisk;
+  /** A client's folders, by what their names begin with up to the first `/`, that have such files; empty for operators. */
+  readonly folders: ReadonlyMap<string, FilesAtRisk>;
+  /** The first of a client's files that could not be read. */
+  readonly names: readonly FileName[];
+}
+
+type Options = Pick<ServiceOptions, "replication" | "gossip"> & { readonly throttle: Throttle };
+
+const maxNames = 100;
+
+/**
+ * Foresees it from where the replicas are now.
+ * @throws {DepositoError} `node-not-found`, `no-quorum`; `upload-aborted` once the client has left
+ */
+export async function whatIf(
+  options: Options,
+  survey: Pick<RiskCounter, "assumingDown">,
+  { grant, nodes, isAborted }: WhatIfRequest,
+): Promise<WhatIf> {
+  const { replication, gossip } = options;
+  const off = new Set(nodes);
+  const unknownNode = nodes.find((node) => !replication.members().some(({ id }) => id === node));
+  if (unknownNode !== undefined)
+    throw new DepositoError("node-not-found", `there is no node ${unknownNode} in the group`);
+  const hasMajority = isQuorum(replication.configuration(), (node) => !off.has(node) && !gossip.isSilent(node));
+  if (grant === undefined) return { hasMajority, files: await survey.assumingDown(off), folders: new Map(), names: [] };
+  return { hasMajority, ...(await clientFiles(options, off, grant, isAborted)) };
+}
+
+async function clientFiles(
+  options: Options,
+  off: ReadonlySet<NodeId>,
+  { clientId, folder }: Grant,
+  isAborted: () => boolean,
+): Promise<Omit<WhatIf, "hasMajority">> {
+  const nodes = currentNodes(options);
+  const isSilent = (node: NodeId) => off.has(node) || nodes.isSilent(node);
+  const reach = new Map(nodes.members.map(({ id }) => [id, reachabilityOf({ ...nodes, isSilent }, id)]));
+  let files = noFilesAtRisk;
+  const folders = new Map<string, FilesAtRisk>();
+  const names: FileName[] = [];
+  const scan = {
+    signal: new AbortController().signal,
+    range: fileRange(clientId, folder, undefined),
+    read: (row: Row) => listedFile(clientId, row),
+  };
+  for await (const page of throttledScan(options, scan)) {
+    if (isAborted()) throw new DepositoError("upload-aborted", "the client went away");
+    for (const { name, replicas, holders } of page) {
+      const counted = riskByState[fileStateOf({ replicas, holders }, (node) => reach.get(node) ?? "gone")];
+      if (counted.short === 0) continue;
+      files = addRisk(files, counted, 1);
+      const prefix = name.slice(0, name.indexOf("/") + 1);
+      folders.set(prefix, addRisk(folders.get(prefix) ?? noFilesAtRisk, counted, 1));
+      if (counted.unreadable > 0 && names.length < maxNames) names.push(name);
+    }
+  }
+  return { files, folders, names };
+}

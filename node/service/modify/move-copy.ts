@@ -1,0 +1,74 @@
+/**
+ * The bytes for a move of an S3 version, which stays in the history of its name:
+ *
+ *   choose nodes ──► holders copy their replicas, synced ──► one `edit`: delete marker at the old name, new version at the new one
+ *
+ * Until that command is decided the copies are orphaned blobs, so a move that fails has changed neither name.
+ */
+import { newBlobId, type ReplicaCount } from "../../base/ids.ts";
+import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
+import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
+import type { CatalogView, FileRecord, WallMs } from "../../catalog/model/types.ts";
+import { storingMembers } from "../../catalog/placement/members.ts";
+import { writeQuorum } from "../../catalog/placement/replica-count.ts";
+import { readClient, readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { staysInHistory } from "../../catalog/versions/write-history.ts";
+import { BodyReader } from "../deposit/body-reader.ts";
+import { type CopyPlan, copyReplicas, type DurableCopies } from "../deposit/copies.ts";
+import { streamCopies } from "../deposit/stream-copies.ts";
+import type { ServiceOptions } from "../options.ts";
+import { chooseNodesFor, requireCandidates, requireReserve } from "../placement/choose-nodes.ts";
+import type { RetrieveOptions } from "../read/retrieve.ts";
+import type { Grant } from "../request/grant.ts";
+import type { EditRequest, RequestContext } from "../types.ts";
+import { streamRecord } from "../versions/restore.ts";
+
+/** The file that an edit has to copy, by this node's catalog; undefined if it copies none. */
+export function fileToCopy(
+  catalog: CatalogView,
+  { clientId }: Grant,
+  { name, newName = name }: Pick<EditRequest, "name" | "newName">,
+  at: WallMs,
+): FileRecord | undefined {
+  if (newName === name || !hasFolderAndVersionRows(readLevel(catalog))) return undefined;
+  const rules = rulesOfClient(catalog, readClient(catalog, clientId), name);
+  const file = rules.s3Versions === undefined ? undefined : readFile(catalog, clientId, name);
+  return file !== undefined && staysInHistory(file, rules, { at }) ? file : undefined;
+}
+
+/** @throws {DepositoError} `not-enough-nodes`, `not-enough-space` */
+export function planCopy(
+  options: ServiceOptions,
+  { grant, onAbort }: RequestContext,
+  { blob: { sizeBytes } }: FileRecord,
+  replicas: ReplicaCount,
+): CopyPlan {
+  const members = options.replication.members();
+  const count = Math.min(replicas, storingMembers(members).length);
+  const minCopies = writeQuorum(count, members);
+  const blobId = newBlobId(options.random);
+  const chosen = chooseNodesFor(options, grant, blobId, sizeBytes);
+  requireReserve(chosen, count);
+  requireCandidates(chosen, minCopies, sizeBytes);
+  const { candidates, ranking, epochs } = chosen;
+  return { clientId: grant.clientId, onAbort, blobId, candidates, ranking, epochs, count, minCopies };
+}
+
+/** @throws {DepositoError} `file-lost`, `not-enough-nodes`, `not-enough-space`, `upload-aborted`; nothing is kept then. */
+export async function makeCopy(
+  options: RetrieveOptions,
+  request: RequestContext,
+  source: FileRecord,
+  plan: CopyPlan,
+): Promise<DurableCopies> {
+  const durable = await copyReplicas(options, plan, source);
+  if (durable !== undefined) return durable;
+  const { sizeBytes, sha256 } = source.blob;
+  const declared = { declaredBytes: sizeBytes, declaredSha256: sha256, metadata: { contentType: source.contentType } };
+  const body = new BodyReader({ ...declared, body: streamRecord(options, source, request) }, sizeBytes);
+  try {
+    return await streamCopies(options, plan, body, sizeBytes);
+  } finally {
+    body.close().catch((error: unknown) => options.logger.debug({ err: error }, "the source of a move was not closed"));
+  }
+}

@@ -1,0 +1,37 @@
+import { invariant } from "../../base/invariant.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { type FileName, levelOfName } from "../../catalog/model/names.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import type { ServiceOptions } from "../options.ts";
+import { removalLimits, requireRemoval } from "../request/permissions.ts";
+import { fileNotFound } from "../request/read-record.ts";
+import { proposeChange, runChange } from "../request/run-change.ts";
+import type { RemoveRequest, RemoveResult } from "../types.ts";
+
+/**
+ * Removes a file; its holders delete their replicas afterwards.
+ * @throws {DepositoError} `file-not-found`, `precondition-failed`, `no-quorum`
+ */
+export async function remove(
+  { replication, clock }: Pick<ServiceOptions, "replication" | "clock">,
+  name: FileName,
+  { ifMatch, ifNoneMatch, needsNoFile: allowsMissing, ...request }: RemoveRequest,
+): Promise<RemoveResult> {
+  requireRemoval(request.grant, name);
+  const preconditions = { ifMatch, ifNoneMatch };
+  const context = { ...request, preconditions };
+  return await runChange<RemoveResult>(replication, context, {
+    replay: () => ({}),
+    attempt: async (consistency) => {
+      // A group that cannot have such a name yet does not take it in a command either.
+      if (levelOfName(name) > readLevel(replication.catalog)) throw fileNotFound();
+      const { clientId } = request.grant;
+      const command = { type: "remove", clientId, name, preconditions, allowsMissing, at: clock.wallMs() } as const;
+      const limits = await removalLimits(replication.catalog, request.grant, name, consistency);
+      const outcome = await proposeChange(replication, { ...command, ...limits }, context, consistency);
+      if (outcome.type === "refused") throw refusalError(outcome);
+      invariant(outcome.type === "done", () => `removing ${name}: ${outcome.type}`);
+      return { marker: outcome.marker };
+    },
+  });
+}

@@ -1,0 +1,139 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
+import { invariant } from "../../base/invariant.ts";
+import { configuredBuckets } from "../../catalog/folders/read-folders.ts";
+import type { CatalogReader, FileRecord } from "../../catalog/model/types.ts";
+import { afterFilePrefix, fileRange, keyAfter, parseFileKeyName } from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { readClient } from "../../catalog/tables/read-rows.ts";
+import type { ListPage, ListRequest } from "../types.ts";
+import { isSearch, type SearchRequest, search } from "./search.ts";
+
+/** Rows read at once where every row is an entry: a millisecond's work. */
+const plainRows = 1024;
+/** Rows read first where groups may make most of them superfluous; then fewer while one group has them all, else more. */
+const groupedRows = 64;
+/** Fewer cost no less: ten rows take as long as the read itself. */
+const minRows = 8;
+
+/** One line of a list: a file, or a group of files by what their names have in common. */
+type ListEntry =
+  | { readonly type: "record"; readonly record: FileRecord }
+  | { readonly type: "group"; readonly prefix: string };
+
+/**
+ * Up to `limit` entries after `after`, files and groups together, in the order of their UTF-8 bytes.
+ *
+ * Files whose names go on with the delimiter somewhere after `prefix` are one group: their name up to and including it,
+ * as in S3's ListObjectsV2. `next` is the last entry where others follow; given as `after`, a whole group is passed over.
+ * A group costs one seek, however many files are in it.
+ * @throws {DepositoError} `upload-aborted` once the client has left.
+ */
+export async function list(
+  catalog: CatalogReader,
+  ticks: TickLimiter,
+  request: ListRequest | SearchRequest,
+): Promise<ListPage> {
+  if (isSearch(request)) return await search(catalog, ticks, request);
+  const records: FileRecord[] = [];
+  const prefixes: string[] = [];
+  let last: ListEntry | undefined;
+  const files = entriesOf(catalog, ticks, request);
+  const isTopLevel = request.delimiter === "/" && !request.prefix.includes("/");
+  for await (const chunk of isTopLevel ? withBuckets(catalog, request, files) : files) {
+    for (const entry of chunk) {
+      // One more than asked for tells that there is a next page.
+      if (records.length + prefixes.length === request.limit) return { records, prefixes, next: last && textOf(last) };
+      if (entry.type === "record") records.push(entry.record);
+      else prefixes.push(entry.prefix);
+      last = entry;
+    }
+  }
+  return { records, prefixes, next: undefined };
+}
+
+/** Merges in the buckets that have rows, which are folders even without a file. */
+async function* withBuckets(
+  catalog: CatalogReader,
+  { grant, prefix, after, limit }: ListRequest,
+  files: AsyncIterable<readonly ListEntry[]>,
+): AsyncGenerator<readonly ListEntry[]> {
+  const allowedPrefix = grant.narrowPrefix(prefix);
+  if (allowedPrefix === undefined || readClient(catalog, grant.clientId)?.folders === undefined) return yield* files;
+  const buckets = await configuredBuckets(catalog, grant.clientId, { prefix: allowedPrefix, after, limit: limit + 1 });
+  const pending = buckets.map((bucket): ListEntry => ({ type: "group", prefix: bucket })).reverse();
+  for await (const chunk of files) {
+    const merged: ListEntry[] = [];
+    for (const entry of chunk) {
+      for (let next = pending.at(-1); next !== undefined; next = pending.at(-1)) {
+        const order = Buffer.compare(Buffer.from(textOf(next)), Buffer.from(textOf(entry)));
+        if (order > 0) break;
+        if (order < 0) merged.push(next);
+        pending.pop();
+      }
+      merged.push(entry);
+    }
+    yield merged;
+  }
+  yield pending.reverse();
+}
+
+/** Some at a time, each time in a turn of its own. */
+async function* entriesOf(
+  catalog: CatalogReader,
+  ticks: TickLimiter,
+  request: ListRequest,
+): AsyncGenerator<readonly ListEntry[]> {
+  const { grant, prefix, after, limit } = request;
+  const { clientId } = grant;
+  const allowedPrefix = request.withHidden === true && grant.covers(prefix) ? prefix : grant.narrowPrefix(prefix);
+  if (allowedPrefix === undefined) return;
+  const bounds = fileRange(clientId, allowedPrefix, after);
+  const maxRows = Math.min(limit + 1, plainRows);
+  let rowsPerRead = request.delimiter === undefined ? maxRows : Math.min(maxRows, groupedRows);
+  let from = bounds.from;
+  // The page before ended with this very group.
+  if (after !== undefined && groupOf(after, request) === after) {
+    const afterGroup = afterFilePrefix(clientId, after);
+    if (Buffer.compare(afterGroup, from) > 0) from = afterGroup;
+  }
+  while (Buffer.compare(from, bounds.before) < 0) {
+    const rows = await catalog.range({ from, before: bounds.before, limit: rowsPerRead });
+    await ticks.acquire();
+    if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    const entries: ListEntry[] = [];
+    let seek: Uint8Array | undefined;
+    for (const row of rows) {
+      if (seek !== undefined && Buffer.compare(row.key, seek) < 0) continue;
+      const name = request.delimiter === undefined ? undefined : parseFileKeyName(row.key);
+      const group = name && groupOf(name, request);
+      seek = group === undefined ? undefined : afterFilePrefix(clientId, group);
+      entries.push(
+        group === undefined
+          ? { type: "record", record: listedFile(clientId, row, name) }
+          : { type: "group", prefix: group },
+      );
+    }
+    yield entries;
+    const lastKey = rows.at(-1)?.key;
+    if (rows.length < rowsPerRead || lastKey === undefined) return;
+    rowsPerRead =
+      entries.length > 1 ? Math.min(maxRows, 2 * rowsPerRead) : Math.max(minRows, Math.floor(rowsPerRead / 2));
+    from = seek !== undefined && Buffer.compare(lastKey, seek) < 0 ? seek : keyAfter(lastKey);
+  }
+}
+
+/** The group that a name belongs to, or undefined when it stands for itself. */
+export function groupOf(
+  name: string,
+  { prefix, delimiter }: Pick<ListRequest, "prefix" | "delimiter">,
+): string | undefined {
+  if (delimiter === undefined || !name.startsWith(prefix)) return undefined;
+  invariant(delimiter !== "", () => "a list grouped by an empty delimiter");
+  const at = name.indexOf(delimiter, prefix.length);
+  return at === -1 ? undefined : name.slice(0, at + delimiter.length);
+}
+
+function textOf(entry: ListEntry): string {
+  return entry.type === "record" ? entry.record.name : entry.prefix;
+}

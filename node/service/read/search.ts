@@ -1,0 +1,96 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
+import type { CatalogReader, FileRecord } from "../../catalog/model/types.ts";
+import { afterFilePrefix, fileRange, keyAfter, parseFileKeyName } from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
+import type { ListPage, ListRequest } from "../types.ts";
+
+export interface SearchRequest extends ListRequest {
+  /** What names have in them after the prefix. */
+  readonly search: string;
+}
+
+export function isSearch(request: ListRequest | SearchRequest): request is SearchRequest {
+  return "search" in request;
+}
+
+/** Rows read at once: a millisecond's work. */
+const rowsPerRead = 1024;
+/** One request looks at no more: some tenths of a second of work. */
+const maxRows = 100_000;
+
+/**
+ * A page of the names that have a text in them after `prefix`, in capitals or not, and with accents or without. A folder is one of them itself:
+ * of `photos/cats/1.jpg` a search for `cat` finds `photos/cats/`, and nothing in it.
+ *
+ * A page may be short, or empty, and still have a `next`.
+ * @throws {DepositoError} `upload-aborted` once the client has left.
+ */
+export async function search(
+  catalog: CatalogReader,
+  ticks: TickLimiter,
+  request: SearchRequest,
+  rowsInPage = maxRows,
+): Promise<ListPage> {
+  const { grant, prefix, after, limit } = request;
+  const { clientId } = grant;
+  const records: FileRecord[] = [];
+  const prefixes: string[] = [];
+  const page = (next?: string): ListPage => ({ records, prefixes, next });
+  const allowedPrefix = grant.narrowPrefix(prefix);
+  if (allowedPrefix === undefined) return page();
+  const matches = matcherFor(request.search);
+  const range = fileRange(clientId, allowedPrefix, after);
+  let { from } = range;
+  let group = after === undefined || matchingGroup(after, request, matches) !== after ? undefined : after;
+  let last = after;
+  for (let scanned = 0; scanned < rowsInPage; scanned += rowsPerRead) {
+    const rows = await catalog.range({ from, before: range.before, limit: rowsPerRead });
+    await ticks.acquire();
+    if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    for (const row of rows) {
+      const name = parseFileKeyName(row.key);
+      if (group !== undefined && name.startsWith(group)) continue;
+      group = undefined;
+      if (matches(name.slice(prefix.length))) {
+        if (records.length + prefixes.length === limit) return page(last);
+        group = matchingGroup(name, request, matches);
+        if (group === undefined) records.push(listedFile(clientId, row, name));
+        else prefixes.push(group);
+      }
+      last = group ?? name;
+    }
+    const lastKey = rows.at(-1)?.key;
+    if (rows.length < rowsPerRead || lastKey === undefined) return page();
+    const behind = group === undefined ? lastKey : afterFilePrefix(clientId, group);
+    from = Buffer.compare(lastKey, behind) < 0 ? behind : keyAfter(lastKey);
+  }
+  return page(last);
+}
+
+/** The outermost group of a name that has the text itself. */
+function matchingGroup(
+  name: string,
+  { prefix, delimiter }: ListRequest,
+  matches: (text: string) => boolean,
+): string | undefined {
+  if (delimiter === undefined) return undefined;
+  for (let at = name.indexOf(delimiter, prefix.length); at !== -1; at = name.indexOf(delimiter, at + 1)) {
+    const end = at + delimiter.length;
+    if (matches(name.slice(prefix.length, end))) return name.slice(0, end);
+  }
+  return undefined;
+}
+
+function matcherFor(query: string): (text: string) => boolean {
+  const wanted = normalize(query);
+  return (text) => normalize(text).includes(wanted);
+}
+
+const isAscii = /^[\0-\x7f]*$/;
+const accents = /[\u0300-\u036f]/g;
+
+/** Systems spell an accent in two ways; without it both are the same. */
+function normalize(text: string): string {
+  return (isAscii.test(text) ? text : text.normalize("NFD").replaceAll(accents, "")).toLowerCase();
+}

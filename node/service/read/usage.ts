@@ -1,0 +1,67 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { Throttle } from "../../base/flow/background-throttle.ts";
+import { isHidden } from "../../catalog/model/names.ts";
+import { modifiedAtOf } from "../../catalog/model/record-updates.ts";
+import type { ClientTotals, FileRecord } from "../../catalog/model/types.ts";
+import { fileRange } from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
+import type { Row } from "../../catalog/tables/read-rows.ts";
+import { addToClient, clientTotalsOf, noClientTotals } from "../../catalog/tables/totals.ts";
+import type { Replication } from "../../consensus/types.ts";
+import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
+import type { FolderUsage, ListRequest, UsagePage } from "../types.ts";
+import { groupOf } from "./list.ts";
+
+interface UsageOptions {
+  readonly replication: Pick<Replication, "catalog">;
+  readonly throttle: Throttle;
+}
+
+/** One request reads no more: some tenths of a second of work. */
+const maxFiles = 100_000;
+
+/**
+ * What the files under a prefix take, all of them and by folder: the groups that a list has for the same request.
+ *
+ * A page has at most `limit` folders and `maxFiles` files. So a large folder may go on in the next page, and the sums of all
+ * pages are to be added.
+ * @throws {DepositoError} `upload-aborted` once the client has left.
+ */
+export async function usage(
+  options: UsageOptions,
+  request: ListRequest,
+  filesPerPage: number = maxFiles,
+): Promise<UsagePage> {
+  const { clientId } = request.grant;
+  const allowedPrefix = isHidden(request.prefix) ? undefined : request.grant.narrowPrefix(request.prefix);
+  let sum = noClientTotals;
+  const folders = new Map<string, FolderUsage>();
+  const page = (next?: string): UsagePage => ({ ...sum, folders: [...folders.values()], next });
+  if (allowedPrefix === undefined) return page();
+  const scan = {
+    signal: new AbortController().signal,
+    range: fileRange(clientId, allowedPrefix, request.after),
+    read: (row: Row) => listedFile(clientId, row),
+  };
+  let last: string | undefined;
+  for await (const files of throttledScan(options, scan)) {
+    if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    for (const file of files) {
+      const prefix = groupOf(file.name, request);
+      const exceedsLimit = prefix !== undefined && !folders.has(prefix) && folders.size === request.limit;
+      if (exceedsLimit || sum.files === filesPerPage) return page(last);
+      sum = add(sum, file);
+      if (prefix !== undefined) folders.set(prefix, withFile(folders.get(prefix), prefix, file));
+      last = file.name;
+    }
+  }
+  return page();
+}
+
+function withFile(folder: FolderUsage | undefined, prefix: string, file: FileRecord): FolderUsage {
+  return { prefix, ...add(folder, file), modifiedAt: Math.max(folder?.modifiedAt ?? 0, modifiedAtOf(file)) };
+}
+
+function add({ files, bytes, replicaBytes }: ClientTotals = noClientTotals, file: FileRecord): ClientTotals {
+  return addToClient({ files, bytes, replicaBytes }, clientTotalsOf(file), 1);
+}

@@ -1,0 +1,114 @@
+/** Describes a decided command for the audit log, in the names that clients use. */
+import type { BlobId, Version } from "../../base/ids.ts";
+import { isHidden, originalName, versionInName } from "../../catalog/model/names.ts";
+import { originOf } from "../../catalog/model/record-updates.ts";
+import type { Command, CommandOf, FileCommand, FileRecord, Outcome, RemovedEntry } from "../../catalog/model/types.ts";
+import type { KeyId } from "../../catalog/tables/access-keys.ts";
+
+export interface AuditChange {
+  readonly change:
+    | "deposit"
+    | "edit"
+    | "move"
+    | "restore"
+    | "delete"
+    | "delete-version"
+    | "delete-marker"
+    | "set-rules"
+    | "set-publication"
+    | "create-bucket"
+    | "set-bucket"
+    | "delete-bucket"
+    | "add-key"
+    | "remove-key";
+  readonly name?: string;
+  /** The other name of a move. */
+  readonly from?: string;
+  readonly to?: string;
+  /** As `deposito history` lists it. */
+  readonly version?: Version | undefined;
+  /** As S3 names it. */
+  readonly versionId?: BlobId | undefined;
+  readonly folder?: string;
+  readonly keyId?: KeyId;
+}
+
+/** `isCertain` is false where the outcome of the command was not seen: it may have been applied or not. */
+export type ChangeListener = (change: AuditChange, isCertain: boolean) => void;
+
+/** What the command has changed; with no outcome, what it may have changed. */
+export function changesOf(command: Command, outcome: Outcome | undefined): readonly AuditChange[] {
+  if (outcome?.type === "refused" || outcome?.type === "bytes-needed") return [];
+  if (command.type === "batch") {
+    const results = outcome?.type === "batch" ? outcome.results : [];
+    return command.commands.flatMap((inner, at) => changesOf(inner, results[at]?.outcome));
+  }
+  if (command.type === "remove-entry")
+    return entryChanges(command, outcome?.type === "done" ? outcome.entries : undefined);
+  if ("name" in command && command.type !== "set-publication")
+    return fileChanges(command, outcome !== undefined && "record" in outcome ? outcome.record : undefined);
+  if (command.type === "add-key" || command.type === "remove-key")
+    return [{ change: command.type, keyId: command.keyId }];
+  return command.type === "replace-rules" ? [{ change: "set-rules" }] : folderChanges(command);
+}
+
+function folderChanges(command: Command): readonly AuditChange[] {
+  const { type } = command;
+  if (type === "set-rules" || type === "set-publication") return [{ change: type, folder: command.folder }];
+  if (type === "set-bucket-rules") return [{ change: "set-rules", folder: command.folder }];
+  if (type !== "create-bucket" && type !== "set-bucket" && type !== "delete-bucket") return [];
+  // The first of a deletion's two commands only prepares it.
+  if (type === "delete-bucket" && command.emptyAt === undefined) return [];
+  // The removal of a client deletes the rules that lie in no bucket by the same command.
+  if (command.folder === "") return [{ change: "set-rules", folder: "" }];
+  // By its name it becomes part of the line of the request, which names the bucket too.
+  return [{ change: type, name: command.folder }];
+}
+
+function entryChanges(
+  { name, entry }: CommandOf<"remove-entry">,
+  entries: RemovedEntry | undefined,
+): readonly AuditChange[] {
+  if (entry.type === "moved") return [];
+  const { removed, current } = entries ?? {};
+  const change = entry.type === "marker" ? "delete-marker" : "delete-version";
+  const deleted: AuditChange = { change, name, version: entry.position, versionId: versionIdOf(removed) };
+  if (current === undefined) return [deleted];
+  return [deleted, { change: "restore", name, version: originOf(current).version, versionId: versionIdOf(current) }];
+}
+
+function versionIdOf(record: FileRecord | undefined): BlobId | undefined {
+  return record?.s3Version === "own" ? record.blob.blobId : undefined;
+}
+
+function fileChanges(
+  command: Exclude<FileCommand, { type: "remove-entry" }>,
+  record: FileRecord | undefined,
+): readonly AuditChange[] {
+  const name = originalName(command.name) ?? command.name;
+  // The parts of unfinished uploads are no files to their client.
+  if (isHidden(name)) return [];
+  const isNoncurrent = name !== command.name;
+  const version = isNoncurrent ? versionInName(command.name) : record && originOf(record).version;
+  const ids = { version, versionId: versionIdOf(record) };
+  switch (command.type) {
+    case "deposit":
+      return [{ change: "deposit", name, ...ids }];
+    case "remove":
+      return isNoncurrent || command.isPermanent === true
+        ? [{ change: "delete-version", name, version, versionId: command.blobId }]
+        : [{ change: "delete", name }];
+    case "restore":
+      return [{ change: "restore", name, ...ids }];
+    case "edit": {
+      const { newName = command.name, replaces } = command;
+      if (newName === command.name) return [{ change: "edit", name, ...ids }];
+      const deleted = replaces === undefined ? [] : [{ change: "delete-version", name, versionId: replaces } as const];
+      if (isNoncurrent) return [...deleted, { change: "restore", name, ...ids }];
+      return [
+        { change: "move", name, to: newName },
+        { change: "move", name: newName, from: name, ...ids },
+      ];
+    }
+  }
+}

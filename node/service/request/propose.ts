@@ -1,0 +1,70 @@
+/** Every change that a client requests is proposed here, so that the log checks its credentials and the audit log hears of it. */
+import { DepositoError } from "../../base/errors.ts";
+import type { Command, FileCommand, Outcome } from "../../catalog/model/types.ts";
+import type { ProposalRequest, ProposalResult, Replication } from "../../consensus/types.ts";
+import { type ChangeListener, changesOf } from "./audit-changes.ts";
+import type { BatchProposer } from "./batch-proposer.ts";
+import type { Grant } from "./grant.ts";
+
+type Proposer = Pick<Replication, "propose">;
+
+/** The log refuses the command once the grant's secret was replaced. @throws {DepositoError} as `Replication.propose` */
+export function proposeAs(grant: Grant, target: Proposer, proposal: ProposalRequest): Promise<Outcome> {
+  return proposeAudited(grant.onChange, target, { ...proposal, provenBy: grant.provenBy } as ProposalRequest);
+}
+
+/** The same for commands that fit into one entry: an outcome for each. */
+export async function proposeAllAs(
+  grant: Grant,
+  batch: Pick<BatchProposer, "proposeBatch">,
+  proposals: readonly (FileCommand & Pick<ProposalRequest, "requester">)[],
+): Promise<readonly Outcome[]> {
+  const { onChange, provenBy } = grant;
+  const results = await batch
+    .proposeBatch(proposals.map((proposal) => ({ ...proposal, provenBy })))
+    .catch(asExpectedError);
+  const isError = results instanceof DepositoError;
+  for (const [at, proposal] of proposals.entries())
+    reportChanges(onChange, proposal, isError ? results : (results[at] as Outcome));
+  if (isError) throw results;
+  return results;
+}
+
+/** For a command that has its credentials already, or an operator's, which has none. */
+export async function proposeAudited(
+  onChange: ChangeListener | undefined,
+  target: Proposer,
+  proposal: ProposalRequest,
+): Promise<Outcome> {
+  const result = await target.propose(proposal).catch(asExpectedError);
+  reportChanges(onChange, proposal, result);
+  if (result instanceof DepositoError) throw result;
+  return result;
+}
+
+/** The same for the commands of several requests, with one promise: `listeners` are theirs, in the same order. */
+export async function proposeEachAudited(
+  listeners: readonly (ChangeListener | undefined)[],
+  target: Pick<Replication, "proposeAll">,
+  proposals: readonly ProposalRequest[],
+): Promise<readonly ProposalResult[]> {
+  const results = await target.proposeAll(proposals);
+  for (const [at, proposal] of proposals.entries())
+    reportChanges(listeners[at], proposal, results[at] as ProposalResult);
+  return results;
+}
+
+/** Tells the audit log what a command has changed, or may have. */
+function reportChanges(onChange: ChangeListener | undefined, command: Command, result: ProposalResult): void {
+  if (onChange === undefined) return;
+  const isCertain = !(result instanceof DepositoError);
+  // The command may have reached the leader before its client left or its time ran out.
+  if (!isCertain && result.code !== "no-quorum" && result.code !== "upload-aborted") return;
+  for (const change of changesOf(command, isCertain ? result : undefined)) onChange(change, isCertain);
+}
+
+/** Makes a result of an expected failure. @throws any other error: a bug */
+export function asExpectedError(error: unknown): DepositoError {
+  if (error instanceof DepositoError) return error;
+  throw error;
+}

@@ -1,0 +1,138 @@
+import { createHash } from "node:crypto";
+import { DepositoError } from "../../base/errors.ts";
+import { type BlobId, newBlobId } from "../../base/ids.ts";
+import { pickMetadata } from "../../catalog/model/file-metadata.ts";
+import type { SecretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
+import type { UploadFile } from "../../storage/uploads/upload-file.ts";
+import type { UploadPart } from "../../storage/uploads/upload-holder.ts";
+import type { UploadInfo, UploadResult } from "../../storage/uploads/upload-record.ts";
+import { ifSameBytes } from "../deposit/replay-deposit.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Grant } from "../request/grant.ts";
+import { RequestIdempotency } from "../request/idempotency.ts";
+import type { DepositRequest, DepositResult } from "../types.ts";
+import type { UploadLease } from "./upload-locks.ts";
+
+export interface DepositUploadOptions extends Pick<ServiceOptions, "clock" | "random"> {
+  readonly deposit: (request: DepositRequest) => Promise<DepositResult>;
+  /** What the client may do as of now: behind everything that was acknowledged before. */
+  readonly grantOf: (facts: Pick<UploadInfo, "clientId">, provenBy: SecretFingerprint | undefined) => Promise<Grant>;
+  /** The file of that name, as far as this node has applied. */
+  readonly existingFile: (facts: Pick<UploadInfo, "clientId" | "owner" | "name">) => FileRecord | undefined;
+  /** The file that has a blob, whatever its name is by now. */
+  readonly fileOf: (blobId: BlobId) => FileRecord | undefined;
+  /** Whether a node that is there has its bytes. */
+  readonly hasReadableReplica: (record: FileRecord) => Promise<boolean>;
+}
+
+/** How many attempts are remembered: only the newest can still be undecided. */
+const maxBlobIds = 16;
+const maxDetailLength = 500;
+const transientCodes: ReadonlySet<string> = new Set([
+  "no-quorum",
+  "not-enough-nodes",
+  "not-enough-space",
+  "too-many-requests",
+]);
+const permanentCodes: ReadonlySet<string> = new Set([
+  "precondition-failed",
+  "digest-mismatch",
+  "size-mismatch",
+  "replicas-out-of-range",
+  "file-too-large",
+]);
+
+/** Whether the same deposit may succeed later. */
+export function isRetryable(end: UploadResult): boolean {
+  return end.type === "refused" && transientCodes.has(end.code);
+}
+
+/**
+ * Deposits the bytes of an upload and its last one (none for an empty file). Returns how the upload ends, unless a
+ * retry may help.
+ * @throws {DepositoError} `blob-damaged`: the bytes that were kept; `upload-aborted`: no client waits for it any more,
+ *   and nothing is ordered; `storage-failed`
+ */
+export async function depositUpload(
+  { clock, random, deposit, grantOf, existingFile, fileOf, hasReadableReplica }: DepositUploadOptions,
+  file: UploadFile,
+  last: Uint8Array,
+  {
+    hasNoClient,
+    provenBy,
+    signal,
+  }: Pick<UploadLease, "hasNoClient"> & Pick<UploadPart, "provenBy"> & { readonly signal: AbortSignal },
+): Promise<UploadResult> {
+  const { facts, blobIds } = file.record;
+  const { key } = facts;
+  const blobId = newBlobId(random);
+  // Durable before the deposit is ordered, so that the node recognises its own file after a crash.
+  await file.commit({ touchedAt: clock.wallMs(), blobIds: [...blobIds, blobId].slice(-maxBlobIds) });
+  /** What an earlier attempt has deposited, whose answer was lost. */
+  const findOwnDeposit = () => blobIds.map(fileOf).find((record) => record !== undefined);
+  let lost: FileRecord | undefined;
+  try {
+    // Identical bytes need not be stored again, but only if these bytes really came, and not just their digest.
+    const exists = facts.sha256 !== undefined && existingFile(facts)?.blob.sha256 === facts.sha256;
+    const isKnown = exists && (await digestOf(readAll(file, last, signal))) === facts.sha256;
+    const grant = await grantOf(facts, provenBy);
+    const previous = findOwnDeposit();
+    const isNoncurrent = previous?.ended !== undefined; // it was replaced or removed since
+    if (previous !== undefined && (isNoncurrent || (await hasReadableReplica(previous))))
+      return resultOfEarlierAttempt(previous);
+    lost = previous; // the bytes of this upload may be the only ones left
+    const { outcome, record } = await deposit({
+      name: lost?.name ?? facts.name,
+      metadata: pickMetadata(facts),
+      grant,
+      preconditions: lost === undefined ? facts.preconditions : ifSameBytes(lost),
+      restoresLostBytes: lost !== undefined,
+      declaredBytes: facts.sizeBytes,
+      declaredSha256: facts.sha256,
+      blobId,
+      body: readAll(file, last, signal),
+      spool: file.extent,
+      expectsContinue: isKnown,
+      isAborted: hasNoClient,
+      idempotency:
+        key === undefined
+          ? undefined
+          : new RequestIdempotency({
+              ...facts,
+              grant,
+              operation: "deposit",
+              key,
+              fingerprint: JSON.stringify(facts.preconditions),
+            }),
+      requestBody: () => undefined,
+    });
+    return { type: "deposited", outcome, version: record.version, sha256: record.blob.sha256 };
+  } catch (error) {
+    if (!(error instanceof DepositoError) || !(transientCodes.has(error.code) || permanentCodes.has(error.code)))
+      throw error;
+    const deposited = lost === undefined ? findOwnDeposit() : undefined;
+    if (deposited !== undefined) return resultOfEarlierAttempt(deposited);
+    return { type: "refused", code: error.code, detail: error.message.slice(0, maxDetailLength) };
+  }
+}
+
+async function* readAll(file: UploadFile, last: Uint8Array, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  for await (const chunk of file.read()) {
+    signal.throwIfAborted();
+    yield chunk;
+  }
+  yield last;
+}
+
+async function digestOf(chunks: AsyncIterable<Uint8Array>): Promise<string> {
+  const digest = createHash("sha256");
+  for await (const chunk of chunks) digest.update(chunk);
+  return digest.digest("hex");
+}
+
+/** The end of an earlier attempt whose answer was lost. */
+function resultOfEarlierAttempt({ version, blob, createdAt, updatedAt }: FileRecord): UploadResult {
+  const outcome = createdAt === updatedAt ? "created" : "replaced";
+  return { type: "deposited", outcome, version, sha256: blob.sha256 };
+}

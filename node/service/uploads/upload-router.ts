@@ -1,0 +1,104 @@
+import { DepositoError, hasCode } from "../../base/errors.ts";
+import { type ClientId, type NodeId, nodeOfUpload, type UploadId } from "../../base/ids.ts";
+import { isAvailable } from "../../catalog/placement/members.ts";
+import { readClient } from "../../catalog/tables/read-rows.ts";
+import type { UploadHolder, UploadKey, UploadPart, UploadState } from "../../storage/uploads/upload-holder.ts";
+import type { UploadInfo } from "../../storage/uploads/upload-record.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { DepositRequest } from "../request/file-requests.ts";
+import type { Grant } from "../request/grant.ts";
+import { redactQuotaError, withDepositPermissions } from "../request/permissions.ts";
+import type { ClientUploads } from "./client-uploads.ts";
+
+export interface UploadRouterOptions extends Pick<ServiceOptions, "self" | "replication" | "peers"> {
+  readonly local: UploadHolder;
+  /**
+   * The nodes with room for such a file now, best first.
+   * @throws {DepositoError} what its deposit would be refused with already.
+   */
+  readonly precheck: (grant: Grant, info: UploadInfo & AddOnlyLimit) => readonly NodeId[];
+}
+
+type AddOnlyLimit = Pick<DepositRequest, "sparesFormer">;
+type AllowedUpload = Omit<UploadInfo, "clientId"> & AddOnlyLimit & { readonly grant: Grant };
+
+/**
+ * The uploads of the whole group. One node keeps an upload, usually the door that began it; the upload's id names that
+ * node, and every other door forwards requests to it. While that node is down the upload is out of reach. Once the
+ * group notes the node as away, the client is told to begin anew.
+ */
+export class UploadRouter implements ClientUploads {
+  readonly #options: UploadRouterOptions;
+
+  constructor(options: UploadRouterOptions) {
+    this.#options = options;
+  }
+
+  create(grant: Grant, fields: Omit<UploadInfo, "clientId">, signal?: AbortSignal): Promise<UploadState> {
+    return withDepositPermissions({ ...fields, grant }, (allowed) => this.#create(allowed, signal));
+  }
+
+  async #create({ grant, sparesFormer, ...fields }: AllowedUpload, signal?: AbortSignal): Promise<UploadState> {
+    const { self, precheck, replication } = this.#options;
+    const { clientId, keyId, provenBy } = grant;
+    // No other key of the client sees it.
+    const info = { ...fields, clientId: keyId, owner: keyId === clientId ? undefined : clientId };
+    const candidates = precheck(grant, { ...info, sparesFormer });
+    const hasQuota = readClient(replication.catalog, clientId)?.quotaBytes !== undefined;
+    const first = hasQuota ? quotaNodeFor(clientId, candidates) : self;
+    let failure: DepositoError | undefined;
+    for (const node of candidates.toSorted((one, other) => Number(other === first) - Number(one === first))) {
+      try {
+        return await this.#holderOn(node).create(info, signal, provenBy);
+      } catch (error) {
+        const isFull = hasCode(error, "not-enough-space") && !hasQuota;
+        if (!isFull && !hasCode(error, "peer-unreachable")) throw error;
+        failure ??= error;
+      }
+    }
+    throw new DepositoError("not-enough-space", `no node has room for ${info.sizeBytes} bytes`, { cause: failure });
+  }
+
+  status(grant: Grant, uploadId: UploadId): Promise<UploadState> {
+    return this.#forward(grant, uploadId, (holder, key) => holder.status(key));
+  }
+
+  append(grant: Grant, uploadId: UploadId, part: Omit<UploadPart, "provenBy">): Promise<UploadState> {
+    const { provenBy } = grant;
+    return this.#forward(grant, uploadId, (holder, key) => holder.append(key, { ...part, provenBy }));
+  }
+
+  remove(grant: Grant, uploadId: UploadId): Promise<void> {
+    return this.#forward(grant, uploadId, (holder, key) => holder.remove(key));
+  }
+
+  async #forward<T>(
+    grant: Grant,
+    uploadId: UploadId,
+    call: (holder: UploadHolder, key: UploadKey) => Promise<T>,
+  ): Promise<T> {
+    const node = nodeOfUpload(uploadId);
+    const member = this.#options.replication.members().find(({ id }) => id === node);
+    if (member === undefined)
+      throw new DepositoError("upload-not-found", `there is no upload ${uploadId}: begin it anew`);
+    try {
+      // Also where it is noted as away: it may be back, and this node has not heard of it yet.
+      return await call(this.#holderOn(node), { clientId: grant.keyId, uploadId });
+    } catch (cause) {
+      if (!hasCode(cause, "peer-unreachable")) throw redactQuotaError(grant, cause);
+      const why = `node ${node}, which has the upload, cannot be reached`;
+      if (isAvailable(member))
+        throw new DepositoError("upload-unreachable", `${why}: go on when it is back`, { cause });
+      throw new DepositoError("upload-not-found", `${why}, and is away: begin it anew`, { cause });
+    }
+  }
+
+  #holderOn(node: NodeId): UploadHolder {
+    return node === this.#options.self ? this.#options.local : this.#options.peers.uploads(node);
+  }
+}
+
+/** All uploads of a client with a quota lie with one node, which so knows how much they take together. */
+function quotaNodeFor(clientId: ClientId, candidates: readonly NodeId[]): NodeId | undefined {
+  return candidates.toSorted()[Number.parseInt(clientId.slice(0, 8), 16) % candidates.length];
+}

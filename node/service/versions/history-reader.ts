@@ -1,0 +1,182 @@
+/** Reads the histories of many names. S3's versions, `history`, the trash, reverts and purges all read through here. */
+
+import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
+import type { ClientId } from "../../base/ids.ts";
+import { impliedMarker } from "../../catalog/apply/migrate.ts";
+import { type FileName, noncurrentName, noncurrentPrefixOf } from "../../catalog/model/names.ts";
+import type { CatalogReader } from "../../catalog/model/types.ts";
+import type { KeyRange } from "../../catalog/tables/key-space.ts";
+import { fileKey, fileRange, keyAfter, rangeFrom } from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { type Row, readFile } from "../../catalog/tables/read-rows.ts";
+import { eventRange } from "../../catalog/tables/version-keys.ts";
+import {
+  type EntryRef,
+  entryTypes,
+  eventOfRow,
+  type HistoryEntry,
+  isS3Version,
+  keyOfEvent,
+} from "../../catalog/versions/history-entries.ts";
+import { entryOf } from "../../catalog/versions/read-history.ts";
+import { RowStream } from "./row-stream.ts";
+
+export interface HistorySource {
+  readonly catalog: CatalogReader;
+  readonly ticks: TickLimiter;
+}
+
+export interface HistoryScope {
+  readonly clientId: ClientId;
+  /** The names that begin with a prefix, or one name. */
+  readonly of: { readonly prefix: string } | { readonly name: FileName };
+  /** Without an entry it goes on with the next name. With one, that name's current version comes again first. */
+  readonly after?: { readonly name: string; readonly entry?: EntryRef | undefined } | undefined;
+  /** About so many entries are needed. */
+  readonly sizeHint: number;
+  /** Only the current versions, or only the other entries; left out: all. */
+  readonly tables?: "current" | "noncurrent" | undefined;
+}
+
+/** One of the three tables, with its next entry. */
+interface Table {
+  readonly rows: RowStream;
+  readonly read: (row: Row) => HistoryEntry;
+  /** The rows of the names that begin with a text; with a NUL at its end, of that name. */
+  readonly rangeOf: (prefix: string) => KeyRange;
+  head: { readonly entry: HistoryEntry; readonly name: Buffer } | undefined;
+}
+
+/**
+ * Merges three tables into the order of the names; of each name the current version comes first, then the newest entry.
+ *
+ *   a        b            d       current versions
+ *   a a a         c c        e    noncurrent versions
+ *     a           c          e    delete markers and moves
+ */
+export class HistoryReader {
+  readonly #catalog: CatalogReader;
+  readonly #after: HistoryScope["after"];
+  readonly #tables: readonly Table[];
+  /** What is returned before the tables are read again. */
+  #pending: HistoryEntry | undefined;
+  /** The last name of which an entry was read that S3 lists. */
+  #listed: string | undefined;
+  #current: HistoryEntry | undefined;
+
+  constructor({ catalog, ticks }: HistorySource, { clientId, of, after, sizeHint, tables }: HistoryScope) {
+    this.#catalog = catalog;
+    this.#after = after;
+    const prefix = "name" in of ? `${of.name}\0` : of.prefix;
+    const table = (rangeOf: Table["rangeOf"], read: Table["read"], from?: Uint8Array): Table => {
+      const start = from ?? (after && rangeOf(`${after.name}\0`).before);
+      const range = start === undefined ? rangeOf(prefix) : rangeFrom(rangeOf(prefix), start);
+      return { rows: new RowStream(catalog, ticks, range, sizeHint), read, rangeOf, head: undefined };
+    };
+    const version = (row: Row) => entryOf(listedFile(clientId, row));
+    const name = after?.name as FileName;
+    const entry = after?.entry;
+    const current = (text: string): KeyRange =>
+      text.endsWith("\0")
+        ? singleKeyRange(fileKey(clientId, text.slice(0, -1) as FileName))
+        : fileRange(clientId, text, undefined);
+    const noncurrent = (text: string) => fileRange(clientId, noncurrentPrefixOf(text), undefined);
+    const history = [
+      table(noncurrent, version, entry && fileKey(clientId, noncurrentName(name, entry.position))),
+      table((text) => eventRange(clientId, text), eventOfRow, entry && keyOfEvent(clientId, name, entry)),
+    ];
+    // The current version of one name is a single read.
+    const hasCurrent = tables !== "noncurrent";
+    const includesCurrent = hasCurrent && (after === undefined || entry !== undefined);
+    const file = "name" in of && includesCurrent ? readFile(catalog, clientId, of.name) : undefined;
+    this.#pending = file && entryOf(file);
+    this.#current = this.#pending;
+    this.#tables = [
+      ...("name" in of || !hasCurrent ? [] : [table(current, version, entry && fileKey(clientId, name))]),
+      ...(tables === "current" ? [] : history),
+    ];
+    if (entry !== undefined) this.#listed = name;
+  }
+
+  /** Undefined: there are no more. @throws {DepositoError} `catalog-damaged` */
+  async next(): Promise<HistoryEntry | undefined> {
+    for (;;) {
+      const entry = await this.#read();
+      if (entry === undefined || isCurrent(entry)) return entry;
+      const { name, entry: last } = this.#after ?? {};
+      if (entry.name !== name || last === undefined || compareEntries(entry, last) > 0) return entry;
+    }
+  }
+
+  /** Passes over the rest of a name's entries. */
+  skipName(name: FileName): void {
+    this.skipPrefix(`${name}\0`);
+  }
+
+  /** Passes over the rest of the entries of the names that begin with `prefix`. */
+  skipPrefix(prefix: string): void {
+    const isSkipped = ({ name }: HistoryEntry) => `${name}\0`.startsWith(prefix);
+    if (this.#pending !== undefined && isSkipped(this.#pending)) this.#pending = undefined;
+    for (const table of this.#tables) {
+      if (table.head !== undefined && !isSkipped(table.head.entry)) continue;
+      table.head = undefined;
+      table.rows.seek(table.rangeOf(prefix).before);
+    }
+  }
+
+  async #read(): Promise<HistoryEntry | undefined> {
+    const pending = this.#pending;
+    this.#pending = undefined;
+    if (pending !== undefined) return pending;
+    const entry = await this.#nextMerged();
+    if (entry === undefined) return undefined;
+    if (isCurrent(entry)) this.#current = entry;
+    // The tables are read at different moments, between which the current version may have been replaced.
+    else if (entry.name === this.#current?.name && compareEntries(entry, this.#current) === 0)
+      return await this.#read();
+    if (entry.type !== "version") return entry;
+    const isNewest = this.#listed !== entry.name;
+    if (isS3Version(entry.record)) this.#listed = entry.name;
+    const marker = impliedMarker(this.#catalog, entry.record, isNewest);
+    if (marker !== undefined) this.#pending = entry;
+    return marker ?? entry;
+  }
+
+  async #nextMerged(): Promise<HistoryEntry | undefined> {
+    let first: Table | undefined;
+    for (const table of this.#tables) {
+      const row = table.head === undefined ? await table.rows.peek() : undefined;
+      if (row !== undefined) {
+        const entry = table.read(row);
+        table.head = { entry, name: Buffer.from(entry.name) };
+        table.rows.advance();
+      }
+      if (table.head !== undefined && (first?.head === undefined || comesBefore(table.head, first.head))) first = table;
+    }
+    const entry = first?.head?.entry;
+    if (first !== undefined) first.head = undefined;
+    return entry;
+  }
+}
+
+export function isCurrent(entry: HistoryEntry): boolean {
+  return entry.type === "version" && entry.record.ended === undefined;
+}
+
+/** Below 0 if `one` is the newer of two entries of a name. */
+export function compareEntries(one: EntryRef, other: EntryRef): number {
+  return other.position - one.position || entryTypes.indexOf(one.type) - entryTypes.indexOf(other.type);
+}
+
+export function refOf({ type, position }: EntryRef): EntryRef {
+  return { type, position };
+}
+
+function comesBefore(one: NonNullable<Table["head"]>, other: NonNullable<Table["head"]>): boolean {
+  const byName = Buffer.compare(one.name, other.name);
+  return byName === 0 ? !isCurrent(other.entry) && compareEntries(one.entry, other.entry) < 0 : byName < 0;
+}
+
+function singleKeyRange(key: Uint8Array): KeyRange {
+  return { from: key, before: keyAfter(key) };
+}

@@ -1,0 +1,76 @@
+/** How versions are changed while the cluster has level 3, whose log knows no history, and while its rows are migrated. */
+
+import { hasLegacyRows } from "../../catalog/folders/legacy-folders.ts";
+import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import type { CommandOf, FileCommand, FileRecord, WallMs } from "../../catalog/model/types.ts";
+import { countPresent } from "../../catalog/placement/holders.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { migrateVersions } from "../../maintenance/leader/migration.ts";
+import type { Grant } from "../request/grant.ts";
+import { compareEntries } from "./history-reader.ts";
+import { historySourceOf, type VersionOptions } from "./options.ts";
+import { findS3Entry, firstS3Entry, type NamedFile } from "./s3-find.ts";
+import type { VersionId } from "./s3-version-id.ts";
+
+const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+
+/** Migrates the versions of one name now, so that commands can name its delete markers. */
+export async function migrateName({ replication }: VersionOptions, { clientId, name }: NamedFile): Promise<void> {
+  const { catalog } = replication;
+  if (!hasFolderAndVersionRows(readLevel(catalog)) || !hasLegacyRows(catalog)) return;
+  await Array.fromAsync(migrateVersions(replication, clientId, `${name}\0`));
+}
+
+/** The command that makes a noncurrent version the file of its name again. */
+export function legacyRestoreCommand({ clientId, name }: FileRecord, newName: FileName, at: WallMs): CommandOf<"edit"> {
+  return {
+    type: "edit",
+    clientId,
+    name,
+    newName,
+    at,
+    replicas: undefined,
+    contentType: undefined,
+    ranking: [],
+    preconditions,
+  };
+}
+
+/** The command that removes the entry with this id; undefined if there is none. */
+export async function legacyRemovalCommand(
+  options: VersionOptions,
+  {
+    grant: { clientId },
+    mayShorten: bypassesGovernance,
+  }: { readonly grant: Grant; readonly mayShorten?: true | undefined },
+  { name, id }: { readonly name: FileName; readonly id: VersionId },
+): Promise<FileCommand | undefined> {
+  const { replication, clock } = options;
+  const [source, file, at, seen] = [historySourceOf(options), { clientId, name }, clock.wallMs(), replication.applied];
+  const entry = await findS3Entry(source, file, id);
+  if (entry === undefined) return undefined;
+  const latest = await firstS3Entry(source, file);
+  const isLatest = latest !== undefined && compareEntries(latest, entry) === 0;
+  const next = await firstS3Entry(source, file, entry);
+  if (entry.type === "marker") {
+    if (next?.type !== "version") return undefined;
+    const restore = legacyRestoreCommand(next.record, name, at);
+    return isLatest
+      ? { ...restore, noOverwrite: true, seen }
+      : { ...restore, newName: undefined, countsAs: "replaced" };
+  }
+  const { blobId } = entry.record.blob;
+  if (isLatest && next?.type === "version" && countPresent(next.record.holders) > 0)
+    return { ...legacyRestoreCommand(next.record, name, at), replaces: blobId, seen, bypassesGovernance };
+  return {
+    type: "remove",
+    clientId,
+    name: entry.record.name,
+    blobId,
+    isPermanent: true,
+    preconditions,
+    bypassesGovernance,
+    at,
+  };
+}

@@ -1,0 +1,37 @@
+import { DepositoError } from "../../base/errors.ts";
+import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
+
+/** What stays where everything was to be removed. */
+export class LockedFiles {
+  readonly #at: WallMs;
+  #count = 0;
+  #held = 0;
+  #untilMs: WallMs = 0;
+
+  constructor(at: WallMs) {
+    this.#at = at;
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Whether the file is locked, and then counts. */
+  addIfLocked(file: Pick<FileRecord, "attributes">): boolean {
+    if (!isLocked(file, this.#at)) return false;
+    this.#count += 1;
+    if (file.attributes?.isHeld === true) this.#held += 1;
+    else this.#untilMs = Math.max(this.#untilMs, lockedUntil(file));
+    return true;
+  }
+
+  /** Undefined where none stays. */
+  refusal(advice: string): DepositoError | undefined {
+    if (this.#count === 0) return undefined;
+    const until = this.#untilMs > 0 ? `, the last until ${new Date(this.#untilMs).toISOString()}` : "";
+    const held = this.#held > 0 ? `, ${this.#held} of them until the client ends their legal hold` : "";
+    const what = this.#count === 1 ? "1 locked version stays" : `${this.#count} locked versions stay`;
+    return new DepositoError("forbidden", `${what}${until}${held}: ${advice}`);
+  }
+}

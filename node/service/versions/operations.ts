@@ -1,0 +1,50 @@
+import type { FileRecord } from "../../catalog/model/types.ts";
+import { retrievalOf } from "../read/retrieve.ts";
+import type { Grant } from "../request/grant.ts";
+import type { Retrieval } from "../types.ts";
+import {
+  listVersions,
+  readVersion,
+  type VersionRef,
+  type VersionsPage,
+  type VersionsRequest,
+} from "./list-versions.ts";
+import { historySourceOf } from "./options.ts";
+import {
+  type PurgeFolderRequest,
+  type PurgeFolderResult,
+  type PurgeNameRequest,
+  purgeFolder,
+  purgeName,
+} from "./purge.ts";
+import type { RestoreOptions } from "./restore.ts";
+import { type RevertRequest, revert } from "./revert.ts";
+import { type RevertFolderRequest, type RevertFolderResult, revertFolder } from "./revert-folder.ts";
+import { type S3VersionOperations, s3VersionOperations } from "./s3-operations.ts";
+
+/** What names have held, for as long as a rule of their folder keeps it. */
+export interface VersionOperations {
+  list(request: VersionsRequest): Promise<VersionsPage>;
+  /** The current version too. @throws {DepositoError} `file-not-found` */
+  retrieve(grant: Grant, ref: VersionRef): Promise<Retrieval>;
+  revert(request: RevertRequest): Promise<FileRecord>;
+  revertFolder(request: RevertFolderRequest): Promise<RevertFolderResult>;
+  /** Noncurrent entries, for good. */
+  remove(request: PurgeNameRequest): Promise<void>;
+  purgeFolder(request: PurgeFolderRequest): Promise<PurgeFolderResult>;
+  /** The same entries, as S3 names them. */
+  readonly s3: S3VersionOperations;
+}
+
+export function versionOperations(options: RestoreOptions): VersionOperations {
+  const source = historySourceOf(options);
+  return {
+    list: (request) => listVersions(source, request),
+    retrieve: async (grant, ref) => retrievalOf(options, readVersion(source.catalog, grant, ref)),
+    revert: (request) => revert(options, request),
+    revertFolder: (request) => revertFolder(options, request),
+    remove: (request) => purgeName(options, request),
+    purgeFolder: (request) => purgeFolder(options, request),
+    s3: s3VersionOperations(options),
+  };
+}

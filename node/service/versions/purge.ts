@@ -1,0 +1,190 @@
+/** Removes the history of a name or of a folder for good. Current files stay, and so do locked versions. */
+import { DepositoError } from "../../base/errors.ts";
+import type { Version } from "../../base/ids.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import type { FileCommand } from "../../catalog/model/types.ts";
+import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { type HistoryEntry, isS3Version } from "../../catalog/versions/history-entries.ts";
+import { readVersionAt } from "../../catalog/versions/read-history.ts";
+import type { BatchIdempotency } from "../request/batch-idempotency.ts";
+import { BatchProposer } from "../request/batch-proposer.ts";
+import { forbidden, requireWrite } from "../request/permissions.ts";
+import { proposeAllAs } from "../request/propose.ts";
+import { fileNotFound } from "../request/read-record.ts";
+import type { RequestContext } from "../types.ts";
+import { HistoryReader, type HistoryScope, refOf } from "./history-reader.ts";
+import { migrateName } from "./legacy-versions.ts";
+import { LockedFiles } from "./locked-files.ts";
+import { historySourceOf, type VersionOptions } from "./options.ts";
+
+interface PurgeRequest extends Pick<RequestContext, "grant" | "isAborted"> {
+  /** Where the request may be repeated: then it removes nothing that came since. */
+  readonly idempotency?: BatchIdempotency | undefined;
+}
+
+export interface PurgeNameRequest extends PurgeRequest {
+  readonly name: FileName;
+  /** Left out: the whole history. */
+  readonly version: Version | undefined;
+}
+
+export interface PurgeFolderRequest extends PurgeRequest {
+  readonly prefix: string;
+  /** The last name of the page before. */
+  readonly after: FileName | undefined;
+}
+
+export interface PurgeFolderResult {
+  readonly versions: number;
+  readonly bytes: number;
+  /** Versions that stay. */
+  readonly locked: number;
+  readonly next: FileName | undefined;
+}
+
+const commandsPerBatch = 256;
+const entriesPerPage = 4096;
+
+/**
+ * @throws {DepositoError} `file-not-found`: there is nothing; `invalid-query`: the version is the current one; `forbidden`: some are
+ *   locked, or the key may not; `no-quorum`
+ */
+export async function purgeName(options: VersionOptions, request: PurgeNameRequest): Promise<void> {
+  const { grant, name, version } = request;
+  const { catalog } = options.replication;
+  requireWrite(grant, name);
+  const purger = new Purger(options, request);
+  if (version === undefined) await purger.run({ of: { name } }, Number.POSITIVE_INFINITY);
+  else {
+    const record = readVersionAt(catalog, grant.clientId, name, version);
+    if (
+      readFile(catalog, grant.clientId, name)?.version === version ||
+      (record !== undefined && record.ended === undefined)
+    )
+      throw new DepositoError("invalid-query", `version ${version} is the file as it is now: delete the file`);
+    await migrateName(options, { clientId: grant.clientId, name });
+    if (record !== undefined) await purger.remove({ type: "version", name, position: version, record });
+  }
+  if (purger.found === 0 && !purger.isRetry) throw fileNotFound();
+  const refusal = purger.locked.refusal(version === undefined ? "all others are removed" : "remove it then");
+  if (refusal !== undefined) throw refusal;
+}
+
+/** A page of names. @throws {DepositoError} `forbidden`, `upload-aborted`, `no-quorum` */
+export async function purgeFolder(options: VersionOptions, request: PurgeFolderRequest): Promise<PurgeFolderResult> {
+  const { grant, after } = request;
+  if (!grant.may("write")) throw forbidden(grant.may("add") ? "only add new files" : "only read");
+  const prefix = grant.narrowPrefix(request.prefix);
+  const purger = new Purger(options, request);
+  const next =
+    prefix === undefined
+      ? undefined
+      : await purger.run({ of: { prefix }, after: after && { name: after } }, entriesPerPage);
+  return { ...purger.removed, locked: purger.locked.count, next };
+}
+
+class Purger {
+  readonly locked: LockedFiles;
+  readonly removed = { versions: 0, bytes: 0 };
+  found = 0;
+  readonly #options: VersionOptions;
+  readonly #request: PurgeRequest;
+  readonly #proposer: BatchProposer;
+  /** What has ended after this entry came since the first attempt. */
+  readonly #since: number | undefined;
+  #pending: HistoryEntry[] = [];
+  /** Names of which a version stays. */
+  readonly #kept = new Set<FileName>();
+
+  constructor(options: VersionOptions, request: PurgeRequest) {
+    this.#options = options;
+    this.#request = request;
+    this.locked = new LockedFiles(options.clock.wallMs());
+    this.#proposer = new BatchProposer(options.replication, request.idempotency);
+    this.#since = request.idempotency?.previousAttempt(options.replication.catalog)?.since;
+  }
+
+  get isRetry(): boolean {
+    return this.#since !== undefined;
+  }
+
+  async remove(entry: HistoryEntry): Promise<void> {
+    this.#add(entry);
+    await this.#flush();
+  }
+
+  /** Ends with the first name beyond `maxEntries`, and returns it then. */
+  async run(scope: Pick<HistoryScope, "of" | "after">, maxEntries: number): Promise<FileName | undefined> {
+    const { clientId } = this.#request.grant;
+    const reader = new HistoryReader(historySourceOf(this.#options), {
+      ...scope,
+      clientId,
+      sizeHint: commandsPerBatch,
+      tables: "noncurrent",
+    });
+    // A delete marker of S3 hides the versions below it, so it goes only after all of them.
+    const markers: HistoryEntry[] = [];
+    let last: FileName | undefined;
+    let newer = 0;
+    let entry = await reader.next();
+    for (; entry !== undefined && (this.found < maxEntries || entry.name === last); entry = await reader.next()) {
+      if (entry.name !== last) {
+        await migrateName(this.#options, { clientId, name: entry.name });
+        newer = readFile(this.#options.replication.catalog, clientId, entry.name)?.version ?? 0;
+      }
+      // A version has ended with the entry that follows it.
+      const endedBy = Math.max(entry.position, entry.type === "marker" ? 0 : newer);
+      [last, newer] = [entry.name, entry.position];
+      if (endedBy > (this.#since ?? Number.POSITIVE_INFINITY)) this.#kept.add(entry.name);
+      else if (entry.type === "marker" && isS3Version(entry)) markers.push(entry);
+      else this.#add(entry);
+      if (this.#pending.length === commandsPerBatch) await this.#flush();
+    }
+    await this.#flush();
+    for (const marker of markers.toReversed()) {
+      if (!this.#kept.has(marker.name)) this.#add(marker);
+      if (this.#pending.length === commandsPerBatch) await this.#flush();
+    }
+    await this.#flush();
+    return entry === undefined ? undefined : last;
+  }
+
+  #add(entry: HistoryEntry): void {
+    this.found += 1;
+    if (entry.type === "version" && this.locked.addIfLocked(entry.record)) this.#kept.add(entry.name);
+    // Level 3 stores nothing but versions.
+    else if (entry.type === "version" || hasFolderAndVersionRows(readLevel(this.#options.replication.catalog)))
+      this.#pending.push(entry);
+  }
+
+  async #flush(): Promise<void> {
+    const { grant, isAborted } = this.#request;
+    const entries = this.#pending;
+    this.#pending = [];
+    if (entries.length === 0) return;
+    const proposals = entries.map((entry) => ({ ...this.#commandFor(entry), requester: { isAborted } }));
+    const outcomes = await proposeAllAs(grant, this.#proposer, proposals);
+    for (const [at, entry] of entries.entries()) {
+      const outcome = outcomes[at];
+      // Another request may have removed it.
+      if (outcome?.type === "refused" && outcome.code !== "file-not-found") throw refusalError(outcome);
+      if (outcome?.type === "refused" || entry.type !== "version") continue;
+      this.removed.versions += 1;
+      this.removed.bytes += entry.record.blob.sizeBytes;
+    }
+  }
+
+  #commandFor(entry: HistoryEntry): FileCommand {
+    const fields = { clientId: this.#request.grant.clientId, at: this.#options.clock.wallMs() };
+    if (entry.type !== "version") return { type: "remove-entry", ...fields, name: entry.name, entry: refOf(entry) };
+    // By its hidden name, so that it stays if it has become current meanwhile.
+    return {
+      type: "remove",
+      ...fields,
+      name: entry.record.name,
+      preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
+    };
+  }
+}

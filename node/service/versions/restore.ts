@@ -1,0 +1,109 @@
+/**
+ * The two ways in which a version becomes the current file of a name again. Most versions move, which copies no byte. A copy is
+ * made of what must stay where it is: a version of S3, a locked file, and a file outside the folder that is reverted.
+ */
+import { DepositoError } from "../../base/errors.ts";
+import { parseReplicaCount } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import { copyTransient } from "../../base/transient-buffers.ts";
+import { staysPublic } from "../../catalog/folders/public-access.ts";
+import { rulesOf } from "../../catalog/folders/read-folders.ts";
+import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
+import { isLocked } from "../../catalog/model/locks.ts";
+import { type FileName, originalName } from "../../catalog/model/names.ts";
+import type { CommandOf, FileRecord, Preconditions } from "../../catalog/model/types.ts";
+import { storingMembers } from "../../catalog/placement/members.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { isS3Version } from "../../catalog/versions/history-entries.ts";
+import { chooseNodes } from "../placement/choose-nodes.ts";
+import { type RetrieveOptions, retrievalOf } from "../read/retrieve.ts";
+import type { DepositRequest, DepositResult, RequestContext } from "../types.ts";
+import { legacyRestoreCommand } from "./legacy-versions.ts";
+import type { VersionOptions } from "./options.ts";
+
+export type RestoreOptions = VersionOptions &
+  RetrieveOptions & { readonly deposit: (request: DepositRequest) => Promise<DepositResult> };
+
+/**
+ * The command that moves the version to `name`; undefined: it has to be copied. `within`: it may be taken from other names that
+ * begin with this.
+ */
+export function restoreCommand(
+  options: RestoreOptions,
+  source: FileRecord,
+  { name, within, seen }: Pick<CommandOf<"restore">, "name" | "within" | "seen">,
+): CommandOf<"restore" | "edit"> | undefined {
+  const at = options.clock.wallMs();
+  if (!hasFolderAndVersionRows(readLevel(options.replication.catalog))) return legacyRestoreCommand(source, name, at);
+  const from = originalName(source.name) ?? source.name;
+  const isInside = from === name || (within !== undefined && from.startsWith(within));
+  if (!isInside || isS3Version(source) || isLocked(source, at)) return undefined;
+  // S3 lists it as `null`, and the same revert may delete its name first.
+  if (source.ended === undefined && rulesOf(options.replication.catalog, source).s3Versions !== undefined)
+    return undefined;
+  const { clientId, blob, holders } = source;
+  const { blobId, sizeBytes } = blob;
+  // Only another folder can have another count.
+  const ranking =
+    from === name
+      ? []
+      : chooseNodes(
+          options,
+          blobId,
+          sizeBytes,
+          () => 0,
+          holders.map(({ node }) => node),
+        ).ranking;
+  const defaultReplicas = parseReplicaCount(options.defaultReplicas);
+  invariant(defaultReplicas !== undefined, () => `default replica count ${options.defaultReplicas}`);
+  return { type: "restore", clientId, name, blobId, ranking, defaultReplicas, within, seen, at };
+}
+
+/** Deposits the bytes and the metadata of a version under `name`. @throws {DepositoError} as a deposit does */
+export async function restoreByCopy(
+  options: RestoreOptions,
+  source: FileRecord,
+  request: RequestContext & { readonly name: FileName; readonly preconditions: Preconditions },
+): Promise<FileRecord> {
+  const { replication } = options;
+  const { blob, contentType, attributes } = source;
+  const isPublic = staysPublic(replication.catalog, source, request.name);
+  const maxReplicas = storingMembers(replication.members()).length;
+  const replicas = source.hasDefaultCount === true ? undefined : Math.min(source.replicas, maxReplicas);
+  const { record } = await options.deposit({
+    ...request,
+    metadata: {
+      replicas,
+      contentType,
+      attributes: { ...attributes, retention: undefined, isHeld: undefined, isPublic },
+    },
+    isNewVersion: true,
+    isRevert: true,
+    copySource: source,
+    body: streamRecord(options, source, request),
+    declaredBytes: blob.sizeBytes,
+    declaredSha256: blob.sha256,
+    expectsContinue: false,
+    requestBody: () => undefined,
+  });
+  return record;
+}
+
+/** Read only where no holder can copy its own replica. */
+export async function* streamRecord(
+  options: RetrieveOptions,
+  source: FileRecord,
+  { onAbort }: RequestContext,
+): AsyncGenerator<Uint8Array> {
+  const aborter = new AbortController();
+  const stopWatching = onAbort?.(() => aborter.abort(new DepositoError("upload-aborted", "the client went away")));
+  try {
+    for await (const piece of retrievalOf(options, source).read(
+      { start: 0, end: source.blob.sizeBytes },
+      aborter.signal,
+    ))
+      yield copyTransient(piece);
+  } finally {
+    stopWatching?.();
+  }
+}

@@ -1,0 +1,58 @@
+import { invariant } from "../../base/invariant.ts";
+import { refuseLossyRevert, writeTargetOf } from "../../catalog/apply/make-current.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import type { FileRecord, Outcome, Preconditions } from "../../catalog/model/types.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { actorOf, type Grant } from "../request/grant.ts";
+import { redactQuotaError, requireWrite } from "../request/permissions.ts";
+import { proposeChange, runChange } from "../request/run-change.ts";
+import type { RequestContext } from "../types.ts";
+import { readVersion, type VersionRef } from "./list-versions.ts";
+import { type RestoreOptions, restoreByCopy, restoreCommand } from "./restore.ts";
+
+export interface RevertRequest extends RequestContext, VersionRef {}
+
+const preconditions: Preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+
+/**
+ * Gives a name a content again that it had before. What it has now becomes a noncurrent version.
+ * @throws {DepositoError} `file-not-found`: that version is not kept any more; `precondition-failed`: the current one would not
+ *   be kept; `forbidden`, `not-enough-space`, `no-quorum`
+ */
+export async function revert(options: RestoreOptions, { confirm, ...request }: RevertRequest): Promise<FileRecord> {
+  const { replication } = options;
+  const { grant, name, isAborted, onAbort, idempotency } = request;
+  requireWrite(grant, name);
+  await confirm?.();
+  const changeContext = { grant, isAborted, onAbort, idempotency, preconditions };
+  return await runChange<FileRecord>(replication, changeContext, {
+    replay: (stored) => (stored.type === "done" ? undefined : { ...stored.record, name }),
+    async attempt(consistency) {
+      const source = readVersion(replication.catalog, grant, request);
+      if (source.name === name) return source;
+      const loss = checkRevertLoss(options, grant, name);
+      if (loss?.type === "refused") throw refusalError(loss);
+      const command = restoreCommand(options, source, { name });
+      if (command === undefined) return await restoreByCopy(options, source, { ...changeContext, name });
+      const outcome = await proposeChange(replication, command, changeContext, consistency);
+      if (outcome.type === "refused") throw redactQuotaError(grant, refusalError(outcome));
+      invariant(outcome.type === "edited", () => `restoring ${name}: ${outcome.type}`);
+      return outcome.record;
+    },
+  });
+}
+
+/** What the log would refuse a revert of this name with, because its current bytes would not be kept. */
+export function checkRevertLoss(
+  { replication, clock }: RestoreOptions,
+  grant: Grant,
+  name: FileName,
+): Outcome | undefined {
+  // Level 3 cannot keep a version `null` under an id of its own.
+  const isRevert = hasFolderAndVersionRows(readLevel(replication.catalog)) || undefined;
+  const context = { index: replication.applied, actor: actorOf(grant) };
+  const command = { clientId: grant.clientId, at: clock.wallMs(), isRevert } as const;
+  return refuseLossyRevert(writeTargetOf(replication.catalog, context, command, name));
+}

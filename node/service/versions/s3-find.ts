@@ -1,0 +1,111 @@
+/** Finds the entries that S3 lists of one name. */
+import type { BlobId, ClientId } from "../../base/ids.ts";
+import { isMigrated } from "../../catalog/apply/migrate.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
+import { readFile, readFileByBlob, readNoncurrentNull } from "../../catalog/tables/read-rows.ts";
+import {
+  type EntryRef,
+  type HistoryEntry,
+  isS3Version,
+  type MoveEvent,
+  readEvent,
+  readMarkerPositions,
+} from "../../catalog/versions/history-entries.ts";
+import { entryOf } from "../../catalog/versions/read-history.ts";
+import { HistoryReader, type HistorySource, isCurrent } from "./history-reader.ts";
+import type { VersionId } from "./s3-version-id.ts";
+
+export type S3Entry = Exclude<HistoryEntry, MoveEvent>;
+
+/** A name of a client, which need not have a file. */
+export interface NamedFile {
+  readonly clientId: ClientId;
+  readonly name: FileName;
+}
+
+const sizeHint = 4;
+
+export function isListedByS3(entry: HistoryEntry): entry is S3Entry {
+  if (entry.type === "moved") return false;
+  return isCurrent(entry) || isS3Version(entry.type === "version" ? entry.record : entry);
+}
+
+/** Whether the entry is from before versioning was enabled. So are all older ones of its name. */
+export function predatesVersioning(entry: HistoryEntry): boolean {
+  if (entry.type === "moved" || isCurrent(entry)) return false;
+  return (entry.type === "version" ? entry.record : entry).s3Version === undefined;
+}
+
+/** The entries of a name, the latest first; with `after`, the noncurrent ones that are older than that. */
+export async function* s3EntriesOf(
+  source: HistorySource,
+  { clientId, name }: NamedFile,
+  after?: EntryRef,
+): AsyncGenerator<S3Entry, undefined> {
+  const reader = new HistoryReader(source, {
+    clientId,
+    of: { name },
+    after: after && { name, entry: after },
+    sizeHint,
+  });
+  for (let entry = await reader.next(); entry !== undefined && !predatesVersioning(entry); entry = await reader.next())
+    if (isListedByS3(entry) && !(after !== undefined && isCurrent(entry))) yield entry;
+  return undefined;
+}
+
+export async function firstS3Entry(
+  source: HistorySource,
+  file: NamedFile,
+  after?: EntryRef,
+): Promise<S3Entry | undefined> {
+  return (await s3EntriesOf(source, file, after).next()).value;
+}
+
+/** Undefined: the name has no entry with that id. */
+export async function findS3Entry(source: HistorySource, file: NamedFile, id: VersionId): Promise<S3Entry | undefined> {
+  const { catalog } = source;
+  switch (id.type) {
+    case "null": {
+      const entry = nullEntry(catalog, file);
+      return id.seen === undefined || id.seen === (entry && uniqueIdOf(entry)) ? entry : undefined;
+    }
+    case "version": {
+      const record = readFileByBlob(catalog, id.blobId);
+      const entry = record?.clientId === file.clientId && record.s3Version === "own" ? entryOf(record) : undefined;
+      return entry?.name === file.name ? entry : undefined;
+    }
+    case "marker": {
+      const marker = readEvent(catalog, file.clientId, file.name, id) ?? (await impliedMarkerAt(source, file, id));
+      return marker?.type === "marker" && marker.id === id.id && marker.s3Version === "own" ? marker : undefined;
+    }
+  }
+}
+
+/** Tells an entry from any other that was or will be `null`. */
+export function uniqueIdOf(entry: S3Entry): BlobId {
+  return entry.type === "version" ? entry.record.blob.blobId : entry.id;
+}
+
+function nullEntry(view: CatalogView, { clientId, name }: NamedFile): S3Entry | undefined {
+  const current = readFile(view, clientId, name);
+  const record =
+    current !== undefined && current.s3Version !== "own" ? current : readNoncurrentNull(view, clientId, name);
+  if (record !== undefined) return entryOf(record);
+  const position = readMarkerPositions(view, clientId, name).null;
+  const marker = position === undefined ? undefined : readEvent(view, clientId, name, { type: "marker", position });
+  return marker?.type === "marker" ? marker : undefined;
+}
+
+/** Until its version is migrated, a marker of level 3 has no row; only the reader shows it. */
+async function impliedMarkerAt(
+  source: HistorySource,
+  file: NamedFile,
+  { id, position }: Extract<VersionId, { type: "marker" }>,
+): Promise<S3Entry | undefined> {
+  const record = readFileByBlob(source.catalog, id);
+  if (record === undefined || isMigrated(record)) return undefined;
+  for await (const entry of s3EntriesOf(source, file))
+    if (entry.position <= position && !isCurrent(entry)) return entry.position === position ? entry : undefined;
+  return undefined;
+}

@@ -1,0 +1,98 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { ClientId } from "../../base/ids.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
+import { rulesOf } from "../../catalog/folders/read-folders.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
+import { type EntryRef, type HistoryEntry, readMarkerPositions } from "../../catalog/versions/history-entries.ts";
+import { groupOf } from "../read/list.ts";
+import type { ListRequest } from "../types.ts";
+import { compareEntries, HistoryReader, type HistorySource, isCurrent, refOf } from "./history-reader.ts";
+import { isListedByS3, predatesVersioning, type S3Entry } from "./s3-find.ts";
+
+/** What a list goes on behind: a group, all entries of a name, or one of them. */
+export interface S3VersionsCursor {
+  readonly name: string;
+  readonly entry?: EntryRef | undefined;
+  /** The position of the name's current version at that time, 0 for none; undefined where a client has named the entry. */
+  readonly current?: number | undefined;
+}
+
+export interface S3VersionsRequest extends Pick<ListRequest, "grant" | "prefix" | "delimiter" | "limit" | "isAborted"> {
+  readonly after: S3VersionsCursor | undefined;
+}
+
+/** A line of the list: a version, a delete marker, or a group as in `ListPage`. */
+export type S3ListItem =
+  | { readonly type: "entry"; readonly entry: S3Entry; readonly isLatest: boolean }
+  | { readonly type: "group"; readonly prefix: string };
+
+export interface S3VersionsPage {
+  readonly items: readonly S3ListItem[];
+  readonly next: S3VersionsCursor | undefined;
+}
+
+/** Some hundredths of a second of work: what S3 does not list is passed over. */
+const maxEntries = 20_000;
+
+/**
+ * What S3 lists of all names that begin with `prefix`, in their order, the latest of each first. A page may be short or empty
+ * and still have a next. @throws {DepositoError} `upload-aborted` once the client has left
+ */
+export async function listS3Versions(source: HistorySource, request: S3VersionsRequest): Promise<S3VersionsPage> {
+  const { grant, after, limit } = request;
+  const { clientId } = grant;
+  const items: S3ListItem[] = [];
+  const prefix = grant.narrowPrefix(request.prefix);
+  if (prefix === undefined || limit === 0) return { items, next: undefined };
+  const tables = mayHaveVersions(source.catalog, clientId, prefix) ? undefined : "current";
+  const reader = new HistoryReader(source, { clientId, of: { prefix }, after, sizeHint: limit + 1, tables });
+  // With an entry, the page before ended among those that S3 does not list, and has not listed their group.
+  const listedGroup = after === undefined || after.entry !== undefined ? undefined : groupOf(after.name, request);
+  if (listedGroup !== undefined) reader.skipPrefix(listedGroup);
+  let last = after;
+  let listedName = after?.entry === undefined ? undefined : after.name;
+  for (let remaining = maxEntries; remaining > 0; remaining -= 1) {
+    if (remaining % 1000 === 0 && request.isAborted?.() === true)
+      throw new DepositoError("upload-aborted", "the client went away");
+    const entry = await reader.next();
+    if (entry === undefined) return { items, next: undefined };
+    const { name } = entry;
+    if (isCurrent(entry) && name === after?.name && !isStillToList(entry, after)) continue;
+    const current = isCurrent(entry) ? entry.position : name === last?.name ? last.current : 0;
+    const cursor = { name, entry: refOf(entry), current };
+    if (!isListedByS3(entry)) {
+      if (predatesVersioning(entry)) reader.skipName(name);
+      last = cursor;
+      continue;
+    }
+    // One more than asked for tells that there is a next page.
+    if (items.length === limit) return { items, next: last };
+    const group = groupOf(name, request);
+    if (group !== undefined) reader.skipPrefix(group);
+    const isLatest =
+      isCurrent(entry) || name !== listedName || (name === after?.name && isLatestMarker(source.catalog, entry));
+    items.push(group === undefined ? { type: "entry", entry, isLatest } : { type: "group", prefix: group });
+    last = group === undefined ? cursor : { name: group };
+    listedName = name;
+  }
+  return { items, next: last };
+}
+
+/** An older version becomes current when those of the page before are deleted. Level 3 gave it a new position then. */
+function isStillToList(current: HistoryEntry, { entry, current: before }: S3VersionsCursor): boolean {
+  if (entry === undefined || current.type !== "version") return false;
+  const wasRestored = current.record.earlier !== undefined && before !== undefined && current.position > before;
+  return wasRestored || compareEntries(current, entry) > 0;
+}
+
+function isLatestMarker(view: CatalogView, entry: S3Entry): boolean {
+  if (entry.type !== "marker" || readFile(view, entry.clientId, entry.name) !== undefined) return false;
+  return readMarkerPositions(view, entry.clientId, entry.name).latest === entry.position;
+}
+
+/** Where versioning was never enabled, S3 lists only the current files. */
+function mayHaveVersions(view: CatalogView, clientId: ClientId, prefix: string): boolean {
+  return bucketOf(prefix) === "" || rulesOf(view, { clientId, name: prefix as FileName }).s3Versions !== undefined;
+}

@@ -1,0 +1,155 @@
+/** S3's deletion of versions and delete markers by their ids. */
+import { DepositoError } from "../../base/errors.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import type { FileCommand, Outcome } from "../../catalog/model/types.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { BatchProposer } from "../request/batch-proposer.ts";
+import { redactQuotaError, requireWrite } from "../request/permissions.ts";
+import { proposeAllAs, proposeAs } from "../request/propose.ts";
+import type { RequestContext } from "../types.ts";
+import { compareEntries, refOf } from "./history-reader.ts";
+import { legacyRemovalCommand, migrateName } from "./legacy-versions.ts";
+import { historySourceOf, type VersionOptions } from "./options.ts";
+import { findS3Entry, firstS3Entry, type S3Entry } from "./s3-find.ts";
+import type { VersionId } from "./s3-version-id.ts";
+
+export interface VersionRemoval extends Pick<RequestContext, "idempotency"> {
+  readonly name: FileName;
+  readonly id: VersionId;
+}
+
+export interface RemoveVersionsRequest extends Pick<RequestContext, "grant" | "isAborted"> {
+  readonly removals: readonly VersionRemoval[];
+  /** Who asks may delete a version in spite of a retention of the mode `governance`. */
+  readonly mayShorten?: true | undefined;
+}
+
+interface Step {
+  readonly removal: VersionRemoval;
+  readonly entry: S3Entry;
+}
+
+/** Other requests change the history meanwhile, each time. */
+const maxAttempts = 32;
+const commandsPerBatch = 256;
+
+/**
+ * Removes entries for good. Where the latest goes, the one before it takes its place. What does not exist is removed already.
+ * Returns what was refused. @throws {DepositoError} `no-quorum`, `upload-aborted`
+ */
+export async function removeS3Versions(
+  options: VersionOptions,
+  request: RemoveVersionsRequest,
+): Promise<ReadonlyMap<VersionRemoval, DepositoError>> {
+  const refusals = new Map<VersionRemoval, DepositoError>();
+  let remaining = request.removals.filter((removal) => needsRemoval(options, request, removal, refusals));
+  for (let attempt = 1; remaining.length > 0; attempt++) {
+    if (attempt > maxAttempts)
+      throw new DepositoError("no-quorum", "other requests change this file all the time: ask again");
+    const steps = await planSteps(options, request, remaining);
+    const outcomes = await executeSteps(options, request, steps);
+    remaining = [];
+    for (const [at, { removal }] of steps.entries()) {
+      const outcome = outcomes[at];
+      if (outcome?.type !== "refused") continue;
+      const isStale = ["precondition-failed", "file-not-found", "no-quorum"].includes(outcome.code);
+      if (isStale) remaining.push(removal);
+      else refusals.set(removal, redactQuotaError(request.grant, refusalError(outcome)) as DepositoError);
+    }
+  }
+  return refusals;
+}
+
+function needsRemoval(
+  { replication }: VersionOptions,
+  { grant }: RemoveVersionsRequest,
+  removal: VersionRemoval,
+  refusals: Map<VersionRemoval, DepositoError>,
+): boolean {
+  try {
+    requireWrite(grant, removal.name);
+  } catch (error) {
+    if (!(error instanceof DepositoError)) throw error;
+    refusals.set(removal, error);
+    return false;
+  }
+  // When the request is repeated, another entry may be `null`.
+  const stored = removal.idempotency?.storedResponse(replication.catalog);
+  return stored === undefined || stored.type === "refused";
+}
+
+/** The newest first: the entry that takes the place of each is still there then. */
+async function planSteps(
+  options: VersionOptions,
+  { grant: { clientId } }: RemoveVersionsRequest,
+  removals: readonly VersionRemoval[],
+): Promise<readonly Step[]> {
+  for (const name of new Set(removals.map(({ name }) => name))) await migrateName(options, { clientId, name });
+  const steps: Step[] = [];
+  for (const removal of removals) {
+    const entry = await findS3Entry(historySourceOf(options), { clientId, name: removal.name }, removal.id);
+    if (entry !== undefined) steps.push({ removal, entry });
+  }
+  return steps.toSorted((one, other) => compareEntries(one.entry, other.entry));
+}
+
+/** An outcome for each step; undefined where nothing was to be done. */
+async function executeSteps(
+  options: VersionOptions,
+  request: RemoveVersionsRequest,
+  steps: readonly Step[],
+): Promise<readonly (Outcome | undefined)[]> {
+  const { replication } = options;
+  const { grant, isAborted } = request;
+  const outcomes: (Outcome | undefined)[] = [];
+  let batch: FileCommand[] = [];
+  const flush = async () => {
+    const proposals = batch.map((command) => ({ ...command, requester: { isAborted } }));
+    batch = [];
+    if (proposals.length > 0)
+      outcomes.push(...(await proposeAllAs(grant, new BatchProposer(replication, undefined), proposals)));
+  };
+  for (const step of steps) {
+    const isStored = hasFolderAndVersionRows(readLevel(replication.catalog));
+    const command = isStored
+      ? await commandFor(options, request, step.entry)
+      : await legacyRemovalCommand(options, request, step.removal);
+    const id = step.removal.idempotency?.next();
+    if (isStored && id === undefined && command !== undefined) {
+      if (batch.push(command) === commandsPerBatch) await flush();
+      continue;
+    }
+    await flush();
+    const storeFlag = id === undefined ? {} : { storesResponse: true as const };
+    outcomes.push(
+      command && (await proposeAs(grant, replication, { ...command, ...storeFlag, requester: { isAborted, id } })),
+    );
+  }
+  await flush();
+  return outcomes;
+}
+
+async function commandFor(
+  options: VersionOptions,
+  { grant: { clientId }, mayShorten: bypassesGovernance }: RemoveVersionsRequest,
+  entry: S3Entry,
+): Promise<FileCommand> {
+  const { name } = entry;
+  const source = historySourceOf(options);
+  const next = await firstS3Entry(source, { clientId, name }, entry);
+  const latest = entry.type === "marker" ? await firstS3Entry(source, { clientId, name }) : undefined;
+  const wasLatest = latest !== undefined && compareEntries(latest, entry) === 0 ? true : undefined;
+  const at = options.clock.wallMs();
+  return {
+    type: "remove-entry",
+    clientId,
+    name,
+    entry: refOf(entry),
+    next: next && refOf(next),
+    wasLatest,
+    bypassesGovernance,
+    at,
+  };
+}

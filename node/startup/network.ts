@@ -1,0 +1,64 @@
+import type { Server } from "node:http";
+import { createApi } from "../api/http/api.ts";
+import { createStartupServer, type StartupServerOptions } from "../api/http/startup-server.ts";
+import type { ApiOptions } from "../api/options.ts";
+import type { S3Options } from "../api/s3/exchange.ts";
+import { createS3Server } from "../api/s3/server.ts";
+import type { Logger } from "../base/telemetry/logger.ts";
+import type { Address } from "../catalog/model/types.ts";
+import { createPeerClient, type PeerClientOptions } from "../peers/peer-client.ts";
+import { createPeerPort, type PeerPortOptions } from "../peers/peer-port.ts";
+import type { PeerStreamsOptions } from "../peers/streams/outgoing-stream.ts";
+import { type AcceptingPeerStreams, SocketPeerStreams } from "../peers/streams/peer-streams.ts";
+import type { PeerClient } from "../peers/types.ts";
+import { createConsoleLoader } from "./console-page.ts";
+import { closeServer, listen } from "./listen.ts";
+
+/** Accepts nothing new; resolves when everything under way has ended, or was cut off after `timeoutMs`. */
+export type CloseServer = (timeoutMs: number) => Promise<void>;
+
+/** The injected network of a node. */
+export interface Network {
+  /**
+   * Answers clients and operators with the reasons why the node does not serve yet. @throws {DepositoError} like
+   * `openHttpApi`.
+   */
+  openStartupServer(address: Address, options: StartupServerOptions): Promise<CloseServer>;
+  /** Answers peers from now on. @throws {DepositoError} `port-in-use`, `config-invalid` */
+  openPeerPort(address: Address, options: PeerPortOptions): Promise<CloseServer>;
+  /** Answers clients and operators from now on. @throws {DepositoError} `port-in-use`, `config-invalid` */
+  openHttpApi(address: Address, options: ApiOptions): Promise<CloseServer>;
+  /** Answers programs that speak S3 from now on. @throws {DepositoError} `port-in-use`, `config-invalid` */
+  openS3Api(address: Address, options: S3Options): Promise<CloseServer>;
+  peerClient(options: PeerClientOptions): PeerClient;
+  peerStreams(options: PeerStreamsOptions): AcceptingPeerStreams;
+}
+
+const pages = { consolePage: createConsoleLoader() };
+
+/** HTTP for clients, and the wire of `peers/` between nodes. */
+export const systemNetwork: Network = {
+  openStartupServer: (address, options) =>
+    open(createStartupServer({ ...options, ...pages }), address, "the API port", options.logger),
+  openPeerPort: async (address, options) => {
+    const { server, close } = createPeerPort(options);
+    await listen(server, address, "the peer port", options.logger);
+    return close;
+  },
+  openHttpApi: async (address, options) => {
+    const { server, closeStreams } = createApi({ ...options, ...pages });
+    const close = await open(server, address, "the API port", options.logger);
+    return (timeoutMs) => {
+      closeStreams();
+      return close(timeoutMs);
+    };
+  },
+  openS3Api: (address, options) => open(createS3Server(options), address, "the S3 port", options.logger),
+  peerClient: (options) => createPeerClient(options),
+  peerStreams: (options) => new SocketPeerStreams(options),
+};
+
+async function open(server: Server, address: Address, portName: string, logger: Logger): Promise<CloseServer> {
+  await listen(server, address, portName, logger);
+  return (timeoutMs) => closeServer(server, timeoutMs);
+}

@@ -1,0 +1,80 @@
+import { invariant } from "../base/invariant.ts";
+import { catalogReachesLog } from "../consensus/log/start-state.ts";
+import { blankHello } from "../consensus/membership/founding.ts";
+import type { MemberDirectory } from "../consensus/membership/member-directory.ts";
+import { RemovalWatch } from "../consensus/membership/removal-watch.ts";
+import { installIfNewer } from "../consensus/snapshot/catalog-fetch.ts";
+import { InitialCatalogPull, lastCommittedCommand } from "../consensus/snapshot/initial-catalog-pull.ts";
+import type { PeerClient } from "../peers/types.ts";
+import type { DataDirectory, LogStore } from "../storage/types.ts";
+import { describeSelf, identityOf } from "./bootstrap.ts";
+import { migrateCatalog } from "./migrate.ts";
+import type { NodeContext, StoresWithCatalog } from "./node-context.ts";
+
+/**
+ * Opens the log and the catalog. Where that is missing, damaged or too old for the log, one is fetched from a peer; then the result is
+ * undefined, and the node must run anew.
+ */
+export async function openStores(
+  context: NodeContext,
+  directory: DataDirectory,
+  members: MemberDirectory,
+  peers: PeerClient,
+): Promise<StoresWithCatalog | undefined> {
+  const stores = await directory.open();
+  context.resources.defer(() => swapInFetchedCatalog(context));
+  const { catalog, log } = stores;
+  if (catalog !== undefined && catalogReachesLog(catalog, log))
+    return { ...stores, catalog: await migrateCatalog(context, stores, catalog) };
+  const { logger, environment, late, stop } = context;
+  logger.warn("no usable catalog: installing it from a peer before taking part");
+  const self = describeSelf(context, directory);
+  const hadCatalog = log.recovered.base.index > 0;
+  // It may have been removed before it had a catalog: then it can be added again like any blank node.
+  if (!hadCatalog) late.hello ??= () => blankHello(self, undefined, environment.level);
+  using removal = hadCatalog ? watchForRemoval(context, directory, { log, members, peers }) : undefined;
+  late.firstCatalog = new InitialCatalogPull({
+    self,
+    peers,
+    sources: () => members.peers().map(({ id }) => id),
+    createInstaller: () => stores.installCatalog(),
+    minIndex: () => log.recovered.base.index,
+    lastCommand: await lastCommittedCommand(log, environment.tuning.commandWindowEntries),
+    clock: environment.clock,
+    logger,
+    signal: removal === undefined ? stop : AbortSignal.any([stop, removal.signal]),
+  });
+  late.successor = await late.firstCatalog.pull();
+  return undefined;
+}
+
+/** Puts the fetched catalog in the place of the present one, now that nothing uses that any more. */
+async function swapInFetchedCatalog({ environment, carryOver, late }: NodeContext): Promise<void> {
+  const { successor, replicated, isDirectoryForeign } = late;
+  if (successor === undefined) return;
+  if (isDirectoryForeign) return await successor.cancel();
+  if (!(await installIfNewer(successor, replicated?.applied))) return;
+  carryOver.hasReplacedCatalog = replicated !== undefined;
+  if (replicated === undefined) environment.witness?.firstCatalogInstalled();
+  else environment.witness?.installed();
+}
+
+function watchForRemoval(
+  { config, logger, environment }: NodeContext,
+  directory: DataDirectory,
+  { log, members, peers }: { readonly log: LogStore; readonly members: MemberDirectory; readonly peers: PeerClient },
+): RemovalWatch {
+  const { nodeId: id, incarnation, clusterId } = identityOf(directory);
+  invariant(clusterId !== undefined, () => `${directory.path} belongs to no group`);
+  return new RemovalWatch({
+    self: { id, incarnation },
+    clusterId,
+    clusterName: config.cluster,
+    // Every catalog this node had was as new as the log's base, and listed it.
+    lastMemberIndex: log.recovered.base.index,
+    addresses: () => members.addresses(),
+    hello: (address) => peers.hello(address),
+    clock: environment.clock,
+    logger,
+  });
+}

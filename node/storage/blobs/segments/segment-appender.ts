@@ -1,0 +1,286 @@
+import { DepositoError, hasCode } from "../../../base/errors.ts";
+import type { Coalescer } from "../../../base/flow/coalescer.ts";
+import type { BlobId } from "../../../base/ids.ts";
+import { invariant } from "../../../base/invariant.ts";
+import type { FailStop } from "../../disk/fail-stop.ts";
+import { guardStaging } from "../../disk/guard-staging.ts";
+import type { StorageDisk } from "../../disk/storage-disk.ts";
+import type { BlobMetrics } from "../blob-metrics.ts";
+import { AppendBatch, BatchBuffer, type OpenSegment } from "./append-batch.ts";
+import type { SegmentFiles } from "./segment-files.ts";
+import { SegmentFooter } from "./segment-footer.ts";
+import { firstRecordAt } from "./segment-format.ts";
+import type { IndexEntry, SegmentIndex } from "./segment-index.ts";
+import type { SegmentTuning } from "./segment-tuning.ts";
+import type { SegmentUsage } from "./segment-usage.ts";
+
+export interface SegmentAppenderOptions {
+  readonly files: SegmentFiles;
+  readonly index: SegmentIndex;
+  readonly usage: SegmentUsage;
+  readonly disk: StorageDisk;
+  readonly failStop: FailStop;
+  readonly metrics: BlobMetrics;
+  readonly tuning: SegmentTuning;
+  /** What a round waits for, so that others share it; undefined: nothing. */
+  readonly coalescer: Coalescer | undefined;
+  /** 16 bytes that cannot be guessed. */
+  readonly newSalt: () => Uint8Array;
+  /** The number of the next segment. */
+  readonly nextSegment: number;
+  /** Told of segments that were sealed, and of those of which something is not needed any more. */
+  readonly onFreed: (segments: Iterable<number>) => void;
+}
+
+/** To write so many bytes twice, as zeros first, costs more than to sync that their file has grown. */
+const skipPreallocationBytes = 512 << 10;
+
+/** What one call lays into a round. */
+export interface AppendRequest {
+  /** Blobs that it brings, and their bytes: it needs room. */
+  readonly blobs: number;
+  readonly bytes: number;
+  readonly apply: (batch: AppendBatch) => void;
+}
+
+interface QueuedRequest extends AppendRequest {
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+}
+
+/**
+ * The only place that writes into segments.
+ *
+ *   store ───┐
+ *   rewrite ─┼─► waiting ──► one round: one write behind the last record ──► one sync ──► index ──► all resolve
+ *   remove ──┤                                                                            └ synced, too, where blobs go
+ *   collect ─┘
+ *
+ * What arrives during a round shares the next. What the index shows is durable, and where blobs lie it can be told again by the segments:
+ * replaying them gives the same rows, since records stand in the order in which rounds were laid.
+ */
+export class SegmentAppender {
+  readonly #options: SegmentAppenderOptions;
+  readonly #buffer = new BatchBuffer();
+  readonly #zeros = Buffer.alloc(64 << 10);
+  #segment: OpenSegment | undefined;
+  #isSealDue = false;
+  #nextSegment: number;
+  #waiting: QueuedRequest[] = [];
+  #running: Promise<void> | undefined;
+
+  constructor(options: SegmentAppenderOptions) {
+    this.#options = options;
+    this.#nextSegment = options.nextSegment;
+  }
+
+  /** The number of the segment that is written to, or will be next; lower ones are sealed. */
+  get current(): number {
+    return this.#segment?.number ?? this.#nextSegment;
+  }
+
+  /**
+   * Has the turn's share of a round; resolves once that is durable and visible.
+   * @throws {DepositoError} `not-enough-space`: nothing of it is kept then; `storage-failed`.
+   */
+  submit(request: AppendRequest): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ ...request, resolve, reject });
+      this.#running ??= this.#runBatches();
+    });
+  }
+
+  /** What has been written of the current segment. */
+  get currentBytes(): number {
+    return this.#segment?.end ?? 0;
+  }
+
+  /** Ends the current segment before it is full: too little of it is needed any more. */
+  seal(): Promise<void> {
+    const apply = () => {
+      this.#isSealDue = true;
+    };
+    return this.submit({ blobs: 0, bytes: 0, apply });
+  }
+
+  /** Resolves when every turn is done. Nothing may be taken afterwards. */
+  async close(): Promise<void> {
+    while (this.#running !== undefined) await this.#running;
+    // What failed is kept by `failStop`.
+    if (this.#segment !== undefined) await this.#seal(this.#segment).catch(() => undefined);
+    if (this.#segment !== undefined) this.#close(this.#segment);
+    this.#segment = undefined;
+  }
+
+  async #runBatches(): Promise<void> {
+    const { coalescer } = this.#options;
+    while (this.#waiting.length > 0) {
+      await (coalescer && new Promise<void>((resolve) => coalescer.schedule(resolve)));
+      const requests = this.#nextBatch();
+      coalescer?.recordBatchSize(requests.reduce((sum, { blobs }) => sum + blobs, 0));
+      try {
+        await this.#commitBatch(requests);
+        for (const request of requests) request.resolve();
+      } catch (error) {
+        this.#handleFailure(requests, error);
+      }
+    }
+    this.#running = undefined;
+  }
+
+  #nextBatch(): readonly QueuedRequest[] {
+    const { tuning } = this.#options;
+    let count = 0;
+    let blobs = 0;
+    let bytes = 0;
+    for (const request of this.#waiting) {
+      blobs += request.blobs;
+      bytes += request.bytes;
+      const isOverLimit = blobs > tuning.batchBlobs || bytes > tuning.batchBytes;
+      if (count > 0 && isOverLimit) break;
+      count += 1;
+    }
+    return this.#waiting.splice(0, count);
+  }
+
+  /** Removals need no room in a segment: they come again without what did not fit. */
+  #handleFailure(requests: readonly QueuedRequest[], error: unknown): void {
+    const removals = requests.filter(({ blobs }) => blobs === 0);
+    const retriesRemovals = hasCode(error, "not-enough-space") && removals.length < requests.length;
+    for (const request of requests) if (!retriesRemovals || request.blobs > 0) request.reject(error);
+    if (retriesRemovals) this.#waiting.unshift(...removals);
+  }
+
+  async #commitBatch(requests: readonly AppendRequest[]): Promise<void> {
+    const { failStop, index, usage, metrics, tuning } = this.#options;
+    failStop.check();
+    await index.waitForCapacity();
+    const blobs = requests.reduce((sum, request) => sum + request.blobs, 0);
+    if (blobs > 0 && (!this.#hasOpenSegment() || this.#current().end >= tuning.segmentBytes))
+      await this.#startSegment();
+    const batch = new AppendBatch(index, this.#buffer, this.current, () => this.#current());
+    for (const request of requests) request.apply(batch);
+    if (!batch.isEmpty) {
+      await this.#append(batch.finish());
+      metrics.commits.inc(blobs);
+    }
+    const rows = new Map<BlobId, IndexEntry | undefined>();
+    const freed = new Set<number>();
+    for (const [blobId, { from, to }] of batch.changes) {
+      rows.set(blobId, to);
+      usage.recordMove(from, to?.blob === undefined ? undefined : to);
+      if (from !== undefined) freed.add(from.segment);
+    }
+    if (rows.size > 0) index.put(rows);
+    if (batch.hasRemovals) await index.sync();
+    if (freed.size > 0) this.#options.onFreed(freed);
+    this.#buffer.shrink(2 * tuning.batchBytes);
+    if (this.#isSealDue) await this.#finishSegment();
+  }
+
+  /** Writes and syncs the records of a round: over zeros nearly always, which is one step and can only fail for good. */
+  async #append(records: Buffer): Promise<void> {
+    const { disk, failStop, metrics } = this.#options;
+    const segment = this.#current();
+    const { syncedFd, end, lengthBytes } = segment;
+    if (end + records.length <= lengthBytes)
+      await failStop.guard("writing a segment", () => disk.writeSynced(syncedFd, [records], end));
+    else await this.#extend(segment, records);
+    metrics.segmentSyncs.inc();
+    segment.footer.addRecords(records, end);
+    segment.end += records.length;
+  }
+
+  /** Writes and syncs records for which there are not enough zeros, with more zeros behind them. */
+  async #extend(segment: OpenSegment, records: Buffer): Promise<void> {
+    const { disk, failStop, tuning } = this.#options;
+    const { fd, end } = segment;
+    const newEnd = end + records.length;
+    const isLast = newEnd + tuning.preallocateBytes > tuning.segmentBytes;
+    const isLarge = records.length >= Math.min(tuning.preallocateBytes, skipPreallocationBytes);
+    for (const preallocateBytes of isLast || isLarge ? [0] : [tuning.preallocateBytes, 0]) {
+      try {
+        const parts = [records, ...this.#zerosOf(preallocateBytes)];
+        await guardStaging(failStop, "writing a segment", () => disk.write(fd, parts, end));
+        segment.lengthBytes = Math.max(segment.lengthBytes, newEnd + preallocateBytes);
+        return await failStop.guard("syncing a segment", () => disk.syncFile(fd));
+      } catch (error) {
+        if (!hasCode(error, "not-enough-space")) throw error;
+        await this.#undo(segment, records.length);
+      }
+    }
+    throw new DepositoError("not-enough-space", "writing a segment: the disk is full");
+  }
+
+  /**
+   * What was written of records that did not fit must not be found by a replay. The room for the zeros is there: it is that
+   * which was written to.
+   */
+  async #undo(segment: OpenSegment, recordsBytes: number): Promise<void> {
+    const { disk, failStop } = this.#options;
+    const { fd, end } = segment;
+    segment.lengthBytes = Math.max(end, disk.sizeOf(fd));
+    const zeros = this.#zerosOf(Math.min(recordsBytes, segment.lengthBytes - end));
+    if (zeros.length === 0) return;
+    await failStop.guard("undoing a write", () => disk.write(fd, zeros, end));
+    await failStop.guard("syncing a segment", () => disk.syncFile(fd));
+  }
+
+  #zerosOf(length: number): Uint8Array[] {
+    const parts: Uint8Array[] = [];
+    for (let rest = length; rest > 0; rest -= this.#zeros.length) parts.push(this.#zeros.subarray(0, rest));
+    return parts;
+  }
+
+  /** Seals the current segment and begins the next. */
+  async #startSegment(): Promise<void> {
+    const { files, index, newSalt } = this.#options;
+    const number = this.#nextSegment;
+    const salt = newSalt();
+    const opened = await files.create(number, salt);
+    if (this.#segment === undefined) await index.checkpoint(number);
+    await this.#finishSegment();
+    // Not before: a segment below `current` of which nothing is needed is removed, and nothing is in this one yet.
+    this.#nextSegment += 1;
+    this.#segment = {
+      number,
+      ...opened,
+      salt,
+      footer: new SegmentFooter(),
+      end: firstRecordAt,
+      lengthBytes: firstRecordAt,
+    };
+  }
+
+  /** Seals the current segment before the checkpoint is behind it: no start looks at it afterwards. */
+  async #finishSegment(): Promise<void> {
+    const previous = this.#segment;
+    this.#isSealDue = false;
+    if (previous === undefined) return;
+    await this.#seal(previous);
+    // It may go before the next one is begun, and no other may ever have its number: the index would take those blobs for removed ones.
+    await this.#options.index.checkpoint(this.#nextSegment);
+    this.#segment = undefined;
+    this.#close(previous);
+    this.#options.onFreed([previous.number]);
+  }
+
+  #seal({ fd, footer, salt, end, lengthBytes }: OpenSegment): Promise<void> {
+    return this.#options.files.writeFooter(fd, footer.finish(salt, end, lengthBytes));
+  }
+
+  #close({ fd, syncedFd }: OpenSegment): void {
+    this.#options.disk.close(fd);
+    this.#options.disk.close(syncedFd);
+  }
+
+  /** False before the first record, and when the file was taken away. */
+  #hasOpenSegment(): boolean {
+    return this.#segment !== undefined && this.#options.files.has(this.#segment.number);
+  }
+
+  #current(): OpenSegment {
+    invariant(this.#segment !== undefined, () => "no segment was begun");
+    return this.#segment;
+  }
+}

@@ -1,0 +1,155 @@
+import { crc32 } from "node:zlib";
+import { type Sha256, staged } from "../../../base/ids.ts";
+import { idBytes, readId, readUInt64, writeId, writeUInt64 } from "../blob-format.ts";
+import type { SegmentFiles } from "./segment-files.ts";
+import { aligned, blobRecordBytes, firstRecordAt } from "./segment-format.ts";
+import { type ReadSegment, replaySegment, type SegmentEvent } from "./segment-replay.ts";
+
+/**
+ * What a segment says of itself when it is sealed, at its very end, so that its records need not be read for it. Like every record it begins at a
+ * multiple of 32 bytes.
+ *
+ *   0  magic "contents"     16  spot, 16 bytes      32 + 72 × count  zeros, so that it ends at a multiple of 32
+ *   8  count, u32           32  records             last 32 bytes    magic "contents", where it begins, u64, its CRC-32, u32,
+ *  12  zeros                                                         zeros, CRC-32 of the 28 bytes before, u32
+ *
+ *   record, 72 bytes: where it begins, u64 · id · sha256 · size, u64 · staged, u64; staged is 0 where an earlier release has noted a removal
+ *
+ * One that a killed node has left gets it at the next start. Where it is missing or damaged, the records are read.
+ */
+const magic = Buffer.from("contents", "latin1");
+const headBytes = 32;
+const entryBytes = 72;
+const trailerBytes = 32;
+/** Between two batches others have their turn. */
+const entriesPerPage = 128;
+/** Of a blob's header, what an entry has of it. */
+const infoOffset = 16;
+const infoBytes = 64;
+const sizeAt = 64;
+
+type ReadBytes = (offset: number, length: number) => Promise<Buffer | undefined>;
+
+/** Gathers what is appended to one segment. */
+export class SegmentFooter {
+  #bytes = Buffer.allocUnsafe(headBytes + 64 * entryBytes);
+  #count = 0;
+
+  /** Records as they were appended at `offset`, one behind the other. */
+  addRecords(records: Buffer, offset: number): void {
+    for (let at = 0; at < records.length; ) {
+      this.#add(offset + at, records.subarray(at + infoOffset, at + infoOffset + infoBytes));
+      at += blobRecordBytes(readUInt64(records, at + sizeAt));
+    }
+  }
+
+  /** What was read of records that nobody noted when they were appended. */
+  addEvents(events: readonly SegmentEvent[]): void {
+    const info = Buffer.alloc(infoBytes);
+    for (const event of events) {
+      if (event.type === "skipped") continue;
+      const { blobId, sha256, sizeBytes, staged: number } = event.row.blob;
+      writeId(info, blobId, 0);
+      info.write(sha256, idBytes, "hex");
+      writeUInt64(info, sizeBytes, 48);
+      writeUInt64(info, number, 56);
+      this.#add(event.row.offset, info);
+    }
+  }
+
+  /** The whole record for a segment that has `lengthBytes` by now, and whose last record ends at `end`; and where to write it. */
+  finish(salt: Uint8Array, end: number, lengthBytes: number): { readonly bytes: Buffer; readonly offset: number } {
+    const usedBytes = headBytes + entryBytes * this.#count;
+    const bytes = Buffer.alloc(aligned(usedBytes) + trailerBytes);
+    const offset = Math.max(end, aligned(Math.max(0, lengthBytes - bytes.length)));
+    this.#bytes.copy(bytes, 0, 0, usedBytes);
+    bytes.fill(0, 0, headBytes);
+    magic.copy(bytes, 0);
+    bytes.writeUInt32BE(this.#count, 8);
+    bytes.set(salt.subarray(0, 8), 16);
+    writeUInt64(bytes, offset, 24);
+    const trailer = bytes.subarray(bytes.length - trailerBytes);
+    magic.copy(trailer, 0);
+    writeUInt64(trailer, offset, 8);
+    trailer.writeUInt32BE(crc32(bytes.subarray(0, bytes.length - trailerBytes)), 16);
+    trailer.writeUInt32BE(crc32(trailer.subarray(0, 28)), 28);
+    return { bytes, offset };
+  }
+
+  #add(offset: number, info: Buffer): void {
+    const at = headBytes + entryBytes * this.#count;
+    if (at + entryBytes > this.#bytes.length) {
+      const previous = this.#bytes;
+      this.#bytes = Buffer.allocUnsafe(2 * previous.length);
+      previous.copy(this.#bytes, 0, 0, at);
+    }
+    writeUInt64(this.#bytes, offset, at);
+    info.copy(this.#bytes, at + 8);
+    this.#count += 1;
+  }
+}
+
+/**
+ * What a segment says, in the order in which it was written: from its end, or else from all its records.
+ * @throws what the disk says of what it does not show
+ */
+export async function* scanSegment(
+  files: Pick<SegmentFiles, "read" | "sizeOf">,
+  segment: number,
+  readSegment: ReadSegment = (offset, length) => files.read(segment, offset, length),
+): AsyncGenerator<readonly SegmentEvent[], void, void> {
+  const footer = await readVerifiedFooter((await files.sizeOf(segment)) ?? 0, readSegment);
+  if (footer === undefined) return yield* replaySegment(segment, readSegment);
+  const count = footer.readUInt32BE(8);
+  for (let from = 0; from < count; from += entriesPerPage)
+    yield Array.from(
+      { length: Math.min(entriesPerPage, count - from) },
+      (_, index) => headBytes + entryBytes * (from + index),
+    ).flatMap((at) => eventAt(footer, at, segment) ?? []);
+}
+
+/** Whether a segment says at its end what is in it. @throws as `scanSegment` */
+export async function isSealed(
+  files: Pick<SegmentFiles, "sizeOf">,
+  segment: number,
+  readSegment: ReadSegment,
+): Promise<boolean> {
+  return (await readVerifiedFooter((await files.sizeOf(segment)) ?? 0, readSegment)) !== undefined;
+}
+
+/** What records have of a segment's salt, by its contents; undefined when it has none, or they are damaged. */
+export async function saltFromFooter(sizeBytes: number, read: ReadBytes): Promise<Uint8Array | undefined> {
+  const footer = await readFooter(sizeBytes, read);
+  return footer && Buffer.from(footer.subarray(16, 24));
+}
+
+async function readVerifiedFooter(sizeBytes: number, readSegment: ReadSegment): Promise<Buffer | undefined> {
+  let salt: Uint8Array | undefined;
+  const footer = await readFooter(sizeBytes, async (offset, length) => {
+    const part = await readSegment(offset, length);
+    salt = part?.salt;
+    return part?.bytes;
+  });
+  return salt !== undefined && footer?.subarray(16, 24).equals(salt.subarray(0, 8)) === true ? footer : undefined;
+}
+
+async function readFooter(sizeBytes: number, read: ReadBytes): Promise<Buffer | undefined> {
+  if (sizeBytes < firstRecordAt + headBytes + trailerBytes) return undefined;
+  const trailer = await read(sizeBytes - trailerBytes, trailerBytes);
+  if (trailer?.length !== trailerBytes || !magic.equals(trailer.subarray(0, 8))) return undefined;
+  const offset = readUInt64(trailer, 8);
+  if (trailer.readUInt32BE(28) !== crc32(trailer.subarray(0, 28)) || offset > sizeBytes - trailerBytes)
+    return undefined;
+  const bytes = await read(offset, sizeBytes - trailerBytes - offset);
+  return bytes !== undefined && crc32(bytes) === trailer.readUInt32BE(16) ? bytes : undefined;
+}
+
+function eventAt(footer: Buffer, at: number, segment: number): SegmentEvent | undefined {
+  const offset = readUInt64(footer, at);
+  const blobId = readId(footer, at + 8);
+  const number = readUInt64(footer, at + 64);
+  if (number === 0) return undefined;
+  const sha256 = footer.toString("hex", at + 24, at + 56) as Sha256;
+  const blob = { blobId, sha256, sizeBytes: readUInt64(footer, at + 56), staged: staged(number) };
+  return { type: "stored", row: { blob, segment, offset } };
+}

@@ -1,0 +1,57 @@
+import { crc32 } from "node:zlib";
+import type { LevelDbStore } from "../../disk/leveldb-store.ts";
+import { readUInt64, writeUInt64 } from "../blob-format.ts";
+
+const keyBytes = 9;
+const maxSegments = 1_000_000;
+
+/** A set of segments that the index keeps: each a row, one letter and the number, with the CRC-32 of both. */
+export class SegmentSet {
+  readonly #db: LevelDbStore;
+  readonly #keyPrefix: number;
+  readonly #segments: Set<number>;
+
+  private constructor(db: LevelDbStore, keyPrefix: number, segments: readonly number[]) {
+    this.#db = db;
+    this.#keyPrefix = keyPrefix;
+    this.#segments = new Set(segments);
+  }
+
+  static async open(db: LevelDbStore, keyPrefix: string): Promise<SegmentSet> {
+    const code = keyPrefix.charCodeAt(0);
+    const rows = await db.first({ from: Buffer.of(code), before: Buffer.of(code + 1) }, maxSegments);
+    // A damaged key may name a segment that there is not: it is looked for in vain.
+    const keys = rows.map(({ key }) => Buffer.from(key)).filter((key) => key.length === keyBytes);
+    return new SegmentSet(
+      db,
+      code,
+      keys.map((key) => readUInt64(key, 1)),
+    );
+  }
+
+  get all(): ReadonlySet<number> {
+    return this.#segments;
+  }
+
+  /** Durable when it resolves. */
+  async add(segment: number): Promise<void> {
+    if (this.#segments.has(segment)) return;
+    this.#segments.add(segment);
+    const key = this.#keyOf(segment);
+    const value = Buffer.alloc(4);
+    value.writeUInt32BE(crc32(key));
+    await this.#db.write([{ key, value }], { sync: true });
+  }
+
+  /** A power cut may bring it back. */
+  async delete(segment: number): Promise<void> {
+    if (!this.#segments.delete(segment)) return;
+    await this.#db.write([{ key: this.#keyOf(segment), value: undefined }], { sync: false });
+  }
+
+  #keyOf(segment: number): Buffer {
+    const key = Buffer.alloc(keyBytes, this.#keyPrefix);
+    writeUInt64(key, segment, 1);
+    return key;
+  }
+}

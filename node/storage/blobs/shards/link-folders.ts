@@ -1,0 +1,155 @@
+import { join } from "node:path";
+import { DepositoError, hasCode } from "../../../base/errors.ts";
+import { type BlobId, parseBlobId } from "../../../base/ids.ts";
+import { listDirectory } from "../../disk/directories.ts";
+import { readFailure } from "../../disk/disk-errors.ts";
+import type { FailStop } from "../../disk/fail-stop.ts";
+import { guardStaging } from "../../disk/guard-staging.ts";
+import type { StorageDisk } from "../../disk/storage-disk.ts";
+import type { BlobFile } from "../blob-file.ts";
+import { type BlobContent, isPlainFile, openBlobContent } from "../blob-reader.ts";
+import { folderSuffix, sizeOfNames } from "../linked-format.ts";
+
+export interface LinkFoldersOptions {
+  /** Of the shard directory. */
+  readonly path: string;
+  readonly disk: StorageDisk;
+  readonly failStop: FailStop;
+  /** Resolves once every name that can be seen there is durable. */
+  readonly waitDurable: () => Promise<void>;
+}
+
+/** The blob that a name in a shard directory is the folder of. */
+export function ownerOfFolder(name: string): BlobId | undefined {
+  return name.endsWith(folderSuffix) ? parseBlobId(name.slice(0, -folderSuffix.length)) : undefined;
+}
+
+/**
+ * The folders of the linked blobs in one shard directory. A folder is durable before its blob's file appears. It is removed
+ * only when that file is durably gone, or holds the bytes itself, and no reader or writer uses the folder: readers open its
+ * files one after the other, and must reach the end of a blob that is deleted meanwhile.
+ */
+export class LinkFolders {
+  readonly #options: LinkFoldersOptions;
+  /** How many readers and writers each blob has. */
+  readonly #refCounts = new Map<BlobId, number>();
+  /** Blobs whose folder may be needless, and could not be removed yet. */
+  readonly #cleanupCandidates = new Set<BlobId>();
+  /** One at a time, so that none acts on what it saw before another. Never rejects. */
+  #removals: Promise<void> = Promise.resolve();
+
+  constructor(options: LinkFoldersOptions) {
+    this.#options = options;
+  }
+
+  pathOf(blobId: BlobId): string {
+    return join(this.#options.path, blobId + folderSuffix);
+  }
+
+  /** None where the blob has no folder. @throws {DepositoError} `storage-unreadable` */
+  namesOf(blobId: BlobId): Promise<readonly string[]> {
+    return listDirectory(this.#options.disk, this.pathOf(blobId)).catch((error: unknown) => {
+      throw readFailure(`blob ${blobId}`, error, "storage-unreadable");
+    });
+  }
+
+  /** Undefined where the blob has no complete folder. @throws {DepositoError} `storage-unreadable` */
+  async sizeOf(blobId: BlobId): Promise<number | undefined> {
+    return sizeOfNames(await this.namesOf(blobId));
+  }
+
+  /** Opens a blob's file. Its folder, if it has one, stays until the content is closed. @throws as `openBlobContent` */
+  async open(file: BlobFile): Promise<BlobContent> {
+    const release = this.#acquire(file.blobId);
+    try {
+      const content = await openBlobContent(file);
+      const close = () => {
+        content.close();
+        void release();
+      };
+      return { ...content, close };
+    } catch (error) {
+      void release();
+      throw error;
+    }
+  }
+
+  /**
+   * Makes the folder of a new blob. The result ends the writer's use of it, and removes it unless the blob was published.
+   * @throws {DepositoError} `not-enough-space`, `storage-unreadable`; `internal-error` where something of that id is here.
+   */
+  async create(blobId: BlobId): Promise<() => Promise<void>> {
+    const { disk, failStop } = this.#options;
+    const isUsed = this.#refCounts.has(blobId) || this.#cleanupCandidates.has(blobId);
+    const release = this.#acquire(blobId);
+    try {
+      if (isUsed || (await this.#stateOf(blobId)) !== "none" || (await this.namesOf(blobId)).length > 0)
+        throw new DepositoError("internal-error", `blob ${blobId} exists already, and cannot be linked`);
+      this.markForCleanup(blobId);
+      await guardStaging(failStop, "making a directory", () => disk.makeDirectory(this.pathOf(blobId)));
+      return release;
+    } catch (error) {
+      await release();
+      throw error;
+    }
+  }
+
+  /** Notes a folder for the next `cleanUp`. */
+  markForCleanup(blobId: BlobId): void {
+    this.#cleanupCandidates.add(blobId);
+  }
+
+  /** Removes the folders that a crash left, or that could not be examined before. */
+  async cleanUp(isStopped: () => boolean = () => false): Promise<void> {
+    const known = [...this.#cleanupCandidates];
+    for (const blobId of known) if (!isStopped()) await this.removeIfUnused(blobId);
+  }
+
+  /** Never rejects: what cannot be read stays for the next `cleanUp`, and a failed removal ends the process through `failStop`. */
+  removeIfUnused(blobId: BlobId): Promise<void> {
+    this.markForCleanup(blobId);
+    this.#removals = this.#removals.then(() => this.#removeIfUnused(blobId)).catch(() => this.markForCleanup(blobId));
+    return this.#removals;
+  }
+
+  /** Resolves when every removal begun is done. */
+  close(): Promise<void> {
+    return this.#removals;
+  }
+
+  async #removeIfUnused(blobId: BlobId): Promise<void> {
+    const { disk, failStop, waitDurable } = this.#options;
+    if (this.#refCounts.has(blobId)) return this.markForCleanup(blobId);
+    if ((await this.#stateOf(blobId)) === "may-be-linked") return void this.#cleanupCandidates.delete(blobId);
+    await waitDurable();
+    if (this.#refCounts.has(blobId)) return this.markForCleanup(blobId);
+    const folder = this.pathOf(blobId);
+    // One by one: removing thousands at once would fill the thread pool, which the log's syncs need.
+    for (const name of await this.namesOf(blobId))
+      await failStop.guard("removing a blob", () => disk.unlink(join(folder, name)));
+    await guardStaging(failStop, "removing a blob", () => disk.removeTree(folder));
+    this.#cleanupCandidates.delete(blobId);
+  }
+
+  /** A damaged file may be that of a linked blob, whose bytes can still be saved. */
+  async #stateOf(blobId: BlobId): Promise<"none" | "plain" | "may-be-linked"> {
+    const { disk, path } = this.#options;
+    try {
+      const file = { blobId, path: join(path, blobId), disk, onFailure: () => undefined };
+      return (await isPlainFile(file)) ? "plain" : "may-be-linked";
+    } catch (error) {
+      if (hasCode(error, "blob-not-found")) return "none";
+      throw error;
+    }
+  }
+
+  #acquire(blobId: BlobId): () => Promise<void> {
+    this.#refCounts.set(blobId, (this.#refCounts.get(blobId) ?? 0) + 1);
+    return async () => {
+      const remaining = (this.#refCounts.get(blobId) ?? 1) - 1;
+      if (remaining > 0) return void this.#refCounts.set(blobId, remaining);
+      this.#refCounts.delete(blobId);
+      if (this.#cleanupCandidates.has(blobId)) await this.removeIfUnused(blobId);
+    };
+  }
+}

@@ -1,0 +1,273 @@
+import { join } from "node:path";
+import { DepositoError } from "../../../base/errors.ts";
+import type { BlobId, Sha256, Staged } from "../../../base/ids.ts";
+import { invariant } from "../../../base/invariant.ts";
+import type { BlobInfo } from "../../../catalog/model/types.ts";
+import type { FailStop } from "../../disk/fail-stop.ts";
+import { guardStaging } from "../../disk/guard-staging.ts";
+import type { StorageDisk } from "../../disk/storage-disk.ts";
+import type { BlobReader, FileExtent, LinkingWriter, StoredBlob } from "../../types.ts";
+import { type BlobFile, damagedError } from "../blob-file.ts";
+import { BlockTable, type Checksums, encodeLinkedHeader, headerBytes, type VerifiedBlock } from "../blob-format.ts";
+import type { BlobMetrics } from "../blob-metrics.ts";
+import { isPlainFile, openBlobContent, VerifyingReader } from "../blob-reader.ts";
+import { type Extent, encodeExtents, endMarkerName, extentName } from "../linked-format.ts";
+import type { ReadBufferPool } from "../read-buffer-pool.ts";
+import type { Shard } from "./shard.ts";
+
+export interface LinkedWriterOptions {
+  readonly blobId: BlobId;
+  readonly stagePath: string;
+  readonly shard: Shard;
+  readonly disk: StorageDisk;
+  readonly failStop: FailStop;
+  readonly metrics: BlobMetrics;
+  readonly buffers: ReadBufferPool;
+  /** Where a part lies if it has a file of its own. */
+  readonly fileOf: (part: BlobId) => BlobFile;
+  /** Opens a part wherever it lies. */
+  readonly openPart: (part: BlobId) => Promise<BlobReader>;
+  readonly nextStaged: () => Staged;
+  /** Called when it is visible, durably, and before that is reported. */
+  readonly onPublished: (blobId: BlobId) => Promise<void>;
+  /** Called once, when it is committed or removed. */
+  readonly onEnd: (writer: LinkedBlobWriter) => void;
+}
+
+/** A copied extent ends at this size, and is synced, so that little is ever waiting for the disk. */
+const maxCopiedBytes = 16 * 1024 * 1024;
+
+/**
+ * Writes a linked blob (`linked-format.ts`).
+ *
+ *   links, copied extents ──► sync them, the folder, its name, and the blob's own file ──► rename that file ──► sync its name
+ *
+ * A crash before the rename leaves a folder without a file, which `LinkFolders` removes after the next start.
+ */
+export class LinkedBlobWriter implements LinkingWriter {
+  readonly blobId: BlobId;
+  readonly #options: LinkedWriterOptions;
+  readonly #folder: string;
+  readonly #releaseFolder: () => Promise<void>;
+  readonly #table: BlockTable;
+  readonly #extents: Extent[] = [];
+  #checksums: Checksums | undefined;
+  #sizeBytes = 0;
+  /** The bytes before this position lie in an extent. */
+  #coveredBytes = 0;
+  /** The extent that is being written. */
+  #copy: { readonly start: number; readonly fd: number } | undefined;
+  /** The call in progress; never rejects. */
+  #inFlight: Promise<unknown> = Promise.resolve();
+  #failure: { readonly error: unknown } | undefined;
+  #ended: Promise<void> | undefined;
+
+  private constructor(options: LinkedWriterOptions, releaseFolder: () => Promise<void>) {
+    this.blobId = options.blobId;
+    this.#options = options;
+    this.#folder = options.shard.links.pathOf(options.blobId);
+    this.#releaseFolder = releaseFolder;
+    this.#table = new BlockTable(options.blobId);
+  }
+
+  static async open(options: LinkedWriterOptions): Promise<LinkedBlobWriter> {
+    await options.shard.prepare();
+    return new LinkedBlobWriter(options, await options.shard.links.create(options.blobId));
+  }
+
+  link({ path, offsetBytes, sizeBytes }: FileExtent): Promise<boolean> {
+    return this.#run(async () => {
+      const isLinked = sizeBytes > 0 && (await this.#linkFile(path, offsetBytes)) !== undefined;
+      if (isLinked) await this.#addLinkedExtent(offsetBytes, sizeBytes);
+      return isLinked;
+    });
+  }
+
+  write(chunk: Uint8Array): Promise<void> {
+    return this.#run(() => this.#add(chunk));
+  }
+
+  append(part: BlobInfo, onChunk: (chunk: Uint8Array, isCopied: boolean) => Promise<void>): Promise<void> {
+    return this.#run(async () => {
+      if (part.sizeBytes === 0) return;
+      const linked = await this.#linkPart(part);
+      const reader = linked ?? (await this.#options.openPart(part.blobId));
+      try {
+        if (reader.blob.sha256 !== part.sha256 || reader.blob.sizeBytes !== part.sizeBytes)
+          throw damagedError(part.blobId, "it has other bytes than the catalog names");
+        for await (const chunk of reader.read({ start: 0, end: part.sizeBytes }, this.#options.buffers)) {
+          this.#check();
+          await onChunk(chunk, linked === undefined);
+          if (linked === undefined) await this.#add(chunk);
+        }
+      } finally {
+        await reader.close();
+      }
+    });
+  }
+
+  finish(): number {
+    this.#checksums ??= this.#table.finish();
+    return this.#checksums.tableCrc;
+  }
+
+  commit(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, checksum?: number): Promise<StoredBlob> {
+    return this.#run(async () => {
+      const { blobId, shard, stagePath, nextStaged, onPublished } = this.#options;
+      const { sizeBytes, sha256 } = expected;
+      const { table, tableCrc } = (this.#checksums ??= this.#table.finish());
+      if (this.#sizeBytes !== sizeBytes || this.#coveredBytes !== sizeBytes || sizeBytes === 0)
+        throw new DepositoError("size-mismatch", `${this.#sizeBytes} bytes were linked instead of ${sizeBytes}`);
+      if (tableCrc !== checksum)
+        throw new DepositoError("digest-mismatch", `the linked bytes are not those with sha256 ${sha256}`);
+      const blob: StoredBlob = { blobId, sizeBytes, sha256, staged: nextStaged() };
+      await this.#finishCopy();
+      await this.#writeFile(join(this.#folder, endMarkerName(sizeBytes)), []);
+      await this.#writeFile(stagePath, [encodeLinkedHeader({ blob, tableCrc }), table, encodeExtents(this.#extents)]);
+      await this.#syncFolder();
+      await shard.syncNames();
+      await shard.publish([{ blobId, stagePath, sizeBytes }]);
+      await onPublished(blobId);
+      await this.#end();
+      return blob;
+    });
+  }
+
+  async cancel(): Promise<void> {
+    this.#failure ??= { error: new DepositoError("upload-aborted", `blob ${this.blobId} was given up`) };
+    await this.#inFlight;
+    await this.#end();
+  }
+
+  /** Runs one call. When it fails, nothing is kept, and every later call fails likewise. */
+  async #run<Result>(task: () => Promise<Result>): Promise<Result> {
+    this.#check();
+    invariant(this.#ended === undefined, () => `blob ${this.blobId} is committed already`);
+    const running = task().catch(async (error: unknown) => {
+      this.#failure ??= { error };
+      await this.#end();
+      throw error;
+    });
+    this.#inFlight = running.catch(() => undefined);
+    return await running;
+  }
+
+  #check(): void {
+    this.#options.failStop.check();
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  /**
+   * A reader that adds each block that it verifies to this blob; undefined where the part must be copied. It reads through the
+   * link, since a repair may put another file in the part's place at any time.
+   */
+  async #linkPart({ blobId, sizeBytes }: BlobInfo): Promise<BlobReader | undefined> {
+    const file = this.#options.fileOf(blobId);
+    const path = await this.#linkFile(file.path, headerBytes);
+    if (path === undefined) return undefined;
+    const link = { ...file, path };
+    if (!(await isPlainFile(link))) throw damagedError(blobId, "its header is not that of a plain file");
+    await this.#addLinkedExtent(headerBytes, sizeBytes);
+    const onBlock = (block: VerifiedBlock) => {
+      this.#table.addBlock(block);
+      this.#sizeBytes += block.bytes.length;
+    };
+    return new VerifyingReader(await openBlobContent(link), () => undefined, onBlock);
+  }
+
+  /** The path of the link. Undefined where there is no such file, or the file system refuses: copying finds out what is wrong. */
+  async #linkFile(from: string, offset: number): Promise<string | undefined> {
+    invariant(this.#coveredBytes === this.#sizeBytes, () => `blob ${this.blobId}: an extent begins inside another`);
+    const path = join(this.#folder, extentName({ start: this.#sizeBytes, offset }));
+    return await this.#options.disk.link(from, path).then(
+      () => path,
+      () => undefined,
+    );
+  }
+
+  async #addLinkedExtent(offset: number, sizeBytes: number): Promise<void> {
+    await this.#finishCopy();
+    this.#extents.push({ start: this.#sizeBytes, offset });
+    this.#coveredBytes += sizeBytes;
+  }
+
+  async #add(chunk: Uint8Array): Promise<void> {
+    const { disk, failStop } = this.#options;
+    const start = this.#coveredBytes;
+    const uncovered = chunk.subarray(start - this.#sizeBytes);
+    this.#table.add(chunk);
+    this.#sizeBytes += chunk.length;
+    if (uncovered.length === 0) return;
+    if (this.#copy === undefined) {
+      const extent = { start, offset: 0 };
+      this.#copy = { start, fd: await this.#create(join(this.#folder, extentName(extent))) };
+      this.#extents.push(extent);
+    }
+    const copy = this.#copy;
+    await guardStaging(failStop, "writing an extent", () => disk.write(copy.fd, [uncovered], start - copy.start));
+    this.#coveredBytes = this.#sizeBytes;
+    if (this.#coveredBytes - copy.start >= maxCopiedBytes) await this.#finishCopy();
+  }
+
+  async #finishCopy(): Promise<void> {
+    if (this.#copy === undefined) return;
+    await this.#sync(this.#copy.fd);
+    this.#options.disk.close(this.#copy.fd);
+    this.#copy = undefined;
+  }
+
+  /** An empty file needs no sync but that of its folder. */
+  async #writeFile(path: string, content: readonly Uint8Array[]): Promise<void> {
+    const { disk, failStop } = this.#options;
+    const fd = await this.#create(path);
+    try {
+      if (content.length === 0) return;
+      await guardStaging(failStop, "writing a stage", () => disk.write(fd, content, 0));
+      await this.#sync(fd);
+    } finally {
+      disk.close(fd);
+    }
+  }
+
+  #create(path: string): Promise<number> {
+    const { disk, failStop } = this.#options;
+    return guardStaging(failStop, "making a stage", () => disk.create(path));
+  }
+
+  async #sync(fd: number): Promise<void> {
+    const { disk, failStop, metrics } = this.#options;
+    await failStop.guard("syncing a stage", () => disk.syncFile(fd));
+    metrics.fileSyncs.inc();
+  }
+
+  async #syncFolder(): Promise<void> {
+    const { disk, failStop, metrics } = this.#options;
+    const fd = await guardStaging(failStop, "opening a directory", () => disk.open(this.#folder, "read"));
+    try {
+      await failStop.guard("syncing a directory", () => disk.syncDirectory(fd));
+      metrics.directorySyncs.inc();
+    } finally {
+      disk.close(fd);
+    }
+  }
+
+  #end(): Promise<void> {
+    this.#ended ??= this.#release();
+    return this.#ended;
+  }
+
+  async #release(): Promise<void> {
+    const { disk, failStop, stagePath, onEnd } = this.#options;
+    if (this.#copy !== undefined) disk.close(this.#copy.fd);
+    this.#copy = undefined;
+    try {
+      const released = this.#releaseFolder();
+      // A commit must not wait behind the removal of other folders.
+      if (this.#failure === undefined) return;
+      await released;
+      await failStop.guard("removing a stage", () => disk.unlink(stagePath));
+    } finally {
+      onEnd(this);
+    }
+  }
+}

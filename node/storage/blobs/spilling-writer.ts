@@ -1,0 +1,145 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { BlobId, Sha256 } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { FailStop } from "../disk/fail-stop.ts";
+import type { BlobWriter, SmallBlob, StoredBlob } from "../types.ts";
+import type { WriteBufferPool } from "./write-buffer-pool.ts";
+
+export interface SpillingWriterOptions {
+  readonly blobId: BlobId;
+  readonly expectedBytes: number | undefined;
+  /** A blob of more bytes is not kept in memory. */
+  readonly limitBytes: number;
+  readonly writeBuffers: WriteBufferPool;
+  readonly failStop: FailStop;
+  /** Stages it on the disk. */
+  readonly stage: () => Promise<BlobWriter>;
+  /** Makes it durable and visible from memory. */
+  readonly store: (blob: SmallBlob) => Promise<StoredBlob>;
+  /** Called once: committed, or given up. */
+  readonly onEnd: (writer: SpillingWriter) => void;
+}
+
+const initialBufferBytes = 4096;
+
+/**
+ * A blob whose place its size decides, which is known at the end only: gathered in memory, and moved into a stage with the
+ * first byte that is too many, for itself or for all writers together.
+ *
+ *   gathering ──write() beyond a limit──► staged: everything is passed on
+ *       ├──commit()──► ended, stored
+ *       └──cancel(), or a failure──► ended, given up
+ */
+export class SpillingWriter implements BlobWriter {
+  readonly blobId: BlobId;
+  readonly #options: SpillingWriterOptions;
+  #bytes: Buffer = Buffer.alloc(0);
+  #sizeBytes = 0;
+  #staged: BlobWriter | undefined;
+  #state: "gathering" | "staged" | "committing" | "committed" | "removed" = "gathering";
+  #failure: { readonly error: unknown } | undefined;
+  /** The call under way, never rejecting. */
+  #inFlight: Promise<unknown> = Promise.resolve();
+
+  constructor(options: SpillingWriterOptions) {
+    this.blobId = options.blobId;
+    this.#options = options;
+    const { expectedBytes = initialBufferBytes, limitBytes, writeBuffers } = options;
+    this.#bytes = this.#allocate(Math.min(writeBuffers.isFull ? initialBufferBytes : expectedBytes, limitBytes));
+  }
+
+  async write(chunk: Uint8Array): Promise<void> {
+    this.#check();
+    if (this.#staged !== undefined) return await this.#staged.write(chunk);
+    if (this.#canBuffer(this.#sizeBytes + chunk.length)) return this.#appendToBuffer(chunk);
+    const spilling = this.#spill(chunk);
+    this.#inFlight = spilling.catch(() => undefined);
+    await spilling;
+  }
+
+  async commit(
+    expected: { readonly sizeBytes: number; readonly sha256: Sha256 },
+    checksum?: number,
+  ): Promise<StoredBlob> {
+    this.#check();
+    if (this.#staged !== undefined) return await this.#staged.commit(expected, checksum);
+    this.#state = "committing";
+    const storing = this.#store(expected, checksum);
+    this.#inFlight = storing.catch(() => undefined);
+    return await storing;
+  }
+
+  async cancel(): Promise<void> {
+    // Nothing more may begin meanwhile.
+    this.#failure ??= { error: new DepositoError("upload-aborted", `blob ${this.blobId} was given up`) };
+    await this.#inFlight;
+    if (this.#staged !== undefined) return await this.#staged.cancel();
+    if (this.#state === "gathering") this.#end("removed");
+  }
+
+  #canBuffer(sizeBytes: number): boolean {
+    const { limitBytes, writeBuffers } = this.#options;
+    return sizeBytes <= this.#bytes.length || (sizeBytes <= limitBytes && !writeBuffers.isFull);
+  }
+
+  #appendToBuffer(chunk: Uint8Array): void {
+    const length = this.#sizeBytes + chunk.length;
+    if (length > this.#bytes.length) {
+      const larger = this.#allocate(Math.min(Math.max(length, 2 * this.#bytes.length), this.#options.limitBytes));
+      this.#bytes.copy(larger, 0, 0, this.#sizeBytes);
+      this.#bytes = larger;
+    }
+    this.#bytes.set(chunk, this.#sizeBytes);
+    this.#sizeBytes = length;
+  }
+
+  async #spill(chunk: Uint8Array): Promise<void> {
+    try {
+      this.#staged = await this.#options.stage();
+      const buffered = this.#bytes.subarray(0, this.#sizeBytes);
+      this.#end("staged");
+      await this.#staged.write(buffered);
+      await this.#staged.write(chunk);
+    } catch (error) {
+      this.#failure ??= { error };
+      if (this.#state === "gathering") this.#end("removed");
+      throw error;
+    }
+  }
+
+  async #store(
+    { sizeBytes, sha256 }: { readonly sizeBytes: number; readonly sha256: Sha256 },
+    checksum: number | undefined,
+  ): Promise<StoredBlob> {
+    try {
+      const bytes = this.#bytes.subarray(0, this.#sizeBytes);
+      if (bytes.length !== sizeBytes)
+        throw new DepositoError("size-mismatch", `${bytes.length} bytes came instead of ${sizeBytes}`);
+      const stored = await this.#options.store({ info: { blobId: this.blobId, sizeBytes, sha256 }, bytes, checksum });
+      this.#end("committed");
+      return stored;
+    } catch (error) {
+      this.#failure = { error };
+      this.#end("removed");
+      throw error;
+    }
+  }
+
+  /** In the place of `#bytes`. */
+  #allocate(sizeBytes: number): Buffer {
+    this.#options.writeBuffers.add(sizeBytes - this.#bytes.length);
+    return Buffer.allocUnsafe(sizeBytes);
+  }
+
+  #end(state: "staged" | "committed" | "removed"): void {
+    this.#state = state;
+    this.#bytes = this.#allocate(0);
+    this.#options.onEnd(this);
+  }
+
+  #check(): void {
+    this.#options.failStop.check();
+    if (this.#failure !== undefined) throw this.#failure.error;
+    invariant(this.#state === "gathering" || this.#state === "staged", () => `blob ${this.blobId} is ${this.#state}`);
+  }
+}

@@ -1,0 +1,116 @@
+import { crc32 } from "node:zlib";
+import { type Staged, staged } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import { syncDirectory } from "../disk/directories.ts";
+import { unreadableAtStartMessage } from "../disk/disk-errors.ts";
+import type { FailStop } from "../disk/fail-stop.ts";
+import { guardStaging } from "../disk/guard-staging.ts";
+import type { Layout } from "../disk/layout.ts";
+import type { StorageDisk } from "../disk/storage-disk.ts";
+import { readUInt64, writeUInt64 } from "./blob-format.ts";
+
+export interface StagingSequenceOptions {
+  readonly layout: Layout;
+  readonly disk: StorageDisk;
+  readonly failStop: FailStop;
+  /** How often the data directory was opened. */
+  readonly boots: number;
+}
+
+/** What a killed process has not given of these is left out. */
+const reservationSize = 2 ** 18;
+/** Without a file, and in releases that had none, each start begins so far behind the one before. */
+const numbersPerBoot = 2 ** 35;
+const maxBoots = 2 ** 18 - 1;
+const fileBytes = 12;
+
+/**
+ * Grow with every blob, across restarts. `<dir>/staged` has a number that none was given behind, u64, and its CRC-32: it is durable before any of
+ * those up to there is given.
+ */
+export class StagingSequence {
+  readonly #options: StagingSequenceOptions;
+  #last: number;
+  #reserved: number;
+  #reserving: Promise<void> | undefined;
+
+  private constructor(options: StagingSequenceOptions, last: number) {
+    this.#options = options;
+    this.#last = last;
+    this.#reserved = last;
+  }
+
+  /** @throws {DepositoError} `storage-failed` when the disk does not show which were given */
+  static async open(options: StagingSequenceOptions): Promise<StagingSequence> {
+    const { disk, layout, failStop, boots } = options;
+    const found = await failStop.guard(unreadableAtStartMessage(layout.staged), () => read(disk, layout.staged));
+    return new StagingSequence(options, found ?? firstNumberForBoot(boots));
+  }
+
+  get last(): Staged {
+    return staged(this.#last);
+  }
+
+  /** Resolves when there are enough for whatever is under way. @throws {DepositoError} `not-enough-space`, `storage-failed` */
+  async reserve(): Promise<void> {
+    if (this.#reserved - this.#last >= reservationSize / 2) return;
+    this.#reserving ??= this.#write(this.#last + reservationSize).finally(() => {
+      this.#reserving = undefined;
+    });
+    await this.#reserving;
+  }
+
+  next(): Staged {
+    this.#last += 1;
+    invariant(this.#last <= this.#reserved, () => `staged number ${this.#last} was not reserved`);
+    return staged(this.#last);
+  }
+
+  /** The next start goes on right behind the last. Nothing may be given afterwards. */
+  async close(): Promise<void> {
+    await this.#reserving?.catch(() => undefined);
+    // Else the reserved ones are left out.
+    if (this.#reserved > this.#last) await this.#write(this.#last).catch(() => undefined);
+  }
+
+  async #write(reserved: number): Promise<void> {
+    const { disk, failStop, layout } = this.#options;
+    const bytes = Buffer.alloc(fileBytes);
+    writeUInt64(bytes, reserved, 0);
+    bytes.writeUInt32BE(crc32(bytes.subarray(0, 8)), 8);
+    const operation = "reserving numbers for blobs";
+    await guardStaging(failStop, operation, async () => {
+      await disk.unlink(layout.newStaged);
+      const fd = await disk.create(layout.newStaged);
+      try {
+        await disk.write(fd, [bytes], 0);
+        await failStop.guard(operation, () => disk.syncFile(fd));
+      } finally {
+        disk.close(fd);
+      }
+    });
+    await failStop.guard(operation, async () => {
+      await disk.rename(layout.newStaged, layout.staged);
+      await syncDirectory(disk, layout.root);
+    });
+    this.#reserved = reserved;
+  }
+}
+
+/** Undefined when there is none, or it is damaged. */
+async function read(disk: StorageDisk, path: string): Promise<number | undefined> {
+  if ((await disk.sizeAt(path)) === undefined) return undefined;
+  const fd = await disk.open(path, "read");
+  try {
+    const bytes = Buffer.alloc(fileBytes);
+    await disk.read(fd, bytes, 0);
+    return bytes.readUInt32BE(8) === crc32(bytes.subarray(0, 8)) ? readUInt64(bytes, 0) : undefined;
+  } finally {
+    disk.close(fd);
+  }
+}
+
+/** Behind all that former starts have given; after the last start that could give any, behind half of what it had. */
+function firstNumberForBoot(boots: number): number {
+  return boots <= maxBoots ? boots * numbersPerBoot : maxBoots * numbersPerBoot + numbersPerBoot / 2;
+}

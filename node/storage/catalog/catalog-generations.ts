@@ -1,0 +1,74 @@
+import { hasCode } from "../../base/errors.ts";
+import type { CatalogView, Write } from "../../catalog/model/types.ts";
+import type { LogPosition } from "../../raft/types.ts";
+import { syncDirectory } from "../disk/directories.ts";
+import { unreadableAtStartMessage } from "../disk/disk-errors.ts";
+import { createLevelDb, openLevelDb } from "../disk/leveldb-store.ts";
+import { catalogDbOptions, type StorageContext } from "../disk/storage-context.ts";
+import { LevelDbDamagedError } from "../disk/storage-disk.ts";
+import { CatalogStoreOnDisk } from "./catalog-store.ts";
+
+/**
+ * Reads from the catalog's own rows which entry was applied last.
+ * @throws {DepositoError} `catalog-damaged` when they are missing, because a founded catalog always has them.
+ */
+export type ReadApplied = (catalog: CatalogView) => LogPosition;
+
+/** A catalog that can be used, with what it has applied. */
+export interface UsableCatalog {
+  readonly catalog: CatalogStoreOnDisk;
+  readonly applied: LogPosition;
+}
+
+/** Creates an empty catalog generation. */
+export async function createCatalog(context: StorageContext, generation: number): Promise<CatalogStoreOnDisk> {
+  return CatalogStoreOnDisk.fromDatabase(await createLevelDb(catalogDbOptions(context, generation)));
+}
+
+/**
+ * Opens a catalog generation, in the state after the last synced write or a later one, and checks it for missing
+ * writes. Returns the reason as text if it is unusable.
+ */
+export async function openCatalog(
+  context: StorageContext,
+  generation: number,
+  readApplied: ReadApplied,
+): Promise<UsableCatalog | string> {
+  const path = context.layout.catalog(generation);
+  const cut = await context.failStop.guard(unreadableAtStartMessage(path), () => context.disk.repairLevelDb(path));
+  if (cut !== undefined)
+    context.logger.warn({ ...cut }, "the catalog lost its latest writes; the replicated log has them");
+  let db: Awaited<ReturnType<typeof openLevelDb>>;
+  try {
+    db = await openLevelDb(catalogDbOptions(context, generation));
+  } catch (error) {
+    if (error instanceof LevelDbDamagedError) return error.message;
+    throw error;
+  }
+  try {
+    const catalog = await CatalogStoreOnDisk.fromDatabase(db);
+    return { catalog, applied: readApplied(catalog) };
+  } catch (error) {
+    await db.close();
+    if (hasCode(error, "catalog-damaged")) return error.message;
+    throw hasCode(error, "storage-unreadable")
+      ? context.failStop.fail(unreadableAtStartMessage(path), error.cause)
+      : error;
+  }
+}
+
+/** Writes a whole catalog into a new generation and closes it; synced when it resolves. */
+export async function writeCatalog(
+  context: StorageContext,
+  generation: number,
+  writes: readonly Write[],
+): Promise<void> {
+  const catalog = await createCatalog(context, generation);
+  try {
+    await catalog.write(writes, { sync: true });
+  } finally {
+    await catalog.close();
+  }
+  const path = context.layout.catalog(generation);
+  await context.failStop.guard(`syncing ${path}`, () => syncDirectory(context.disk, path));
+}

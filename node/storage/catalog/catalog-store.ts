@@ -1,0 +1,169 @@
+import { DepositoError } from "../../base/errors.ts";
+import { CommandIndex } from "../../catalog/journal/command-index.ts";
+import { commandRing } from "../../catalog/journal/ring.ts";
+import type { CatalogReader, Write } from "../../catalog/model/types.ts";
+import { commandJournalRange, isJournalKey, keyText } from "../../catalog/tables/keys.ts";
+import { readFailure } from "../disk/disk-errors.ts";
+import type { LevelDbStore } from "../disk/leveldb-store.ts";
+import { LevelDbClosedError, type LevelDbReader, type Row } from "../disk/storage-disk.ts";
+import type { CatalogSnapshot, CatalogStore } from "../types.ts";
+import { markersStart, verifyMarkers } from "./batch-markers.ts";
+import { RowCache } from "./row-cache.ts";
+import { encodeBatch, verifyChecksum } from "./row-checksums.ts";
+
+const maxAbsentKeys = 4096;
+
+/** Reads a LevelDB, or a snapshot of it, and verifies each value. */
+export class VerifiedReader implements CatalogReader {
+  readonly #path: string;
+  readonly #rows: LevelDbReader;
+
+  constructor(path: string, rows: LevelDbReader) {
+    this.#path = path;
+    this.#rows = rows;
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    let stored: Uint8Array | undefined;
+    try {
+      stored = this.#rows.get(key);
+    } catch (error) {
+      throw this.#failure(error);
+    }
+    return stored === undefined ? undefined : verifyChecksum(key, stored);
+  }
+
+  async range(bounds: { readonly from: Uint8Array; readonly before: Uint8Array; readonly limit: number }) {
+    const before = Buffer.compare(bounds.before, markersStart) > 0 ? markersStart : bounds.before;
+    if (bounds.limit <= 0 || Buffer.compare(bounds.from, before) >= 0) return [];
+    try {
+      const rows = await this.#rows.first({ from: bounds.from, before }, bounds.limit);
+      return rows.map(({ key, value }) => ({ key, value: verifyChecksum(key, value) }));
+    } catch (error) {
+      throw this.#failure(error);
+    }
+  }
+
+  #failure(error: unknown): Error {
+    if (error instanceof LevelDbClosedError)
+      return new DepositoError("no-quorum", "this catalog was closed while it was read", { cause: error });
+    return readFailure(this.#path, error, "catalog-damaged");
+  }
+}
+
+/**
+ * One generation of the catalog in LevelDB.
+ *
+ *   put ──► waiting ──► leaving, one batch at a time ──► LevelDB
+ *             └ read from memory until LevelDB has them
+ */
+export class CatalogStoreOnDisk implements CatalogStore {
+  readonly commands = new CommandIndex();
+  readonly #db: LevelDbStore;
+  readonly #reader: VerifiedReader;
+  readonly #cache = new RowCache();
+  /** Keys that LevelDB was just found not to have, because a door checks a new name several times. */
+  readonly #absent = new Set<string>();
+  #pending = new Map<string, Write>();
+  #writing: ReadonlyMap<string, Write> = new Map();
+  /** Resolves after the last batch. */
+  #queue: Promise<unknown> = Promise.resolve();
+  #batches: number;
+
+  private constructor(db: LevelDbStore, reader: VerifiedReader, batches: number, commands: readonly Row[]) {
+    this.#db = db;
+    this.#reader = reader;
+    this.#batches = batches;
+    for (const { key, value } of commands) this.commands.onWrite(key, value);
+  }
+
+  /** Takes over an open LevelDB. @throws {DepositoError} `catalog-damaged` when a write is missing in it, or a command's row is damaged. */
+  static async fromDatabase(db: LevelDbStore): Promise<CatalogStoreOnDisk> {
+    const batches = await verifyMarkers(db);
+    const reader = new VerifiedReader(db.path, db);
+    const commands = await reader.range({ ...commandJournalRange, limit: commandRing.slots });
+    return new CatalogStoreOnDisk(db, reader, batches, commands);
+  }
+
+  get(key: Uint8Array, text = keyText(key)): Uint8Array | undefined {
+    const cached = this.#cache.get(text);
+    if (cached !== undefined) return cached;
+    const put = this.#pending.get(text) ?? this.#writing.get(text);
+    if (put !== undefined) return put.value;
+    if (this.#absent.has(text)) return undefined;
+    const value = this.#reader.get(key);
+    if (value === undefined) this.#cacheAbsent(text);
+    // The journal's rows are large, and read once in each lap of their ring.
+    else if (!isJournalKey(key)) this.#cache.set(text, value);
+    return value;
+  }
+
+  async range(bounds: { readonly from: Uint8Array; readonly before: Uint8Array; readonly limit: number }) {
+    await this.#flush();
+    return this.#reader.range(bounds);
+  }
+
+  put(writes: readonly Write[]): void {
+    for (const write of writes) {
+      const { key, value, isNew, text = keyText(key) } = write;
+      this.#pending.set(text, write);
+      this.commands.onWrite(key, value);
+      this.#absent.delete(text);
+      // A new row cannot be in the cache.
+      if (isNew !== true) this.#cache.update(text, value);
+    }
+  }
+
+  async write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void> {
+    this.put(writes);
+    await this.#serialize(() => this.#writeBatch());
+    if (options.sync) await this.#db.sync();
+  }
+
+  async snapshot(): Promise<CatalogSnapshot> {
+    await this.#flush();
+    const snapshot = this.#db.snapshot();
+    const reader = new VerifiedReader(this.#db.path, snapshot);
+    return {
+      get: (key) => reader.get(key),
+      range: (bounds) => reader.range(bounds),
+      close: () => snapshot.close(),
+    };
+  }
+
+  /** Ends every read under way. */
+  async close(): Promise<void> {
+    // If this fails, the next start applies the log again.
+    await this.#flush().catch(() => undefined);
+    await this.#db.close();
+  }
+
+  #cacheAbsent(key: string): void {
+    if (this.#absent.size >= maxAbsentKeys) this.#absent.clear();
+    this.#absent.add(key);
+  }
+
+  /** Resolves when LevelDB has everything that was put so far. */
+  async #flush(): Promise<void> {
+    if (this.#pending.size === 0 && this.#writing.size === 0) return;
+    await this.#serialize(async () => this.#pending.size > 0 && (await this.#writeBatch()));
+  }
+
+  /** Writes batches one at a time, because two could overtake each other. */
+  #serialize(work: () => Promise<unknown>): Promise<unknown> {
+    const done = this.#queue.then(work);
+    // After a failed batch nothing is written or read any more.
+    this.#queue = done;
+    done.catch(() => undefined);
+    return done;
+  }
+
+  /** Writes everything that was put so far, with a mark. */
+  async #writeBatch(): Promise<void> {
+    this.#writing = this.#pending;
+    this.#pending = new Map();
+    this.#batches += 1;
+    await this.#db.write(encodeBatch(this.#writing.values(), this.#batches), { sync: false });
+    this.#writing = new Map();
+  }
+}

@@ -1,0 +1,276 @@
+import { DepositoError } from "../../base/errors.ts";
+import type { LogIndex } from "../../base/ids.ts";
+import { logIndex } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { Write } from "../../catalog/model/types.ts";
+import { isUpToDateWith } from "../../raft/log-position.ts";
+import type { Entry, HardState, LogPosition } from "../../raft/types.ts";
+import type { LevelDbStore } from "../disk/leveldb-store.ts";
+import type { StorageContext } from "../disk/storage-context.ts";
+import { LevelDbClosedError } from "../disk/storage-disk.ts";
+import type { LogSize, LogStore } from "../types.ts";
+import {
+  baseKey,
+  type ChainedPosition,
+  decodeEntry,
+  decodeUnchained,
+  encodeBase,
+  encodeEntry,
+  entryKey,
+  newLogBase,
+} from "./entry-codec.ts";
+import { EntrySizes } from "./entry-sizes.ts";
+import type { HardStateFile } from "./hard-state-file.ts";
+import type { AckedEntry, StoredHardState } from "./hard-state-slot.ts";
+import { createLog } from "./log-generations.ts";
+
+const entriesPerTrim = 4096;
+const damagedMessage = "the log is damaged on disk; restart this node to have it refilled";
+
+/** The log as `log-recovery.ts` found it. */
+export interface RecoveredLog {
+  readonly hardState: HardState;
+  readonly base: ChainedPosition;
+  readonly last: ChainedPosition;
+  readonly termRuns: readonly LogPosition[];
+  readonly sizes: EntrySizes;
+  readonly promised: LogPosition;
+  readonly commitIndex: LogIndex;
+}
+
+/**
+ * The log in LevelDB, tied to its promise in the hard-state file. One `persist`:
+ *
+ *   1  hard state: term and vote; the promise lowered to before the first replaced entry   (only if there is any of these)
+ *   2  LevelDB, one synced batch: replaced entries out, new ones in
+ *   3  hard state: the promise raised to the last entry, and the commit index
+ *
+ * Whenever the process dies, the promise on disk covers everything that was acknowledged, and nothing that is not in the log.
+ */
+export class LogStoreOnDisk implements LogStore {
+  readonly recovered: LogStore["recovered"];
+  readonly #context: StorageContext;
+  readonly #hardState: HardStateFile;
+  #db: LevelDbStore;
+  #base: ChainedPosition;
+  #last: ChainedPosition;
+  #sizes: EntrySizes;
+  #rewriting: Promise<void> | undefined;
+
+  constructor(context: StorageContext, hardState: HardStateFile, db: LevelDbStore, found: RecoveredLog) {
+    this.#context = context;
+    this.#hardState = hardState;
+    this.#db = db;
+    this.#base = found.base;
+    this.#last = found.last;
+    this.#sizes = found.sizes;
+    this.recovered = {
+      hardState: found.hardState,
+      base: { index: found.base.index, term: found.base.term },
+      lastIndex: found.last.index,
+      termRuns: found.termRuns,
+      commitIndex: found.commitIndex,
+      lostAcks: !isUpToDateWith(found.last, found.promised),
+      promised: found.promised,
+    };
+  }
+
+  get size(): LogSize {
+    const { total } = this.#sizes;
+    invariant(
+      total.entries === this.#last.index - this.#base.index,
+      () => `${total.entries} entries in ${this.#base.index + 1} to ${this.#last.index}`,
+    );
+    return total;
+  }
+
+  async persist(change: Parameters<LogStore["persist"]>[0]) {
+    this.#context.failStop.check();
+    const first = change.append[0];
+    const vote = change.hardState && { term: change.hardState.term, votedFor: change.hardState.votedFor };
+    if (first === undefined) {
+      const { commitIndex = this.#commitIndex } = change;
+      if (vote !== undefined) await this.#hardState.updateBeforeAck({ ...vote, commitIndex });
+      else if (commitIndex !== this.#commitIndex) await this.#hardState.update({ commitIndex });
+      return;
+    }
+    invariant(
+      first.index > this.#base.index && first.index <= this.#last.index + 1,
+      () => `append at ${first.index} to a log of ${this.#base.index + 1} to ${this.#last.index}`,
+    );
+    invariant(first.index > this.#commitIndex, () => `${first.index} replaced, commit ${this.#commitIndex}`);
+    const before = this.#positionAt(logIndex(first.index - 1));
+    const { writes, sizes, last } = this.#batchFor(change.append, before);
+    const lowersAcked = first.index <= this.#last.index && this.#hasAckedEntries;
+    if (vote !== undefined || lowersAcked) {
+      await this.#hardState.updateBeforeAck({ ...vote, ...(lowersAcked ? { promised: toAckedEntry(before) } : {}) });
+    }
+    const { term } = this.#hardState.state;
+    invariant(last.term <= term, () => `entry ${last.index} of term ${last.term} in term ${term}`);
+    const writing = this.#db.write(writes, { sync: true });
+    // The replaced entries may be gone from LevelDB before this write resolves, so reads wait for it.
+    if (first.index <= this.#last.index) this.#rewriting = writing.catch(() => undefined);
+    await writing;
+    this.#sizes.keepFirst(before.index - this.#base.index);
+    for (const sizeBytes of sizes) this.#sizes.push(sizeBytes);
+    this.#last = last;
+    this.#rewriting = undefined;
+    await this.#advanceAcked(change.commitIndex);
+  }
+
+  async read(from: LogIndex, maxBytes: number): Promise<readonly Entry[]> {
+    this.#context.failStop.check();
+    while (this.#rewriting !== undefined) {
+      await this.#rewriting;
+      // After a failed rewrite nothing may be read.
+      this.#context.failStop.check();
+    }
+    const base = this.#base;
+    const last = this.#last;
+    if (from <= base.index || from > last.index) return [];
+    try {
+      // From the entry before, so that the chain hash of the first one is verified too.
+      return await readChain(this.#db, { base, last, from, maxBytes });
+    } catch (error) {
+      if (error instanceof LevelDbClosedError)
+        throw new DepositoError("storage-failed", "the log is closed", { cause: error });
+      throw this.#context.failStop.fail(damagedMessage, error);
+    }
+  }
+
+  async trim(through: LogPosition): Promise<void> {
+    this.#context.failStop.check();
+    const { term } = this.#positionAt(through.index);
+    invariant(term === through.term, () => `trim at ${through.index} of ${through.term}, here of ${term}`);
+    while (this.#base.index < through.index) {
+      // Base row and removals in one batch: there is never a gap, so nothing needs a sync. By key, not by range, because
+      // LevelDB would have to read what may be damaged.
+      const base = this.#positionAt(logIndex(Math.min(through.index, this.#base.index + entriesPerTrim)));
+      const writes: Write[] = [{ key: baseKey, value: encodeBase(base) }];
+      for (let index = this.#base.index + 1; index <= base.index; index += 1) {
+        writes.push({ key: entryKey(index), value: undefined });
+      }
+      // Before the batch, so that a read that starts now does not look for removed entries.
+      this.#sizes.dropFirst(base.index - this.#base.index);
+      this.#base = base;
+      await this.#db.write(writes, { sync: false });
+    }
+  }
+
+  async reset(position: LogPosition): Promise<void> {
+    this.#context.failStop.check();
+    const { logGeneration } = this.#hardState.state;
+    const base = newLogBase(position);
+    // A new generation, so that one write of the hard state replaces the old log with its promise.
+    const db = await createLog(this.#context, logGeneration + 1, base);
+    await this.#hardState.updateBeforeAck({
+      logGeneration: logGeneration + 1,
+      commitIndex: base.index,
+      ...(this.#hasAckedEntries || isUpToDateWith(base, ackedPosition(this.#hardState.state))
+        ? { promised: toAckedEntry(base) }
+        : {}),
+    });
+    const previous = this.#db;
+    this.#db = db;
+    this.#base = base;
+    this.#last = base;
+    this.#sizes = new EntrySizes();
+    await previous.close();
+    await this.#context.disk.removeTree(this.#context.layout.log(logGeneration));
+  }
+
+  async markAcksRestored(): Promise<void> {
+    this.#context.failStop.check();
+    if (this.#hardState.state.lost === "nothing" && this.#hasAckedEntries) return;
+    await this.#hardState.update({ lost: "nothing", promised: toAckedEntry(this.#last) });
+  }
+
+  async close(): Promise<void> {
+    await this.#db.close();
+  }
+
+  /** Whether the log reaches its promise; false after the disk has lost entries. */
+  get #hasAckedEntries(): boolean {
+    return isUpToDateWith(this.#last, ackedPosition(this.#hardState.state));
+  }
+
+  /** After a loss the promise stays until the log reaches it again: see `raft/lost-acks.ts`. */
+  async #advanceAcked(commitIndex = this.#commitIndex): Promise<void> {
+    if (this.#hasAckedEntries)
+      await this.#hardState.updateBeforeAck({ promised: toAckedEntry(this.#last), commitIndex });
+  }
+
+  get #commitIndex(): LogIndex {
+    return this.#hardState.state.commitIndex ?? logIndex(0);
+  }
+
+  #batchFor(append: readonly Entry[], before: ChainedPosition) {
+    const writes: Write[] = [];
+    const sizes: number[] = [];
+    let last = before;
+    for (const entry of append) {
+      const { value, at } = encodeEntry(entry, last);
+      writes.push({ key: entryKey(entry.index), value });
+      sizes.push(value.byteLength);
+      last = at;
+    }
+    for (let index = last.index + 1; index <= this.#last.index; index += 1) {
+      writes.push({ key: entryKey(index), value: undefined });
+    }
+    return { writes, sizes, last };
+  }
+
+  #positionAt(index: LogIndex): ChainedPosition {
+    if (index === this.#last.index) return this.#last;
+    if (index === this.#base.index) return this.#base;
+    invariant(
+      index > this.#base.index && index < this.#last.index,
+      () => `no entry ${index} in a log of ${this.#base.index + 1} to ${this.#last.index}`,
+    );
+    try {
+      const read = decodeUnchained(this.#db.get(entryKey(index)) ?? new Uint8Array(), index);
+      if ("damage" in read) throw new Error(read.damage);
+      return read.at;
+    } catch (error) {
+      throw this.#context.failStop.fail(damagedMessage, error);
+    }
+  }
+}
+
+async function readChain(
+  db: LevelDbStore,
+  request: {
+    readonly base: ChainedPosition;
+    readonly last: ChainedPosition;
+    readonly from: LogIndex;
+    readonly maxBytes: number;
+  },
+): Promise<readonly Entry[]> {
+  const { base, last, from, maxBytes } = request;
+  const entries: Entry[] = [];
+  let at: ChainedPosition | undefined = from - 1 === base.index ? base : undefined;
+  let bytes = 0;
+  const range = { from: entryKey(at === undefined ? from - 1 : from), before: entryKey(last.index + 1) };
+  for await (const rows of db.rows(range, Math.min(maxBytes, 1 << 20))) {
+    for (const { value } of rows) {
+      const read = at === undefined ? decodeUnchained(value, logIndex(from - 1)) : decodeEntry(value, at);
+      if ("damage" in read) throw new Error(read.damage);
+      at = read.at;
+      if (read.entry.index < from) continue;
+      bytes += read.entry.data.byteLength;
+      if (entries.length > 0 && bytes > maxBytes) return entries;
+      entries.push(read.entry);
+    }
+  }
+  if (at?.chain !== last.chain) throw new Error(`entries after ${at?.index ?? from - 1} are missing`);
+  return entries;
+}
+
+/** The promise as a position; where its term was not kept, one that is no earlier. */
+export function ackedPosition({ promised, term }: Pick<StoredHardState, "promised" | "term">): LogPosition {
+  return { index: promised.index, term: promised.term ?? term };
+}
+
+export function toAckedEntry({ index, term, chain }: ChainedPosition): AckedEntry {
+  return { index, term, chain };
+}

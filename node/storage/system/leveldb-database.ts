@@ -1,0 +1,229 @@
+import { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import { Level } from "level";
+import { systemClock } from "../../base/clock.ts";
+import type { Write } from "../../catalog/model/types.ts";
+import { syncDirectory } from "../disk/directories.ts";
+import {
+  type KeyRange,
+  LevelDbClosedError,
+  LevelDbDamagedError,
+  type LevelDbHandle,
+  LevelDbLockedError,
+  type LevelDbMemory,
+  type LevelDbReader,
+  type LevelDbSnapshot,
+  type Row,
+  systemErrorCode,
+} from "../disk/storage-disk.ts";
+import { TableChecker } from "./leveldb-table-checker.ts";
+import { requireReadableWals, syncWals } from "./leveldb-wal.ts";
+import { systemFiles } from "./system-files.ts";
+
+type Database = Level<Uint8Array, Uint8Array>;
+type DatabaseSnapshot = ReturnType<Database["snapshot"]>;
+
+/**
+ * `StorageDisk.createLevelDb` on the real disk: the folder and its name are synced. Only this creates: with a missing
+ * `CURRENT` file, LevelDB would otherwise turn a full store into an empty one without a word.
+ */
+export async function createDatabase(path: string, memory: LevelDbMemory): Promise<LevelDbHandle> {
+  await mkdir(path);
+  const database = await start(path, memory, { createIfMissing: true, errorIfExists: true });
+  await syncDirectory(systemFiles, path);
+  await syncDirectory(systemFiles, dirname(path));
+  return database;
+}
+
+/**
+ * `StorageDisk.openLevelDb` on the real disk. Tables are checked before, or in the first minutes if they were sound
+ * earlier.
+ */
+export async function openDatabase(path: string, memory: LevelDbMemory, clock = systemClock): Promise<LevelDbHandle> {
+  const tables = await TableChecker.checkBeforeOpen(path, clock);
+  await requireReadableWals(path);
+  const database = await start(path, memory, { createIfMissing: false, errorIfExists: false }, tables);
+  tables.start();
+  return database;
+}
+
+/** Opens or creates a LevelDB: only for the lock, which has no data to lose. */
+export async function openOrCreateDatabase(path: string, memory: LevelDbMemory): Promise<LevelDbHandle> {
+  return start(path, memory, { createIfMissing: true, errorIfExists: false });
+}
+
+async function start(
+  path: string,
+  { writeBufferBytes, cacheBytes }: LevelDbMemory,
+  openOptions: { readonly createIfMissing: boolean; readonly errorIfExists: boolean },
+  tables?: TableChecker,
+): Promise<LevelDbHandle> {
+  const database: Database = new Level(path, {
+    keyEncoding: "view",
+    valueEncoding: "view",
+    // Rows are mostly digests and ids, and an uncompressed table can be checked without LevelDB.
+    compression: false,
+    writeBufferSize: writeBufferBytes,
+    cacheSize: cacheBytes,
+    ...openOptions,
+  });
+  try {
+    await database.open();
+  } catch (error) {
+    throw openFailure(path, error instanceof Error && error.cause !== undefined ? error.cause : error);
+  }
+  return new LevelDbDatabase(path, database, tables);
+}
+
+// Classified by text because LevelDB gives one code for "no such file" and "no space left", and only the first means
+// that the content is gone.
+function openFailure(path: string, cause: unknown): unknown {
+  const message = `${path}: ${String(cause)}`;
+  if (systemErrorCode(cause) === "LEVEL_LOCKED") {
+    const holder = message.includes("already held by process") ? "this process" : "another process";
+    return new LevelDbLockedError(path, holder, { cause });
+  }
+  const gone = /No such file|does not exist/.test(message);
+  return systemErrorCode(cause) === "LEVEL_CORRUPTION" || gone ? new LevelDbDamagedError(message, { cause }) : cause;
+}
+
+const closedCodes: readonly (string | undefined)[] = [
+  "LEVEL_DATABASE_NOT_OPEN",
+  "LEVEL_ITERATOR_NOT_OPEN",
+  "LEVEL_SNAPSHOT_NOT_OPEN",
+];
+
+function readFailure(error: unknown): unknown {
+  return closedCodes.includes(systemErrorCode(error)) ? new LevelDbClosedError(String(error), { cause: error }) : error;
+}
+
+class DatabaseReader implements LevelDbReader {
+  readonly #database: Database;
+  readonly #snapshot: DatabaseSnapshot | undefined;
+  readonly #tables: TableChecker | undefined;
+
+  constructor(database: Database, snapshot: DatabaseSnapshot | undefined, tables: TableChecker | undefined) {
+    this.#database = database;
+    this.#snapshot = snapshot;
+    this.#tables = tables;
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    this.#requireIntact();
+    try {
+      // Without options `level` takes a faster path.
+      return this.#snapshot === undefined
+        ? this.#database.getSync(key)
+        : this.#database.getSync(key, { snapshot: this.#snapshot });
+    } catch (error) {
+      throw readFailure(error);
+    }
+  }
+
+  async *rows(range: KeyRange, groupBytes: number): AsyncGenerator<readonly Row[]> {
+    const iterator = this.#iterator(range, { highWaterMarkBytes: groupBytes });
+    try {
+      // To the very end, where LevelDB reports the blocks that it skipped because it could not decode them.
+      for (;;) {
+        const group = await iterator.nextv(1000);
+        if (group.length === 0) return;
+        yield group.map(([key, value]) => ({ key, value }));
+      }
+    } catch (error) {
+      throw readFailure(error);
+    } finally {
+      await iterator.close();
+    }
+  }
+
+  async first(range: KeyRange, limit: number): Promise<readonly Row[]> {
+    const maxRows = Math.max(2, limit);
+    const iterator = this.#iterator(range, { limit: maxRows, highWaterMarkBytes: 1 << 20 });
+    try {
+      const rows: Row[] = [];
+      for (let isLast = false; !isLast; ) {
+        isLast = rows.length === maxRows - 1;
+        // LevelDB reports tables and blocks that it skipped, because it could not read them, only where it comes to an end. That of a page
+        // is behind its last row, and `next`, which reads ahead, comes there.
+        const group = isLast ? [await iterator.next()] : await iterator.nextv(maxRows - 1 - rows.length);
+        if (group.length === 0) break;
+        for (const entry of group) if (entry !== undefined) rows.push({ key: entry[0], value: entry[1] });
+      }
+      return rows.slice(0, limit);
+    } catch (error) {
+      throw readFailure(error);
+    } finally {
+      await iterator.close();
+    }
+  }
+
+  #requireIntact(): void {
+    if (this.#tables?.damage !== undefined) throw new LevelDbDamagedError(this.#tables.damage);
+  }
+
+  #iterator(range: KeyRange, options: { readonly limit?: number; readonly highWaterMarkBytes: number }) {
+    this.#requireIntact();
+    try {
+      const snapshot = this.#snapshot;
+      return this.#database.iterator({ gte: range.from, lt: range.before, snapshot, ...options });
+    } catch (error) {
+      throw readFailure(error);
+    }
+  }
+}
+
+class LevelDbDatabase implements LevelDbHandle {
+  readonly #path: string;
+  readonly #database: Database;
+  readonly #reader: DatabaseReader;
+  readonly #tables: TableChecker | undefined;
+
+  constructor(path: string, database: Database, tables: TableChecker | undefined) {
+    this.#path = path;
+    this.#database = database;
+    this.#reader = new DatabaseReader(database, undefined, tables);
+    this.#tables = tables;
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    return this.#reader.get(key);
+  }
+
+  rows(range: KeyRange, groupBytes: number): AsyncGenerator<readonly Row[]> {
+    return this.#reader.rows(range, groupBytes);
+  }
+
+  first(range: KeyRange, limit: number): Promise<readonly Row[]> {
+    return this.#reader.first(range, limit);
+  }
+
+  async write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void> {
+    // Row by row into the native batch, because a list of operations would cost half as much again.
+    const batch = this.#database.batch();
+    for (const { key, value } of writes) {
+      if (value === undefined) batch.del(key);
+      else batch.put(key, value);
+    }
+    await batch.write({ sync: options.sync });
+  }
+
+  sync(): Promise<void> {
+    return syncWals(this.#path);
+  }
+
+  snapshot(): LevelDbSnapshot {
+    const snapshot = this.#database.snapshot();
+    const reader = new DatabaseReader(this.#database, snapshot, this.#tables);
+    return {
+      get: (key) => reader.get(key),
+      rows: (range, groupBytes) => reader.rows(range, groupBytes),
+      first: (range, limit) => reader.first(range, limit),
+      close: () => snapshot.close(),
+    };
+  }
+
+  async close(): Promise<void> {
+    await this.#tables?.close();
+    await this.#database.close();
+  }
+}

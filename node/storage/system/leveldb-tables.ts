@@ -1,0 +1,91 @@
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { maskedCrc32c } from "../../base/hash/crc32c.ts";
+import { ByteReader } from "./byte-reader.ts";
+import { liveFiles } from "./leveldb-manifest.ts";
+
+/**
+ * Checks every block of every table of a LevelDB against its checksum; returns the damage, or undefined. LevelDB does
+ * not compare the checksums when it reads: it returns damaged blocks as data, and on some damage an `assert` ends the
+ * process, again after each restart. So this runs before it is opened. `isVerified` says which tables need not be read.
+ * @throws the system's error for a file that is missing or cannot be read
+ *
+ * A table (`doc/table_format.md`):
+ *
+ *   block*  ·  meta index block  ·  index block  ·  footer of 48 bytes: handles of the two, magic
+ *   each block:  content · kind 1 (0: not compressed, the only one we write) · crc32c over both 4
+ *   index block: (shared · unshared · length · key rest · handle of a block)* · restarts · their count 4
+ */
+export async function findTableDamage(
+  folder: string,
+  isVerified: (path: string) => Promise<boolean> = async () => false,
+): Promise<string | undefined> {
+  const paths = await liveTablePaths(folder);
+  if (paths === undefined) return `${folder}: CURRENT or the manifest is damaged`;
+  for (const path of paths) {
+    const damage = (await isVerified(path)) ? undefined : await verifyTableFile(path);
+    if (damage !== undefined) return damage;
+  }
+  return undefined;
+}
+
+/** The paths of all live tables; undefined when the manifest is damaged. */
+export async function liveTablePaths(folder: string): Promise<readonly string[] | undefined> {
+  const live = await liveFiles(folder);
+  return live && [...live.tables].map((number) => join(folder, `${String(number).padStart(6, "0")}.ldb`));
+}
+
+/** The damage of one table, or undefined. @throws the system's error when it cannot be read */
+export async function verifyTableFile(path: string): Promise<string | undefined> {
+  const damage = verifyTable(await readFile(path));
+  return damage && `${path}: ${damage}`;
+}
+
+const footerBytes = 48;
+const trailerBytes = 5;
+const magic = Buffer.from("57fb808b247547db", "hex");
+
+function verifyTable(table: Buffer): string | undefined {
+  const footer = table.subarray(Math.max(0, table.byteLength - footerBytes));
+  if (!footer.subarray(-magic.byteLength).equals(magic)) return "it has no footer";
+  const handles = new ByteReader(footer);
+  for (const name of ["meta index", "index"]) {
+    const index = blockAt(table, handles);
+    const inner = index === undefined ? undefined : handlesIn(index);
+    if (inner === undefined) return `its ${name} block is damaged`;
+    for (const handle of inner) {
+      if (blockAt(table, new ByteReader(handle)) === undefined) return `a block of its ${name} is damaged`;
+    }
+  }
+  return undefined;
+}
+
+/** The content of the block that the next handle points to; undefined when it is damaged. */
+function blockAt(table: Buffer, handles: ByteReader): Buffer | undefined {
+  const offset = handles.varint();
+  const size = handles.varint();
+  if (offset === undefined || size === undefined) return undefined;
+  const end = offset + size;
+  if (end + trailerBytes > table.byteLength || table.readUInt8(end) !== 0) return undefined;
+  if (table.readUInt32LE(end + 1) !== maskedCrc32c(table.subarray(offset, end + 1))) return undefined;
+  return table.subarray(offset, end);
+}
+
+/** The values of an index block, each a handle; undefined when it is malformed. */
+function handlesIn(block: Buffer): Buffer[] | undefined {
+  if (block.byteLength < 4) return undefined;
+  const restartsBytes = (block.readUInt32LE(block.byteLength - 4) + 1) * 4;
+  if (restartsBytes > block.byteLength) return undefined;
+  const reader = new ByteReader(block.subarray(0, block.byteLength - restartsBytes));
+  const handles: Buffer[] = [];
+  while (!reader.atEnd) {
+    reader.varint();
+    const unshared = reader.varint();
+    const length = reader.varint();
+    reader.take(unshared);
+    const handle = reader.take(length);
+    if (handle === undefined) return undefined;
+    handles.push(handle);
+  }
+  return handles;
+}

@@ -1,0 +1,119 @@
+import fs from "node:fs";
+import { systemClock } from "../../base/clock.ts";
+import { type StorageDisk, systemErrorCode } from "../disk/storage-disk.ts";
+import { PageCacheReader } from "./page-cache-reader.ts";
+
+/** The part of a disk that is about files and names. */
+export type DiskFiles = Omit<StorageDisk, "lock" | "createLevelDb" | "levelDbBytes" | "repairLevelDb" | "openLevelDb">;
+
+/** With fewer free inodes a disk counts as full: replicas, which take one each, must leave some to LevelDB. */
+const minFreeInodes = 1000;
+
+/** With `O_DSYNC` Linux writes and syncs in one call. Elsewhere the flag may leave bytes in the drive's own cache. */
+const writesThrough = process.platform === "linux";
+const { O_RDWR, O_DSYNC } = fs.constants;
+const flags = { read: "r", update: "r+", synced: writesThrough ? O_RDWR | O_DSYNC : "r+" } as const;
+
+const pageCache = new PageCacheReader(systemClock);
+
+/**
+ * The operating system's files. Calls run in libuv's thread pool, except those that hardly ever wait for the disk: `close`,
+ * `sizeOf`, and small reads of what was touched lately. `fs.promises` would double the cost of storing a small blob.
+ */
+export const systemFiles: DiskFiles = {
+  create: (path) => trackOpened(call((done) => fs.open(path, "wx", 0o600, done))),
+  open: (path, access) => trackOpened(call((done) => fs.open(path, flags[access], done))),
+  async write(fd, parts, position) {
+    let rest = parts.filter((part) => part.length > 0);
+    for (let at = position; rest.length > 0; ) {
+      const written = await call<number>((done) => fs.writev(fd, rest, at, done));
+      pageCache.recordAccess(fd, at, written);
+      at += written;
+      rest = skipBytes(rest, written);
+    }
+  },
+  async writeSynced(fd, parts, position) {
+    await systemFiles.write(fd, parts, position);
+    if (!writesThrough) await systemFiles.syncFile(fd);
+  },
+  async read(fd, into, position) {
+    let filled = pageCache.read(fd, into, position) ?? 0;
+    while (filled < into.length) {
+      const bytesRead = await call<number>((done) =>
+        fs.read(fd, into, filled, into.length - filled, position + filled, done),
+      );
+      if (bytesRead === 0) break;
+      pageCache.recordAccess(fd, position + filled, bytesRead);
+      filled += bytesRead;
+    }
+    return filled;
+  },
+  sizeOf: (fd) => fs.fstatSync(fd).size,
+  sizeAt: (path) => orMissing(call<fs.Stats>((done) => fs.stat(path, done))).then((stats) => stats?.size),
+  syncFile: (fd) => call((done) => fs.fdatasync(fd, done)),
+  syncDirectory: (fd) => call((done) => fs.fsync(fd, done)),
+  names: (path) => call((done) => fs.readdir(path, done)),
+  async makeDirectory(path) {
+    try {
+      await call<void>((done) => fs.mkdir(path, 0o700, done));
+    } catch (error) {
+      if (systemErrorCode(error) !== "EEXIST") throw error;
+    }
+  },
+  removeTree: (path) => call((done) => fs.rm(path, { recursive: true, force: true }, done)),
+  rename: (from, to) => call((done) => fs.rename(from, to, done)),
+  link: (from, to) => call((done) => fs.link(from, to, done)),
+  async unlink(path) {
+    const removed = await orMissing(call<true>((done) => fs.unlink(path, (error) => done(error, true))));
+    return removed ?? false;
+  },
+  async space(path) {
+    const disk: fs.StatsFs & { readonly frsize?: number } = await call<fs.StatsFs>((done) => fs.statfs(path, done));
+    const totalBytes = Math.min(disk.blocks * (disk.frsize ?? disk.bsize), Number.MAX_SAFE_INTEGER);
+    return { freeBytes: freeBytesOf(disk), totalBytes };
+  },
+  close: (fd) => fs.closeSync(fd),
+};
+
+/** Room for files on a disk. Blocks are counted in `frsize`; `bsize` is the preferred size of a read, and mostly the same. */
+export function freeBytesOf(
+  disk: Pick<fs.StatsFs, "bavail" | "files" | "ffree" | "bsize"> & Partial<fs.StatsFs>,
+): number {
+  const { bavail, files, ffree, frsize = disk.bsize } = disk;
+  // File systems that make inodes as needed report a total of 0.
+  const lacksInodes = files > 0 && ffree < minFreeInodes;
+  // Those that grow without a limit, like Amazon EFS, report 8 EiB, which is more than a number can count.
+  return lacksInodes ? 0 : Math.min(bavail * frsize, Number.MAX_SAFE_INTEGER);
+}
+
+async function trackOpened(opening: Promise<number>): Promise<number> {
+  const fd = await opening;
+  pageCache.recordOpen(fd);
+  return fd;
+}
+
+function call<T>(start: (done: (error: Error | null, value?: T) => void) => void): Promise<T> {
+  return new Promise((resolve, reject) => {
+    start((error, value) => (error === null ? resolve(value as T) : reject(error)));
+  });
+}
+
+async function orMissing<T>(result: Promise<T>): Promise<T | undefined> {
+  try {
+    return await result;
+  } catch (error) {
+    if (systemErrorCode(error) === "ENOENT") return undefined;
+    throw error;
+  }
+}
+
+/** What is left of `parts` once the first `written` bytes are gone. */
+function skipBytes(parts: readonly Uint8Array[], written: number): Uint8Array[] {
+  const rest: Uint8Array[] = [];
+  let skip = written;
+  for (const part of parts) {
+    if (part.length > skip) rest.push(part.subarray(skip));
+    skip = Math.max(0, skip - part.length);
+  }
+  return rest;
+}

@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { test } from "node:test";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { startApi } from "../support/running-api.ts";
+
+test("Admission: a deposit that lasts takes one place, also when its credentials are asked for again", async () => {
+  const clock = new ManualClock();
+  const api = await startApi({ clock, limits: { requestsInFlight: 2 } });
+  const socket = connect(api.port, "127.0.0.1").setEncoding("latin1");
+  const begun = new Promise<void>((resolve) => {
+    const deposit = api.service.deposit.bind(api.service);
+    api.service.deposit = (request) => {
+      resolve();
+      return deposit(request);
+    };
+  });
+  const head = `PUT /v1/files/slow HTTP/1.1\r\nHost: n1\r\nAuthorization: ${api.client.basic}\r\nConnection: close`;
+  socket.write(`${head}\r\nContent-Length: 10\r\n\r\nhello`);
+  await begun;
+  clock.advance(5000);
+  socket.write("hello");
+  let answer = "";
+  socket.on("data", (text: string) => (answer += text));
+  await once(socket, "close");
+  assert.match(answer, /^HTTP\/1.1 201 /);
+});

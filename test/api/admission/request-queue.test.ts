@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { IncomingMessage, ServerResponse } from "node:http";
+import { Socket } from "node:net";
+import { describe, test } from "node:test";
+import { RequestQueue } from "../../../node/api/admission/request-queue.ts";
+import { hasCode } from "../../../node/base/errors.ts";
+import { FairSharePool } from "../../../node/base/flow/fair-share-pool.ts";
+import { newClientId } from "../../../node/base/ids.ts";
+
+const [ann, ben, eve] = [newClientId(), newClientId(), newClientId()];
+
+/** Lets requests enter, and notes what became of them. */
+function lineOf(options: { readonly concurrency: number; readonly maxQueued: number }) {
+  const line = new RequestQueue(options);
+  const ends: string[] = [];
+  const come = (name: string, client = ann): (() => Promise<void>) => {
+    const response = new ServerResponse(new IncomingMessage(new Socket()));
+    line.acquire(client, response).then(
+      () => ends.push(name),
+      (error: unknown) => ends.push(`${name}: ${hasCode(error, "too-many-requests") ? "refused" : "gone"}`),
+    );
+    return () => {
+      response.destroyed = true;
+      response.emit("close");
+      return settled();
+    };
+  };
+  return { come, ends };
+}
+
+function settled(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
+}
+
+describe("SharedPlaces", () => {
+  test("one owner takes half of them, and there is one left for the next, however many owners want all they can get", () => {
+    const places = new FairSharePool(16);
+    const takeAll = (owner: string): number => {
+      let taken = 0;
+      while (places.tryAcquire(owner)) taken += 1;
+      return taken;
+    };
+    assert.deepEqual(["a", "b", "c", "d"].map(takeAll), [8, 4, 2, 1]);
+    places.release("a");
+    places.release("a");
+    assert.deepEqual(["a", "d", "e"].map(takeAll), [0, 1, 1]);
+  });
+});
+
+describe("WaitingLine", () => {
+  test("so many are answered at once, and the next begins when an answer has left", async () => {
+    const { come, ends } = lineOf({ concurrency: 1, maxQueued: 8 });
+    const first = come("first");
+    const second = come("second");
+    come("third");
+    await settled();
+    assert.deepEqual(ends, ["first"]);
+    await first();
+    assert.deepEqual(ends, ["first", "second"]);
+    await second();
+    assert.deepEqual(ends, ["first", "second", "third"]);
+  });
+
+  test("a request that leaves the line is told so at once, and takes no other's turn", async () => {
+    const { come, ends } = lineOf({ concurrency: 1, maxQueued: 8 });
+    const first = come("first");
+    const second = come("second");
+    come("third");
+    await second();
+    await first();
+    assert.deepEqual(ends, ["first", "second: gone", "third"]);
+  });
+
+  test("a client with its share waits, and others do not wait behind it", async () => {
+    const { come, ends } = lineOf({ concurrency: 4, maxQueued: 8 });
+    const first = come("a1");
+    for (const name of ["a2", "a3", "a4"]) come(name);
+    come("b1", ben);
+    await settled();
+    assert.deepEqual(ends, ["a1", "a2", "b1"]);
+    await first();
+    assert.deepEqual(ends, ["a1", "a2", "b1", "a3"]);
+  });
+
+  test("no client fills the line: it is refused while others may still wait", async () => {
+    const { come, ends } = lineOf({ concurrency: 1, maxQueued: 4 });
+    for (const name of ["a1", "a2", "a3", "a4"]) come(name);
+    const waiting = come("b1", ben);
+    come("e1", eve);
+    await settled();
+    assert.deepEqual(ends, ["a1", "a4: refused"]);
+    await waiting();
+    assert.deepEqual(ends, ["a1", "a4: refused", "b1: gone"]);
+  });
+});

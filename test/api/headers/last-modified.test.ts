@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { startApi } from "../support/running-api.ts";
+
+test("Last-Modified tells when the bytes or their type changed, and stays when the replica count does", async () => {
+  const clock = new ManualClock();
+  const { http, client } = await startApi({ clock });
+  const put = await http.put("/v1/files/a.txt").set("Authorization", client.basic).send("hello");
+  assert.equal(put.status, 201);
+  const edit = async (change: object) => {
+    clock.advance(60_000);
+    await http.patch("/v1/records/a.txt").set("Authorization", client.basic).send(change).expect(200);
+  };
+  await edit({ contentType: "text/csv" });
+  const retypedAt = clock.wallMs();
+  await edit({ replicas: 3 });
+  const ask = (method: "get" | "delete", headers: Record<string, string>) =>
+    http[method]("/v1/files/a.txt").set({ Authorization: client.basic, ...headers });
+  const { headers } = await ask("get", {});
+  const told = headers["last-modified"] ?? "";
+  assert.equal(told, new Date(retypedAt + 1000).toUTCString());
+  assert.equal((await ask("get", { "If-Modified-Since": told })).status, 304);
+  assert.equal((await ask("delete", { "If-Unmodified-Since": told })).status, 204);
+});

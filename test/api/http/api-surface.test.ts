@@ -1,0 +1,269 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { clusterStatus } from "../../../client/wire.ts";
+import { problemCodes } from "../../../node/api/http/problems/problems.ts";
+import type { Route } from "../../../node/api/http/route.ts";
+import { assertProblem } from "../support/problem-assertions.ts";
+import { adminToken, newClient, startApi } from "../support/running-api.ts";
+
+/** The contract's routes. */
+const contract: readonly (readonly [string, string, Route["auth"]])[] = [
+  ["get", "/v1/files/{name}", "client"],
+  ["head", "/v1/files/{name}", "client"],
+  ["put", "/v1/files/{name}", "client"],
+  ["delete", "/v1/files/{name}", "client"],
+  ["get", "/v1/records/{name}", "client"],
+  ["patch", "/v1/records/{name}", "client"],
+  ["get", "/v1/records", "client"],
+  ["get", "/v1/usage", "client"],
+  ["post", "/v1/archive", "client"],
+  ["get", "/v1/archive", "client"],
+  ["post", "/v1/archive/selection", "client"],
+  ["post", "/v1/changes", "client"],
+  ["post", "/v1/copies/{name}", "client"],
+  ["post", "/v1/uploads", "client"],
+  ["options", "/v1/uploads", "none"],
+  ["patch", "/v1/uploads/{id}", "client"],
+  ["head", "/v1/uploads/{id}", "client"],
+  ["delete", "/v1/uploads/{id}", "client"],
+  ["post", "/v1/uploads/{id}", "client"],
+  ["post", "/v1/clients", "none"],
+  ["get", "/v1/clients/me", "client"],
+  ["post", "/v1/clients/me/secret", "client"],
+  ["get", "/v1/keys", "client"],
+  ["post", "/v1/keys", "client"],
+  ["delete", "/v1/keys/{id}", "client"],
+  ["get", "/v1/public-folders", "client"],
+  ["put", "/v1/public-folders/{name}", "client"],
+  ["delete", "/v1/public-folders/{name}", "client"],
+  ["get", "/v1/rules", "client"],
+  ["patch", "/v1/rules", "client"],
+  ["get", "/v1/versions", "client"],
+  ["get", "/v1/versions/{name}", "client"],
+  ["post", "/v1/versions/{name}", "client"],
+  ["delete", "/v1/versions/{name}", "client"],
+  ["post", "/v1/reverts", "client"],
+  ["post", "/v1/purges", "client"],
+  ["get", "/v1/clients", "operator"],
+  ["get", "/v1/clients/{id}", "operator"],
+  ["patch", "/v1/clients/{id}", "operator"],
+  ["delete", "/v1/clients/{id}", "operator"],
+  ["post", "/v1/clients/{id}/secret", "operator"],
+  ["get", "/v1/cluster", "either"],
+  ["get", "/v1/cluster/events", "either"],
+  ["get", "/v1/cluster/traffic", "either"],
+  ["get", "/v1/cluster/unsafe-files", "either"],
+  ["get", "/v1/cluster/what-if", "either"],
+  ["post", "/v1/cluster/nodes", "operator"],
+  ["delete", "/v1/cluster/nodes/{id}", "operator"],
+  ["post", "/v1/cluster/nodes/{id}/drain", "operator"],
+  ["delete", "/v1/cluster/nodes/{id}/drain", "operator"],
+  ["get", "/v1/cluster/nodes/{id}/drain", "operator"],
+  ["post", "/v1/cluster/leader", "operator"],
+  ["post", "/v1/cluster/level", "operator"],
+  ["get", "/v1/cluster/backup", "operator"],
+  ["get", "/livez", "none"],
+  ["get", "/readyz", "none"],
+  ["get", "/metrics", "none"],
+  ["get", "/problems/{code}", "none"],
+  ["get", "/problems", "none"],
+  ["get", "/openapi.json", "none"],
+  ["get", "/docs", "none"],
+  ["get", "/", "none"],
+  ["get", "/console", "none"],
+  ["get", "/console/{file}", "none"],
+];
+
+/** What the Express router really holds. */
+interface RouterLayer {
+  readonly handle: { readonly length: number };
+  readonly route?: { readonly stack: readonly { readonly method?: string }[] };
+}
+
+describe("the router", async () => {
+  const { app, routes, http, service } = await startApi();
+  const layers: readonly RouterLayer[] = (app as unknown as { router: { stack: RouterLayer[] } }).router.stack;
+  const handlers = layers.flatMap((layer) => layer.route?.stack ?? []).filter(({ method }) => method !== undefined);
+
+  test("holds nothing but declared routes and the error handler", () => {
+    assert.equal(handlers.length, routes.length, "a handler that no route declared");
+    const middleware = layers.filter((layer) => layer.route === undefined);
+    assert.deepEqual(
+      middleware.map(({ handle }) => handle.length),
+      [4],
+      "the error handler, and no middleware beside it",
+    );
+  });
+
+  test("has exactly the contract's routes with the contract's authentication rules", () => {
+    const mounted = routes.map(({ method, path, auth }) => `${method} ${path} ${auth}`);
+    assert.deepEqual(new Set(mounted), new Set(contract.map((each) => each.join(" "))));
+    assert.equal(mounted.length, contract.length);
+  });
+
+  for (const [method, path, auth] of contract) {
+    test(`${method.toUpperCase()} ${path} lets in whom its rule (${auth}) says, before it looks at anything else`, async () => {
+      const agent: Record<string, (path: string) => ReturnType<typeof http.get>> = http as never;
+      const concrete = path.replace("{name}", "a%00").replace("{code}", "forbidden").replace("{id}", "n9");
+      // A stream of events has no end; its header fields are enough.
+      const ask = agent[path.endsWith("/events") ? "head" : method];
+      const replies = [
+        await ask?.(concrete),
+        await ask?.(concrete).set("Authorization", (await newClient(service)).basic),
+        await ask?.(concrete).set("Authorization", `Bearer ${adminToken}`),
+      ];
+      const expected = {
+        none: ["in", "in", "in"],
+        client: [401, "in", 403],
+        operator: [401, 403, "in"],
+        either: [401, "in", "in"],
+      }[auth];
+      assert.deepEqual(
+        replies.map((reply) => (reply?.status === 401 || reply?.status === 403 ? reply.status : "in")),
+        expected,
+      );
+    });
+  }
+});
+
+describe("/openapi.json", async () => {
+  const { http, service } = await startApi();
+  const { body: document } = await http.get("/openapi.json");
+  const operations: readonly { method: string; path: string; operation: Record<string, never> }[] = Object.entries(
+    document.paths,
+  ).flatMap(([path, item]) =>
+    Object.entries(item as Record<string, Record<string, never>>).map(([method, operation]) => ({
+      method,
+      path,
+      operation,
+    })),
+  );
+
+  test("is OpenAPI 3.1 and has every mounted route, and no other", () => {
+    assert.match(document.openapi, /^3\.1\./);
+    const documented = operations.map(({ method, path }) => `${method} ${path}`);
+    assert.deepEqual(documented.sort(), contract.map(([method, path]) => `${method} ${path}`).sort());
+  });
+
+  test("has patterns that their own examples match", () => {
+    const pairs: (readonly [pattern: string, example: string])[] = [];
+    JSON.stringify(document, (_, value) => {
+      if (typeof value?.pattern === "string" && "example" in value) pairs.push([value.pattern, value.example]);
+      return value;
+    });
+    assert.ok(pairs.length > 0);
+    for (const [pattern, example] of pairs) assert.match(example, new RegExp(pattern));
+  });
+
+  test("requires Retry-After only where every problem of a status has it", () => {
+    const { responses } = document.paths["/v1/cluster/nodes/{id}"].delete;
+    assert.equal(responses[409].headers["Retry-After"].required, false, "last-voter has none");
+    assert.equal(responses[503].headers["Retry-After"].required, true);
+  });
+
+  test("documents every problem code", () => {
+    const text = JSON.stringify(document.paths);
+    const missing = problemCodes.filter((code) => !text.includes(`\`${code}\``));
+    assert.deepEqual(missing, []);
+  });
+
+  test("names the credentials of every route as its rule says", () => {
+    const schemes = { none: [], client: ["client"], operator: ["operator"], either: ["client", "operator"] };
+    for (const [method, path, auth] of contract) {
+      const { operation } = operations.find((each) => each.method === method && each.path === path) ?? {};
+      const security: readonly Record<string, unknown>[] = operation?.["security"] ?? [];
+      assert.deepEqual(
+        security.flatMap((each) => Object.keys(each)),
+        schemes[auth],
+        `${method} ${path}`,
+      );
+    }
+  });
+
+  test("tells the media types of /metrics and /v1/cluster, and every key of the latter", async () => {
+    const operator = { Authorization: `Bearer ${adminToken}` };
+    for (const path of ["/metrics", "/v1/cluster"]) {
+      const { type } = await http.get(path).set(operator);
+      assert.deepEqual(Object.keys(document.paths[path].get.responses[200].content), [type]);
+    }
+    const { body } = await http.get("/v1/cluster").set(operator);
+    assert.deepEqual(clusterStatus.parse(body), body, "an undocumented key would be gone");
+  });
+
+  test("tells every header field of a file, and none that is not there", async () => {
+    const auth = { Authorization: (await newClient(service)).basic };
+    const fieldsOf = (path: string, method: string, status: number) =>
+      Object.entries<{ required: boolean }>(document.paths[path][method].responses[status].headers);
+    const deposited = await http.put("/v1/files/told").set(auth).set("Prefer", "wait=0").send("bytes");
+    const record = await http.get("/v1/records/told").set(auth);
+    const range = await http.get("/v1/files/told").set(auth).set("Range", "bytes=0-1");
+    for (const [{ headers }, told] of [
+      [deposited, fieldsOf("/v1/files/{name}", "put", 201)],
+      [record, fieldsOf("/v1/records/{name}", "get", 200)],
+      [range, fieldsOf("/v1/files/{name}", "get", 206)],
+    ] as const) {
+      assert.ok(told.length > 0);
+      for (const [name, { required }] of told) assert.ok(!required || headers[name.toLowerCase()], name);
+      const own = Object.keys(headers).filter((name) => /^(deposito-|etag|repr-|location|preference-)/.test(name));
+      assert.deepEqual(
+        own.filter((name) => !told.some(([each]) => each.toLowerCase() === name)),
+        [],
+      );
+    }
+  });
+
+  test("each operation has a name of its own, made of words", () => {
+    const names = operations.map(({ operation }) => String(operation["operationId"]));
+    assert.deepEqual(
+      names.filter((name) => !/^[a-z]+([A-Z][a-z]+)+$/.test(name) || /v1/i.test(name)),
+      [],
+    );
+    assert.equal(new Set(names).size, names.length);
+  });
+
+  test("its media types are types, not ranges, which generators leave out or send as they are", () => {
+    const bodies = operations.flatMap(({ operation }) => [
+      operation["requestBody"] ?? {},
+      ...Object.values<object>(operation["responses"] ?? {}),
+    ]);
+    const types = bodies.flatMap((body: { content?: object }) => Object.keys(body.content ?? {}));
+    assert.ok(types.length > 0);
+    assert.deepEqual(
+      types.filter((type) => type.includes("*")),
+      [],
+    );
+  });
+
+  test("no truth value is an enumeration, which generated Java does not compile", () => {
+    assert.doesNotMatch(JSON.stringify(document), /"(?:enum|const)":\[?(?:true|false)/);
+  });
+
+  test("no answer to HEAD has a body", () => {
+    for (const { method, path, operation } of operations) {
+      if (method !== "head") continue;
+      for (const [status, answer] of Object.entries<object>(operation["responses"] ?? {}))
+        assert.ok(!("content" in answer), `${path}: ${status}`);
+    }
+  });
+
+  test("names the address at which it was asked for, which a proxy may have changed", async () => {
+    const serversAt = async (host: string) => (await http.get("/openapi.json").set("Host", host)).body.servers;
+    assert.deepEqual(await serversAt("files.example.org:8080"), [{ url: "http://files.example.org:8080" }]);
+    assert.deepEqual(await serversAt("no host"), [{ url: "/" }]);
+  });
+
+  test("every reference in it resolves", () => {
+    for (const [, path = ""] of JSON.stringify(document).matchAll(/"\$ref":"#\/([^"]+)"/g)) {
+      let found: unknown = document;
+      for (const key of path.split("/")) found = Object(found)[key];
+      assert.ok(found !== undefined, path);
+    }
+  });
+
+  test("is compressed for those who accept it", async () => {
+    const reply = await http.get("/openapi.json").set("Accept-Encoding", "gzip");
+    assert.equal(reply.headers["content-encoding"], "gzip");
+    assert.deepEqual(reply.body, document);
+    assertProblem(await http.get("/openapi.json/").set("Accept-Encoding", "gzip"), "no-such-route");
+  });
+});

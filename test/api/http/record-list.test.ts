@@ -1,0 +1,82 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { createEscaping, DocumentWriter } from "../../../node/api/document-writer.ts";
+import { lockJson, recordJson } from "../../../node/api/http/json/record-json.ts";
+import { serializeRecordList } from "../../../node/api/http/json/record-list.ts";
+import { isoTime } from "../../../node/api/iso-time.ts";
+import type { BlobId, NodeId } from "../../../node/base/ids.ts";
+import type { FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
+import { fileKey } from "../../../node/catalog/tables/keys.ts";
+import { listedFile } from "../../../node/catalog/tables/listed-file.ts";
+import { encodeFile } from "../../../node/catalog/tables/row-codec.ts";
+import type { ClusterView } from "../../../node/maintenance/health/file-state.ts";
+import { healthViewOf } from "../../../node/service/health/file-health.ts";
+import { anyFile, anyMembers } from "../../catalog/support/arbitraries.ts";
+
+const anyTime = fc.integer({ min: 0, max: 4 });
+/** Few times and ids, so that files lie between the same marks, and on them. */
+const anyId = fc.integer({ min: 0, max: 9 }).map((digit) => `${digit}0000000-0000-4000-8000-000000000000` as BlobId);
+const anyScrub = fc.record({
+  cursor: fc.option(anyId, { nil: undefined }),
+  roundStartedAt: anyTime,
+  previousRoundStartedAt: fc.option(anyTime, { nil: undefined }),
+});
+
+test("Records: a list tells each file as it is told alone", () => {
+  const anyPlaced = fc.tuple(anyFile, anyId, anyTime, fc.nat(3));
+  fc.assert(
+    fc.property(
+      fc.array(anyPlaced, { maxLength: 8 }),
+      anyMembers,
+      fc.array(fc.option(anyScrub, { nil: undefined }), { minLength: 6, maxLength: 6 }),
+      (some, members, scrubs) => {
+        const nodes = nodesOf(members, scrubs);
+        const standings = healthViewOf(nodes);
+        const files = some.map(([file, blobId, createdAt, place]): FileRecord => {
+          // Most on members, and many on the same.
+          const holders = file.holders.flatMap((holder, at) => {
+            const node = members[at + place]?.id;
+            return node === undefined ? [] : [{ ...holder, node }];
+          });
+          const times = { createdAt, updatedAt: 1e12 + createdAt, modifiedAt: place === 0 ? undefined : createdAt };
+          return { ...file, blob: { ...file.blob, blobId }, ...times, holders };
+        });
+        const listed = files.map((file) =>
+          listedFile(file.clientId, { key: fileKey(file.clientId, file.name), value: encodeFile(file) }),
+        );
+        const service = { health: (file: FileRecord) => standings.of(file) };
+        assert.equal(
+          serializeRecordList(listed, standings, { next: null }).toString(),
+          JSON.stringify({ records: files.map((file) => recordJson(service, file)), next: null }),
+        );
+      },
+    ),
+  );
+});
+
+test("Documents as bytes: numbers and times are written as everywhere else", () => {
+  const anyMs = fc.oneof(fc.nat(), fc.integer({ min: 0, max: 8.64e15 }));
+  fc.assert(
+    fc.property(fc.maxSafeNat(), fc.array(anyMs), (number, times) => {
+      const json = new DocumentWriter(1, createEscaping(/./, String));
+      json.integer(number);
+      for (const time of times) json.time(time);
+      assert.equal(json.written.toString(), `${number}${times.map(isoTime).join("")}`);
+    }),
+  );
+});
+
+function nodesOf(members: readonly MemberRecord[], scrubs: readonly unknown[]): ClusterView {
+  const known = new Map(members.map(({ id }, at) => [id, scrubs[at]]));
+  const gossipOf = (node: NodeId) => ({ status: { scrub: known.get(node), takesBytes: true } }) as never;
+  return { members, gossipOf, isSilent: () => false };
+}
+
+test("Records: a locked file says until when", () => {
+  const told = ([retentionEnds, isHeld]: readonly [number, boolean]) =>
+    lockJson({ attributes: { retention: { mode: "compliance", until: retentionEnds }, isHeld } });
+  assert.deepEqual(told([1000, false]), { lockedUntil: "1970-01-01T00:00:01.000Z" });
+  assert.deepEqual(told([1000, true]), { lockedUntil: null });
+  assert.deepEqual(lockJson({ attributes: undefined }), {});
+});

@@ -1,0 +1,255 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { clusterStatus, clusterTraffic } from "../../../../../client/wire.ts";
+import { DepositoError } from "../../../../../node/base/errors.ts";
+import { logIndex, type NodeId, newIncarnation, parseBlobId } from "../../../../../node/base/ids.ts";
+import { currentLevel } from "../../../../../node/catalog/model/level.ts";
+import { blankHello } from "../../../../../node/consensus/membership/founding.ts";
+import type { DepotCluster } from "../../../../support/depot-cluster.ts";
+import { metricValue } from "../../../../support/metric-value.ts";
+import { nodeStatus, quietFollower } from "../../../../support/node-status.ts";
+import { assertProblem } from "../../../support/problem-assertions.ts";
+import { adminToken, otherAdminToken, startApi } from "../../../support/running-api.ts";
+
+const operator = { Authorization: `Bearer ${adminToken}` };
+const [n2, n4] = ["n2", "n4"] as NodeId[] as [NodeId, NodeId];
+
+function stateOf(cluster: DepotCluster, node: NodeId): string | undefined {
+  const members = cluster.node(0).replication.members();
+  return members.find(({ id }) => id === node)?.state;
+}
+
+describe("/v1/cluster", async () => {
+  const api = await startApi();
+  const { http, cluster, service } = api;
+  const peer = { host: "10.0.0.4", port: 4104 };
+
+  test("GET /v1/cluster tells the membership of each node", async () => {
+    const { nodes } = clusterStatus.parse((await http.get("/v1/cluster").set(operator)).body);
+    assert.deepEqual(new Set(nodes.map(({ membership }) => membership)), new Set(["voter"]));
+  });
+
+  test("POST /v1/cluster/nodes adds the node, 202 with what it is so far", async () => {
+    const { http, cluster } = await startApi();
+    cluster.onHello = () =>
+      blankHello({ id: n4, incarnation: newIncarnation(), role: "voter", zone: "d", api: peer, peer });
+    const reply = await http.post("/v1/cluster/nodes").set(operator).send({ id: "n4", peer });
+    assert.equal(reply.status, 202);
+    assert.deepEqual(reply.body, { id: "n4", membership: "learner" });
+    assert.deepEqual(cluster.node(0).replication.members().at(-1)?.peer, peer);
+  });
+
+  test("DELETE /v1/cluster/nodes/{id} removes it, and gives up data only where that is said", async () => {
+    const { http, cluster } = await startApi();
+    const reply = await http.delete("/v1/cluster/nodes/n2").set(operator);
+    assert.deepEqual([reply.status, reply.body], [202, { id: "n2", membership: "leaving" }]);
+    assert.equal(stateOf(cluster, n2), "leaving");
+    await http.delete("/v1/cluster/nodes/n2?accept-data-loss").set(operator);
+    assert.equal(stateOf(cluster, n2), "lost");
+  });
+
+  test("POST /v1/cluster/nodes/{id}/drain drains it, and DELETE of the same does so no longer", async () => {
+    const reply = await http.post("/v1/cluster/nodes/n2/drain").set(operator);
+    assert.deepEqual([reply.status, reply.body], [202, { id: "n2", membership: "voter" }]);
+    assert.equal(stateOf(cluster, n2), "draining");
+    assert.equal((await http.delete("/v1/cluster/nodes/n2/drain").set(operator)).status, 202);
+    assert.equal(stateOf(cluster, n2), "member");
+  });
+
+  test("GET /v1/cluster tells operators the exact bytes of each node, and clients roughly how many", async () => {
+    const { http, cluster, client } = await startApi();
+    const { id } = cluster.node(0);
+    cluster.freeBytes.set(id, 987_654_321_012);
+    cluster.told.set(id, { bytes: 123_456_789 });
+    const seenBy = async (headers: Record<string, string>) => {
+      const [seen] = clusterStatus.parse((await http.get("/v1/cluster").set(headers)).body).nodes;
+      return [seen?.bytes, seen?.freeBytes];
+    };
+    assert.deepEqual(await seenBy(operator), [123_456_789, 987_654_321_012]);
+    assert.deepEqual(await seenBy({ Authorization: client.basic }), [120_000_000, 980_000_000_000]);
+    cluster.told.set(id, { bytes: 4711 });
+    assert.deepEqual(await seenBy({ Authorization: client.basic }), [0, 980_000_000_000]);
+  });
+
+  test("the operators' token and the one that takes its place are good beside each other", async () => {
+    for (const token of [adminToken, otherAdminToken])
+      assert.equal((await http.get("/v1/cluster").set("Authorization", `Bearer ${token}`)).status, 200);
+    assertProblem(await http.get("/v1/cluster").set("Authorization", "Bearer an older one"), "unauthenticated");
+  });
+
+  test("GET /metrics is for every client, or where the configuration says so for operators only", async () => {
+    assert.equal((await http.get("/metrics")).status, 200);
+    const closed = await startApi({ metrics: "admin" });
+    assertProblem(await closed.http.get("/metrics"), "unauthenticated");
+    assertProblem(await closed.http.get("/metrics").set("Authorization", closed.client.basic), "forbidden");
+    assert.equal((await closed.http.get("/metrics").set(operator)).status, 200);
+  });
+
+  test("GET /metrics has every metric for everyone, and exact numbers of bytes for operators only", async () => {
+    const { http, client } = await startApi();
+    const bytes = Buffer.alloc(12_345_678);
+    await http.put("/v1/files/film").set("Authorization", client.basic).send(bytes);
+    const received = async (authorization = "") => {
+      const { status, headers, text } = await http.get("/metrics").set("Authorization", authorization);
+      assert.deepEqual([status, headers["www-authenticate"]], [200, undefined]);
+      const names = [...text.matchAll(/^# TYPE (\w+)/gm)].map(([, name]) => name);
+      return { names, bytes: metricValue(text, 'deposito_http_file_bytes_total{direction="in"}') };
+    };
+    const exact = await received(operator.Authorization);
+    assert.equal(exact.bytes, bytes.length);
+    for (const who of ["", client.basic, "Bearer a wrong guess"])
+      assert.deepEqual(await received(who), { ...exact, bytes: 10_000_000 });
+  });
+
+  test("GET /v1/cluster tells how well the files are kept, and the condition and replicas of each node", async () => {
+    const { http, cluster } = await startApi();
+    const deposit = async (name: string) => (await cluster.deposit(0, name, Buffer.from(name), { replicas: 3 })).record;
+    await cluster.lose(await deposit("lost"));
+    const { blob, holders } = await deposit("at risk");
+    await cluster.lose({ blob, holders: holders.filter(({ node }) => node === n2) });
+    for (const name of ["short", "short too"]) await deposit(name);
+    cluster.takeDown(2);
+    const ask = async () => clusterStatus.strict().parse((await http.get("/v1/cluster").set(operator)).body);
+    let status = await ask();
+    while (!status.files.isExact) status = await ask();
+    assert.deepEqual(status.replicas, { wanted: 12, present: 5, missing: 4, damaged: 4, away: 3, unplaced: 0 });
+    assert.deepEqual(status.files, { total: 4, short: 4, atRisk: 1, unreadable: 1, lost: 1, isExact: true });
+    assert.deepEqual(
+      status.nodes.map(({ condition, replicas }) => ({ condition, ...replicas })),
+      [
+        { condition: "up", present: 3, missing: 1, doomed: 0 },
+        { condition: "up", present: 2, missing: 2, doomed: 0 },
+        { condition: "down", present: 3, missing: 1, doomed: 0 },
+      ],
+    );
+  });
+
+  test("GET /v1/cluster tells of each node its part in consensus, how it follows, its scrub, and whether it takes bytes", async () => {
+    const { id } = cluster.node(0);
+    const scrub = {
+      roundStartedAt: Date.UTC(2026, 2, 8),
+      cursor: parseBlobId("40000000-0000-4000-8000-000000000000"),
+      previousRoundStartedAt: Date.UTC(2026, 2, 1),
+    };
+    const consensus = {
+      ...quietFollower,
+      log: { entries: 11, sizeBytes: 1200 },
+      syncs: { meanMs: 1.5, longestMs: 9 },
+      elections: { started: 3, won: 1 },
+      snapshots: { serving: 1, installing: true },
+      queues: { proposals: 1, reads: 2, unwritten: 3, unapplied: 4 },
+    };
+    const status = nodeStatus(id, { match: logIndex(9), applied: logIndex(8), takesBytes: false, scrub, consensus });
+    const progress = { matchIndex: logIndex(7), lagEntries: 2, state: "probe", isActive: true } as const;
+    service.statusScript = (real) => ({
+      ...real,
+      nodes: real.nodes.map((node, at) => (at === 0 ? { ...node, status, progress } : { ...node, status: undefined })),
+    });
+    const { body } = await http.get("/v1/cluster").set(operator);
+    service.statusScript = undefined;
+    const [told, silent] = clusterStatus.strict().parse(body).nodes;
+    assert.deepEqual(told?.raft, {
+      match: 9,
+      applied: 8,
+      role: "follower",
+      commitIndex: 1,
+      lostPromises: false,
+      log: { entries: 11, bytes: 1200 },
+      syncs: consensus.syncs,
+      elections: consensus.elections,
+      snapshots: consensus.snapshots,
+      queues: consensus.queues,
+    });
+    assert.deepEqual(told.progress, { match: 7, lag: 2, state: "probe", isActive: true });
+    assert.deepEqual(told.scrub, {
+      roundStartedAt: "2026-03-08T00:00:00.000Z",
+      done: 0.25,
+      uncheckedSince: "2026-03-01T00:00:00.000Z",
+    });
+    assert.equal(told.takesBytes, false);
+    assert.deepEqual([silent?.raft, silent?.progress, silent?.scrub, silent?.takesBytes], [null, null, null, null]);
+  });
+
+  test("GET /v1/cluster/traffic tells what the doors answered lately, all of it or what came after a time", async () => {
+    const idle = { perSecond: 0, medianMs: undefined, p99Ms: undefined };
+    const busy = { perSecond: 12.3456, medianMs: 1.98765, p99Ms: 40 };
+    const firstAt = Date.UTC(2026, 2, 1);
+    api.traffic = [
+      { at: firstAt, deposits: idle, retrievals: idle },
+      { at: firstAt + 2000, deposits: busy, retrievals: idle },
+    ];
+    const { body } = await http.get("/v1/cluster/traffic").set(operator);
+    const { everyMs, samples } = clusterTraffic.strict().parse(body);
+    assert.deepEqual([everyMs, samples.length], [2000, 2]);
+    assert.deepEqual(samples[1], {
+      at: "2026-03-01T00:00:02.000Z",
+      deposits: { perSecond: 12.3, medianMs: 1.99, p99Ms: 40 },
+      retrievals: { perSecond: 0, medianMs: null, p99Ms: null },
+    });
+    const later = await http.get(`/v1/cluster/traffic?after=${samples[0]?.at}`).set(operator);
+    assert.deepEqual(later.body.samples, [samples[1]]);
+    assertProblem(await http.get("/v1/cluster/traffic?after=yesterday").set(operator), "invalid-query");
+  });
+
+  test("POST /v1/cluster/level raises the group's level, and says which it has", async () => {
+    const reply = await http.post("/v1/cluster/level").set(operator);
+    assert.deepEqual([reply.status, reply.body], [200, { level: currentLevel }]);
+  });
+
+  test("POST /v1/cluster/leader hands leadership over, 200 once it has", async () => {
+    const { http, cluster } = await startApi();
+    const { replication } = cluster.node(0);
+    replication.transferLeadership = (to) => void setImmediate(() => replication.follow(to));
+    const reply = await http.post("/v1/cluster/leader").set(operator).send({ to: "n2" });
+    assert.deepEqual([reply.status, reply.body], [200, { leader: "n2", term: 1 }]);
+    assert.equal(replication.raft().leader, n2);
+  });
+
+  const bodies: readonly (readonly [string, unknown, RegExp])[] = [
+    ["no peer", { id: "n4" }, /'peer'/],
+    ["an id with a capital", { id: "N4", peer }, /'id'.*a-z/],
+    ["a port that is none", { id: "n4", peer: { host: "h", port: 70_000 } }, /'peer.port'/],
+    ["no host", { id: "n4", peer: { host: "", port: 1 } }, /'peer.host'/],
+    ["an unknown key", { id: "n4", peer, role: "voter" }, /role/],
+    ["a list", [], /object/],
+  ];
+  for (const [what, body, says] of bodies) {
+    test(`POST /v1/cluster/nodes with ${what} is an invalid body`, async (t) => {
+      const additions = t.mock.method(service, "addMember");
+      const reply = await http
+        .post("/v1/cluster/nodes")
+        .set(operator)
+        .send(body as object);
+      assert.match(assertProblem(reply, "invalid-body"), says);
+      assert.equal(additions.mock.callCount(), 0);
+    });
+  }
+
+  test("a leader that is no id, and a path that can be none, are refused", async () => {
+    assertProblem(await http.post("/v1/cluster/leader").set(operator).send({ to: "N 1" }), "invalid-body");
+    assertProblem(await http.post("/v1/cluster/leader").set(operator), "invalid-body");
+    assertProblem(await http.delete("/v1/cluster/nodes/N%20A").set(operator), "node-not-found");
+    assertProblem(await http.delete("/v1/cluster/nodes/n%zz").set(operator), "invalid-request");
+    assertProblem(await http.post("/v1/cluster/nodes/N%20A/drain").set(operator), "node-not-found");
+    assertProblem(await http.delete("/v1/cluster/nodes/n%zz/drain").set(operator), "invalid-request");
+    assertProblem(await http.post("/v1/cluster/nodes/n1/drain?now").set(operator), "invalid-query");
+    assertProblem(await http.delete("/v1/cluster/nodes/n1?force").set(operator), "invalid-query");
+    assertProblem(await http.post("/v1/cluster/nodes?x").set(operator).send({ id: "n4", peer }), "invalid-query");
+  });
+
+  const add = () => http.post("/v1/cluster/nodes").send({ id: "n4", peer });
+  const remove = () => http.delete("/v1/cluster/nodes/n1");
+  for (const [code, change] of [
+    ["node-not-found", remove],
+    ["node-busy", remove],
+    ["last-voter", remove],
+    ["already-a-member", add],
+    ["node-mismatch", add],
+    ["node-unreachable", add],
+  ] as const) {
+    test(`what is refused as ${code} says what to do`, async () => {
+      service.failure = new DepositoError(code, "do this");
+      assert.equal(assertProblem(await change().set(operator), code), "do this");
+    });
+  }
+});

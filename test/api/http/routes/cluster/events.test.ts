@@ -1,0 +1,171 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import type { Socket } from "node:net";
+import { describe, test } from "node:test";
+import type { NodeId, Version } from "../../../../../node/base/ids.ts";
+import type { FileName } from "../../../../../node/catalog/model/names.ts";
+import type { ClusterEvent, FileEvent } from "../../../../../node/service/types.ts";
+import { ManualClock } from "../../../../support/manual-clock.ts";
+import { assertProblem } from "../../../support/problem-assertions.ts";
+import { head, RawConnection } from "../../../support/raw-http.ts";
+import { adminToken, newClient, startApi } from "../../../support/running-api.ts";
+
+const n2 = "n2" as NodeId;
+
+describe("GET /v1/cluster/events", async () => {
+  const clock = new ManualClock();
+  const api = await startApi({ clock, limits: { eventStreams: 3 } });
+  const { port, service, client } = api;
+  // Tests tell the depot's listeners of more events than a group would bring about.
+  const listeners = new Set<(event: ClusterEvent) => void>();
+  const fileListeners = new Map<(event: FileEvent) => void, string>();
+  const { clusterEvents, fileEvents } = service;
+  service.clusterEvents = (listener) => {
+    const end = clusterEvents(listener);
+    listeners.add(listener);
+    return () => {
+      listeners.delete(listener);
+      end();
+    };
+  };
+  service.fileEvents = (grant, listener) => {
+    const end = fileEvents(grant, listener);
+    fileListeners.set(listener, grant.clientId);
+    return () => {
+      fileListeners.delete(listener);
+      end();
+    };
+  };
+  const request = (authorization: string) =>
+    head("GET /v1/cluster/events HTTP/1.1", "Host: x", `Authorization: ${authorization}`);
+  const open = async (authorization = `Bearer ${adminToken}`): Promise<RawConnection> => {
+    const connection = await RawConnection.open(port);
+    connection.write(request(authorization));
+    await connection.until('"term":1}\n\n');
+    return connection;
+  };
+  const gone = async (): Promise<void> => {
+    while (listeners.size > 0) await new Promise((resolve) => setImmediate(resolve));
+  };
+  const tell = (count: number): void => {
+    for (const listener of listeners)
+      for (let each = 0; each < count; each++) listener({ type: "node", node: n2, state: "down" });
+  };
+
+  test("begins with how things stand, and tells each change as it comes; for clients too", async () => {
+    const connection = await open(client.basic);
+    tell(1);
+    for (const listener of listeners) listener({ type: "member", node: n2, membership: "removed" });
+    const text = await connection.until('"removed"}\n\n');
+    assert.match(text, /^HTTP\/1.1 200 OK\r\n/);
+    assert.match(text, /\r\nContent-Type: text\/event-stream; charset=utf-8\r\n/);
+    assert.match(text, /event: leader\ndata: {"leader":"n1","term":1}\n\n/);
+    assert.match(text, /event: node\ndata: {"id":"n2","state":"down"}\n\n/);
+    assert.match(text, /event: member\ndata: {"id":"n2","membership":"removed"}\n\n/);
+    connection.socket.destroy();
+    await gone();
+  });
+
+  test("ends with the secret that it was opened with: nothing more is told, and soon nothing waits", async () => {
+    const { client: own, secret } = await service.registerClient(undefined);
+    const basic = `Basic ${Buffer.from(`${own.clientId}:${secret}`).toString("base64")}`;
+    const told = await open(basic);
+    await service.resetSecret(own.clientId);
+    tell(1);
+    assert.ok(!(await told.until("\r\n0\r\n\r\n")).includes('"down"'));
+    await gone();
+    const renewed = await service.registerClient(undefined);
+    const quiet = await open(`Basic ${Buffer.from(`${renewed.client.clientId}:${renewed.secret}`).toString("base64")}`);
+    const operator = await open();
+    await service.resetSecret(renewed.client.clientId);
+    clock.advance(1000);
+    await quiet.until("\r\n0\r\n\r\n");
+    assert.equal(listeners.size, 1, "an operator's goes on");
+    operator.socket.destroy();
+    await gone();
+  });
+
+  test("operators are told of repair and of nodes that are emptied, clients of their own files and of neither", async () => {
+    const [operators, clients] = [await open(), await open(client.basic)];
+    const lacking = { missing: 1, damaged: 1, away: 0, unplaced: 0, short: 1, atRisk: 0, unreadable: 0, lost: 0 };
+    const replicas = { present: 5, missing: 0, doomed: 1 };
+    for (const listener of listeners) {
+      listener({ type: "repair", ...lacking });
+      listener({ type: "emptying", node: n2, condition: "draining", replicas });
+    }
+    const counts = { replicas: 3, present: 2, missing: 1, state: "short" } as const;
+    const progress = { name: "a" as FileName, version: 7 as Version, ...counts };
+    assert.deepEqual([...fileListeners.values()], [client.clientId]);
+    for (const listener of fileListeners.keys()) listener({ type: "file", ...progress });
+    tell(1);
+    const all = await operators.until('"down"}\n\n');
+    assert.ok(all.includes(`event: repair\ndata: ${JSON.stringify(lacking)}\n\n`), all);
+    assert.ok(
+      all.includes(`event: emptying\ndata: {"id":"n2","condition":"draining","present":5,"missing":0,"doomed":1}\n\n`),
+    );
+    const own = await clients.until('"down"}\n\n');
+    assert.ok(own.includes(`event: file\ndata: ${JSON.stringify(progress)}\n\n`), own);
+    assert.doesNotMatch(own, /repair|emptying/);
+    for (const { socket } of [operators, clients]) socket.destroy();
+    await gone();
+    assert.equal(fileListeners.size, 0);
+  });
+
+  test("says from time to time that it lives", async () => {
+    const connection = await open();
+    clock.advance(15_000);
+    await connection.until(": keep-alive\n\n");
+    connection.socket.destroy();
+    await gone();
+  });
+
+  test("a client that does not read is cut off, whatever waits for it", async () => {
+    const connection = await open();
+    connection.socket.pause();
+    for (let rounds = 0; listeners.size > 0; rounds++) {
+      assert.ok(rounds < 10_000, "it was never cut off");
+      tell(500);
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+  });
+
+  test("one client has its share of the streams, and leaves some to others; operators are always served", async () => {
+    const streams = [await open(client.basic), await open(client.basic)];
+    const refused = await api.http.get("/v1/cluster/events").set("Authorization", client.basic);
+    assertProblem(refused, "too-many-requests");
+    streams.push(await open((await newClient(service)).basic));
+    for (const _ of [1, 2, 3]) streams.push(await open());
+    for (const { socket } of streams) socket.destroy();
+    await gone();
+    (await open(client.basic)).socket.destroy();
+    await gone();
+  });
+
+  test("a client that is gone before it was let in takes no place", async () => {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    service.beforeCredentials = promise;
+    const arrived = once(api.server, "request");
+    const connection = await RawConnection.open(port);
+    connection.write(request(client.basic));
+    const [{ socket }] = (await arrived) as [{ socket: Socket }];
+    connection.socket.destroy();
+    await once(socket, "close");
+    resolve();
+    await service.authenticate(client); // behind the same barrier
+    await new Promise((next) => setImmediate(next));
+    assert.equal(listeners.size, 0);
+  });
+
+  test("all streams end, in order, when the node stops", async () => {
+    const connection = await open();
+    api.endStreams();
+    await connection.until("\r\n0\r\n\r\n");
+    await gone();
+  });
+
+  test("HEAD tells the type and ends", async () => {
+    const reply = await api.http.head("/v1/cluster/events").set("Authorization", `Bearer ${adminToken}`);
+    assert.equal(reply.status, 200);
+    assert.match(reply.headers["content-type"] ?? "", /^text\/event-stream/);
+  });
+});

@@ -1,0 +1,96 @@
+// The library sends a change of the group again whose answer was lost, to another node, after another operator has acted.
+
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { OperatorClient } from "../../../../../client/index.ts";
+import { type NodeId, newIncarnation } from "../../../../../node/base/ids.ts";
+import { blankHello } from "../../../../../node/consensus/membership/founding.ts";
+import { DepotCluster } from "../../../../support/depot-cluster.ts";
+import { HttpClient, operatorToken } from "../../../s3/support/http-client.ts";
+
+const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];
+const peer = { host: "127.0.0.1", port: 4104 };
+
+async function openGroup(t: TestContext) {
+  const cluster = await DepotCluster.start({ nodes: 3 }, t);
+  const doors = [await HttpClient.open(cluster, 0), await HttpClient.open(cluster, 1)];
+  const endpoints = doors.map(({ port }) => `http://127.0.0.1:${port}`);
+  const { service, replication } = cluster.node(0);
+  const blank = blankHello({ id: n4, incarnation: newIncarnation(), role: "voter", zone: "d", api: peer, peer });
+  cluster.onHello = () => blank;
+  const memberOf = (node: NodeId) => replication.members().find(({ id }) => id === node);
+  return {
+    service,
+    endpoints,
+    stateOf: (node: NodeId) => memberOf(node)?.state,
+    /** What the leader does when a removal is complete. */
+    async forget(node: NodeId) {
+      const { life } = memberOf(node) ?? assert.fail("it is no member");
+      assert.equal((await replication.propose({ type: "forget-member", node, life })).type, "done");
+    },
+    /** An operator whose first answer is lost, while `meanwhile` happens. */
+    losing(meanwhile: () => Promise<unknown>): OperatorClient {
+      let isLost = false;
+      const losingFirst: typeof fetch = async (...asked) => {
+        const answer = await fetch(...asked);
+        if (isLost) return answer;
+        isLost = true;
+        await answer.arrayBuffer();
+        await meanwhile();
+        throw new TypeError("fetch failed", { cause: Object.assign(new Error("reset"), { code: "ECONNRESET" }) });
+      };
+      return new OperatorClient({ endpoints, adminToken: operatorToken, fetch: losingFirst });
+    },
+  };
+}
+
+test("Repeated requests: a node is drained, or not, as another operator has said since", async (t) => {
+  const { service, losing, stateOf } = await openGroup(t);
+  await losing(() => service.drainMember(n3, { cancel: true })).drain(n3);
+  assert.equal(stateOf(n3), "member");
+  await losing(() => service.drainMember(n3, { cancel: false })).cancelDrain(n3);
+  assert.equal(stateOf(n3), "draining");
+});
+
+test("Repeated requests: a node that was removed, and added again since, stays", async (t) => {
+  const { service, losing, stateOf, forget } = await openGroup(t);
+  await service.addMember(n4, peer);
+  const addAgain = () => forget(n4).then(() => service.addMember(n4, peer));
+  await losing(addAgain).removeNode(n4, { acceptDataLoss: true });
+  assert.equal(stateOf(n4), "member");
+  assert.equal((await losing(() => forget(n4)).removeNode(n4)).membership, "removed");
+});
+
+test("Repeated requests: a node that was added, and removed since, does not come back", async (t) => {
+  const { service, losing, stateOf, forget } = await openGroup(t);
+  const remove = () => service.removeMember(n4, { acceptLoss: false }).then(() => forget(n4));
+  await losing(remove).addNode({ id: n4, peer });
+  assert.equal(stateOf(n4), undefined);
+});
+
+test("Repeated requests: a change of the group that was refused is decided anew", async (t) => {
+  const { service, losing, stateOf } = await openGroup(t);
+  for (const node of [n1, n2]) await service.drainMember(node, { cancel: false });
+  await assert.rejects(losing(async () => undefined).drain(n3), { slug: "node-busy" });
+  await losing(() => service.drainMember(n1, { cancel: true })).drain(n3);
+  assert.equal(stateOf(n3), "draining");
+});
+
+test("Repeated requests: a script that names its steps by keys, which earlier releases ignored, replaces a node a second time", async (t) => {
+  const { endpoints, stateOf, forget } = await openGroup(t);
+  const step = async (key: string, path: string, init: RequestInit) => {
+    const headers = {
+      authorization: `Bearer ${operatorToken}`,
+      "content-type": "application/json",
+      "idempotency-key": key,
+    };
+    await (await fetch(`${endpoints[0]}/v1/cluster/nodes${path}`, { ...init, headers })).arrayBuffer();
+  };
+  for (const time of ["first", "second"]) {
+    await step("add-n4", "", { method: "POST", body: JSON.stringify({ id: n4, peer }) });
+    assert.equal(stateOf(n4), "member", time);
+    await step("remove-n4", "/n4?accept-data-loss", { method: "DELETE" });
+    assert.equal(stateOf(n4), "lost", time);
+    await forget(n4);
+  }
+});

@@ -1,0 +1,123 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, describe, test } from "node:test";
+import { createConsoleLoader } from "../../../../node/startup/console-page.ts";
+import { temporaryFolder } from "../../../support/serve.ts";
+import { assertProblem } from "../../support/problem-assertions.ts";
+import { startApi } from "../../support/running-api.ts";
+
+describe("/console", async () => {
+  const api = await startApi();
+  const { http, doors } = api;
+  api.doors = [];
+  const folder = temporaryFolder({ after });
+  const script = "const text = 'as it was built';";
+  const integrity = `sha256-${createHash("sha256").update(script).digest("base64")}`;
+
+  test("is where the address alone leads to", async () => {
+    const reply = await http.get("/");
+    assert.deepEqual([reply.status, reply.headers["location"]], [302, "/console"]);
+  });
+
+  test("without a built page says what to do, and serves it as soon as it is there", async () => {
+    const page = createConsoleLoader(join(folder, "later"));
+    assert.equal(await page(), undefined);
+    const reply = await http.get("/console");
+    assert.deepEqual([reply.status, reply.headers["cache-control"]], [503, "no-store"]);
+    assert.match(reply.text, /npm run build/);
+    assertProblem(await http.get("/console/index.js"), "no-such-route");
+
+    const scriptTag = `<script src="/console/index-4711.js" integrity="${integrity}"></script>`;
+    writeFileSync(join(folder, "index.html"), `<!doctype html><title>console</title>${scriptTag}`);
+    writeFileSync(join(folder, "index-4711.js"), script);
+    writeFileSync(join(folder, "made-of"), "no part of the page");
+    api.page = await createConsoleLoader(folder)();
+    assert.deepEqual([...(api.page?.keys() ?? [])].toSorted(), ["index-4711.js", "index.html"]);
+  });
+
+  test("is read again after it could not be read", async () => {
+    const place = join(folder, "busy");
+    writeFileSync(place, "no folder");
+    const page = createConsoleLoader(place);
+    await assert.rejects(page());
+    rmSync(place);
+    mkdirSync(place);
+    writeFileSync(join(place, "index.html"), "there");
+    assert.equal((await page())?.size, 1);
+    rmSync(place, { recursive: true });
+  });
+
+  test("runs nothing but the scripts that it was built with, no other file of the node either, and no other site can frame it", async () => {
+    const { status, headers, text } = await http.get("/console");
+    assert.equal(status, 200);
+    assert.equal(headers["content-type"], "text/html; charset=utf-8");
+    assert.match(text, /<title>console/);
+    const policy = headers["content-security-policy"] ?? "";
+    assert.doesNotMatch(policy, /unsafe|http|\*/);
+    for (const rule of [
+      "default-src 'none'",
+      `script-src '${integrity}'`,
+      "connect-src 'self'",
+      "frame-ancestors 'none'",
+    ])
+      assert.ok(policy.split("; ").includes(rule), rule);
+  });
+
+  test("may go on at the group's other nodes, under the name by which the browser knows this one; strangers behind a proxy learn of none", async () => {
+    const { port } = api;
+    const addresses = [
+      { host: "127.0.0.1", port },
+      { host: "127.0.0.1", port: 5 },
+      { host: "::2", port: 6 },
+    ];
+    api.doors = doors.map((door, at) => ({ ...door, api: addresses[at] ?? door.api, isSecure: at === 2 }));
+    const allowed = async (host: string) => {
+      const { headers } = await http.get("/console").set("Host", host);
+      return /connect-src ([^;]*)/.exec(headers["content-security-policy"] ?? "")?.[1];
+    };
+    assert.equal(await allowed(`depot.test:${port}`), "'self' http://depot.test:5 https://[::2]:6");
+    assert.equal(await allowed("files.example"), "'self'");
+    const ask = (origin: string) =>
+      http
+        .options("/v1/files/a")
+        .set({ Host: `depot.test:${port}`, Origin: origin, "Access-Control-Request-Method": "PUT" });
+    assert.equal((await ask("http://depot.test:5")).headers["access-control-allow-origin"], "http://depot.test:5");
+    assert.equal((await ask("http://depot.test:7")).headers["access-control-allow-origin"], undefined);
+    api.doors = [];
+  });
+
+  test("is asked for anew each time and mostly not sent again; its parts are kept for ever", async () => {
+    const page = await http.get("/console");
+    assert.equal(page.headers["cache-control"], "no-cache");
+    const again = await http.get("/console").set("If-None-Match", page.headers["etag"] ?? "");
+    assert.deepEqual([again.status, again.text], [304, ""]);
+    const part = await http.get("/console/index-4711.js");
+    assert.match(part.headers["cache-control"] ?? "", /immutable/);
+    assert.equal(part.headers["content-type"], "text/javascript; charset=utf-8");
+  });
+
+  test("comes compressed to those who accept it, and the same to others", async () => {
+    for (const [accepted, coding] of [
+      ["gzip", "gzip"],
+      ["identity", undefined],
+    ] as const) {
+      const reply = await http.get("/console/index-4711.js").set("Accept-Encoding", accepted);
+      assert.equal(reply.headers["content-encoding"], coding);
+      assert.match(reply.headers["vary"] ?? "", /Accept-Encoding/);
+      assert.equal(reply.text, script);
+    }
+  });
+
+  test("has no parts beside its own", async () => {
+    for (const path of [
+      "/console/",
+      "/console/made-of",
+      "/console/index.html",
+      "/console/..%2fpackage.json",
+      "/console/index.html/x",
+    ])
+      assertProblem(await http.get(path), "no-such-route");
+  });
+});

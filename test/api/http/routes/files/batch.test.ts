@@ -1,0 +1,478 @@
+import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
+import { mkdirSync, readFileSync, statSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { beforeEach, describe, test } from "node:test";
+import type { ArchiveEnd, DepositedLine } from "../../../../../client/batch-wire.ts";
+import { paddingOf } from "../../../../../client/tar/format.ts";
+import { tarEnd, tarHead } from "../../../../../client/tar/write.ts";
+import { DepositoError } from "../../../../../node/base/errors.ts";
+import { DepotCluster, someBytes } from "../../../../support/depot-cluster.ts";
+import { temporaryFolder } from "../../../../support/serve.ts";
+import { HttpClient } from "../../../s3/support/http-client.ts";
+import { startApi } from "../../../support/running-api.ts";
+
+const cluster = await DepotCluster.start({ nodes: 3 });
+const api = await HttpClient.open(cluster, 0);
+let folder = "";
+let number = 0;
+beforeEach(() => void (folder = `folder-${(number += 1)}/`));
+
+const modifiedMs = 1_700_000_000_250;
+
+interface Sent {
+  readonly status: number;
+  readonly lines: readonly DepositedLine[];
+  readonly end: ArchiveEnd;
+}
+
+interface RequestContext extends RequestInit {
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+async function ask(path: string, init: RequestContext = {}): Promise<Response> {
+  const authorization = `Basic ${btoa(`${cluster.client}:${cluster.secret}`)}`;
+  return await fetch(`http://127.0.0.1:${api.port}${path}`, { ...init, headers: { authorization, ...init.headers } });
+}
+
+async function send(archive: Buffer, headers: Record<string, string> = {}): Promise<Sent> {
+  const path = `/v1/archive?prefix=${encodeURIComponent(folder)}`;
+  const answer = await ask(path, {
+    method: "POST",
+    body: new Uint8Array(archive),
+    headers: { "content-type": "application/x-tar", ...headers },
+  });
+  const all = (await answer.text())
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line) as never);
+  return { status: answer.status, lines: all.slice(0, -1), end: all.at(-1) as never };
+}
+
+function archiveOf(files: Readonly<Record<string, string | Buffer>>, records: Readonly<Record<string, string>> = {}) {
+  const parts = Object.entries(files).flatMap(([name, text]) => {
+    const bytes = Buffer.from(text as string);
+    const header = {
+      name,
+      sizeBytes: bytes.length,
+      modifiedMs,
+      mode: 0o640,
+      records: new Map(Object.entries(records)),
+    };
+    return [tarHead(header), bytes, Buffer.alloc(paddingOf(bytes.length))];
+  });
+  return Buffer.concat([...parts, tarEnd]);
+}
+
+const outcomes = ({ lines }: Sent) => lines.map(({ name, outcome }) => [name.slice(folder.length), outcome]);
+const bytesOf = async (name: string) => (await cluster.retrieve(0, `${folder}${name}`)).toString();
+
+describe("POST /v1/archive", () => {
+  test("deposits each file with its own time and mode, and a count for all", async () => {
+    const sent = await send(archiveOf({ "a.txt": "one", "b/c.txt": "two", "b/empty": "" }), {
+      "deposito-replicas": "2",
+    });
+    assert.equal(sent.status, 200);
+    assert.deepEqual(sent.end, { files: 3, refused: 0 });
+    assert.deepEqual(outcomes(sent), [
+      ["a.txt", "created"],
+      ["b/c.txt", "created"],
+      ["b/empty", "created"],
+    ]);
+    assert.equal(await bytesOf("b/c.txt"), "two");
+    const { replicas, contentType, attributes } = await cluster.record(0, `${folder}a.txt`);
+    assert.deepEqual([replicas, contentType], [2, "text/plain; charset=utf-8"]);
+    assert.deepEqual(attributes, { sourceModifiedAt: new Date(modifiedMs).toISOString(), sourceMode: "0640" });
+  });
+
+  test("says of each file what a deposit of it says, and that those sent again are unchanged", async () => {
+    const archive = archiveOf({ "a.txt": "one", "b.txt": "two" });
+    const [first] = (await send(archive)).lines;
+    const put = await ask(`/v1/files/${folder}a.txt`, { method: "PUT", body: Buffer.from("one") });
+    assert.deepEqual({ ...((await put.json()) as object), outcome: "created" }, first);
+    assert.deepEqual(outcomes(await send(archive)), [
+      ["a.txt", "unchanged"],
+      ["b.txt", "unchanged"],
+    ]);
+  });
+
+  test("refuses by name what no file can be, and deposits the others", async (t) => {
+    const local = temporaryFolder(t);
+    write(local, "whole.txt");
+    symlinkSync("whole.txt", join(local, "link"));
+    const sent = await send(tar(local));
+    const refused = sent.lines.flatMap((line) =>
+      line.outcome === "refused" ? [[line.name, line.problem.detail]] : [],
+    );
+    assert.deepEqual(refused, [
+      [`${folder}link`, "it is a symbolic link in the archive, and only whole files are kept"],
+    ]);
+    assert.equal(await bytesOf("whole.txt"), "whole.txt");
+    const names = await send(archiveOf({ "a/../up": "x", "./here": "x", "there/": "x" }));
+    assert.deepEqual(outcomes(names), [
+      ["a/../up", "refused"],
+      ["here", "created"],
+      ["there/", "created"],
+    ]);
+  });
+
+  test("refuses the whole, with the cause, where no majority answers, and not each file", async () => {
+    const { replication } = cluster.node(0);
+    const noQuorum = new DepositoError("no-quorum", "no majority answered in time");
+    let ordered = 0;
+    replication.interfere = (command, order) => {
+      if (command.type !== "deposit" || !command.name.includes("large")) return order();
+      ordered += 1;
+      return Promise.reject(noQuorum);
+    };
+    const large = Array.from({ length: 20 }, (_, at) => [`large ${at}`, someBytes(70_000)] as const);
+    try {
+      const refused = await ask("/v1/archive", {
+        method: "POST",
+        body: new Uint8Array(archiveOf(Object.fromEntries(large))),
+        headers: { "content-type": "application/x-tar" },
+      });
+      const { type, detail } = (await refused.json()) as Record<string, unknown>;
+      assert.deepEqual([refused.status, type, detail], [503, "/problems/no-quorum", noQuorum.message]);
+      assert.ok(ordered < 10, `${ordered} files were tried`);
+
+      const { lines, end } = await send(archiveOf({ "first.txt": "one", ...Object.fromEntries(large) }));
+      assert.deepEqual(
+        lines.map(({ outcome }) => outcome),
+        ["created"],
+      );
+      assert.deepEqual([end.files, end.refused, end.problem?.detail], [1, 0, noQuorum.message]);
+    } finally {
+      replication.interfere = (_, order) => order();
+    }
+  });
+
+  test("keeps nothing of a file that did not come whole, and names what was deposited before", async () => {
+    const large = someBytes(300_000);
+    const archive = archiveOf({ "a.txt": "one", "large.bin": large, "never.txt": "two" });
+    const { status, lines, end } = await send(archive.subarray(0, 200_000));
+    assert.equal(status, 400);
+    assert.deepEqual(
+      lines.map(({ name, outcome }) => [name.slice(folder.length), outcome]),
+      [
+        ["a.txt", "created"],
+        ["large.bin", "refused"],
+      ],
+    );
+    assert.match(end.problem?.detail ?? "", /ends in the middle/);
+    assert.equal(await bytesOf("a.txt"), "one");
+    await assert.rejects(cluster.record(0, `${folder}large.bin`), { code: "file-not-found" });
+  });
+
+  test("takes large files as they come, and of two with one name the later", async () => {
+    const large = someBytes(2_000_000);
+    const archive = Buffer.concat([
+      archiveOf({ "a.txt": "old", "large.bin": large }).subarray(0, -tarEnd.length),
+      archiveOf({ "a.txt": "new", "b.txt": "two" }),
+    ]);
+    const sent = await send(archive);
+    assert.deepEqual(outcomes(sent), [
+      ["a.txt", "created"],
+      ["large.bin", "created"],
+      ["a.txt", "replaced"],
+      ["b.txt", "created"],
+    ]);
+    assert.equal(await bytesOf("a.txt"), "new");
+    assert.ok(large.equals(await cluster.retrieve(0, `${folder}large.bin`)));
+  });
+
+  test("of two large files with one name takes the later, also of the same size, and each once", async () => {
+    const [old, later] = ["old", "new"].map((text) => archiveOf({ "large.bin": text.repeat(30_000) }));
+    const archive = Buffer.concat([old?.subarray(0, -tarEnd.length), later] as Buffer[]);
+    const expected = ["created", "replaced"].map((outcome) => ["large.bin", outcome]);
+    assert.deepEqual(outcomes(await send(archive, { "idempotency-key": "twice" })), expected);
+    assert.equal(await bytesOf("large.bin"), "new".repeat(30_000));
+    await cluster.deposit(0, `${folder}large.bin`, Buffer.from("newer"));
+    assert.deepEqual(outcomes(await send(archive, { "idempotency-key": "twice" })), expected);
+    assert.equal(await bytesOf("large.bin"), "newer");
+  });
+
+  test("that broke off between files of one name goes on with the later ones when it is sent again", async () => {
+    const parts = ["one", "two", "three", "four"].map((text) =>
+      archiveOf({ "a.txt": text }).subarray(0, -tarEnd.length),
+    );
+    const sendFirst = (count: number) =>
+      send(Buffer.concat([...parts.slice(0, count), tarEnd]), { "idempotency-key": "goes-on" });
+    await sendFirst(2);
+    await sendFirst(4);
+    assert.equal(await bytesOf("a.txt"), "four");
+    await cluster.deposit(0, `${folder}a.txt`, Buffer.from("two"));
+    await sendFirst(4);
+    assert.equal(await bytesOf("a.txt"), "two");
+  });
+
+  test("that broke off behind a small and a large file of one name goes on with the third", async () => {
+    const parts = ["one", "2".repeat(70_000), "three"].map((text) =>
+      archiveOf({ "a.txt": text }).subarray(0, -tarEnd.length),
+    );
+    const sendFirst = (count: number) =>
+      send(Buffer.concat([...parts.slice(0, count), tarEnd]), { "idempotency-key": "third" });
+    await sendFirst(2);
+    assert.deepEqual(outcomes(await sendFirst(3)).at(-1), ["a.txt", "replaced"]);
+    assert.equal(await bytesOf("a.txt"), "three");
+    await cluster.deposit(0, `${folder}a.txt`, Buffer.from("newer"));
+    await sendFirst(3);
+    assert.equal(await bytesOf("a.txt"), "newer");
+  });
+
+  test("that is sent again puts no file that had found no room over a later one of its name", async (t) => {
+    const { service } = cluster.node(0);
+    const setQuota = (quotaBytes: number) => service.editClient(cluster.client, { quotaBytes });
+    t.after(() => setQuota(0));
+    const sizes = [
+      [200_000, 70_000],
+      [200_000, 10],
+    ] as const;
+    for (const [firstBytes, laterBytes] of sizes) {
+      const name = `${laterBytes}.bin`;
+      const [first, later] = ["1".repeat(firstBytes), "2".repeat(laterBytes)];
+      const archive = Buffer.concat([
+        archiveOf({ [name]: first }).subarray(0, -tarEnd.length),
+        archiveOf({ [name]: later }),
+      ]);
+      await setQuota((await service.client(cluster.client)).bytes + 100_000);
+      const short = await send(archive, { "idempotency-key": name });
+      await setQuota(0);
+      await send(archive, { "idempotency-key": name });
+      assert.ok((await bytesOf(name)) === later, `the later of ${name} stays`);
+      const problems = short.lines.map((line) => line.outcome === "refused" && line.problem.type);
+      assert.deepEqual(problems, ["/problems/not-enough-space", "/problems/not-enough-space"]);
+
+      await setQuota((await service.client(cluster.client)).bytes + 100_000);
+      assert.deepEqual(outcomes(await send(archive)), [
+        [name, "refused"],
+        [name, "unchanged"],
+      ]);
+    }
+  });
+
+  test("with If-None-Match: * replaces nothing; a file of the archive can say more of itself", async () => {
+    await send(archiveOf({ "a.txt": "one" }));
+    const again = await send(archiveOf({ "a.txt": "other", "b.txt": "two" }), { "if-none-match": "*" });
+    assert.deepEqual(outcomes(again), [
+      ["a.txt", "refused"],
+      ["b.txt", "created"],
+    ]);
+    await send(
+      archiveOf({ "c.bin": "x" }, { "DEPOSITO.Deposito-Replicas": "1", "DEPOSITO.Content-Type": "text/x-own" }),
+    );
+    const { replicas, contentType } = await cluster.record(0, `${folder}c.bin`);
+    assert.deepEqual([replicas, contentType], [1, "text/x-own"]);
+  });
+
+  test("refuses If-Unmodified-Since, of all files and of one, and replaces nothing", async () => {
+    await send(archiveOf({ "a.txt": "one" }));
+    const past = "Sun, 06 Nov 1994 08:49:37 GMT";
+    assert.equal((await send(archiveOf({ "a.txt": "two" }), { "if-unmodified-since": past })).status, 400);
+    const own = await send(archiveOf({ "a.txt": "two" }, { "DEPOSITO.If-Unmodified-Since": past }));
+    assert.deepEqual(outcomes(own), [["a.txt", "refused"]]);
+    assert.equal(await bytesOf("a.txt"), "one");
+  });
+
+  test("counts once when it is sent again with its key, whatever came in between", async () => {
+    const archive = archiveOf({ "a.txt": "one", "b.txt": "two" });
+    const headers = { "idempotency-key": "a-key" };
+    const first = await send(archive, headers);
+    await cluster.deposit(0, `${folder}a.txt`, Buffer.from("newer"));
+    const second = await send(archive, headers);
+    assert.deepEqual(outcomes(first), [
+      ["a.txt", "created"],
+      ["b.txt", "created"],
+    ]);
+    assert.deepEqual(outcomes(second), [
+      ["a.txt", "refused"], // it was replaced since
+      ["b.txt", "created"],
+    ]);
+    assert.equal(await bytesOf("a.txt"), "newer");
+  });
+
+  test("holds each file against the limit of a file, and not all together", async () => {
+    const { http, client } = await startApi({ maxFileBytes: 1000 });
+    const { status, text } = await http
+      .post("/v1/archive")
+      .set({ Authorization: client.basic, "Content-Type": "application/x-tar" })
+      .buffer()
+      .send(archiveOf({ a: "a".repeat(1000), b: "b".repeat(1001), c: "c" }));
+    const said = text.match(/(?<="outcome":")\w+|file-too-large/g);
+    assert.deepEqual([status, said], [200, ["created", "refused", "file-too-large", "created"]]);
+  });
+
+  test("refuses what is no tar archive with the next step", async () => {
+    const answer = await ask("/v1/archive", {
+      method: "POST",
+      body: "x".repeat(600),
+      headers: { "content-type": "application/x-tar" },
+    });
+    assert.deepEqual(
+      [answer.status, ((await answer.json()) as { type: string }).type],
+      [400, "/problems/invalid-body"],
+    );
+    const form = await ask("/v1/archive", { method: "POST", body: new FormData() });
+    assert.equal(form.status, 415);
+  });
+});
+
+describe("GET /v1/archive", () => {
+  const names = ["plain.txt", "Zoe\u0308/\u{1f600}.txt", `${"long/".repeat(40)}name`, "a", "a b/c"];
+
+  for (const format of ["tar", "zip"])
+    test(`gives a folder back as ${format}, with names, times, modes and bytes`, async (t) => {
+      await send(archiveOf(Object.fromEntries(names.map((name) => [name, name]))));
+      const large = someBytes(1_000_000);
+      await cluster.deposit(0, `${folder}large.bin`, large);
+      const answer = await ask(`/v1/archive?prefix=${folder}&format=${format}`);
+      const local = temporaryFolder(t);
+      const archive = Buffer.from(await answer.arrayBuffer());
+      if (format === "tar") assert.equal(spawnSync("tar", ["-x", "-C", local], { input: archive }).status, 0);
+      else {
+        writeFileSync(join(local, "a.zip"), archive);
+        execFileSync("python3", ["-c", unzip, join(local, "a.zip"), local]);
+      }
+      for (const name of names) assert.equal(readFileSync(join(local, folder, name), "utf8"), name);
+      assert.ok(large.equals(readFileSync(join(local, folder, "large.bin"))));
+      const { mode, mtimeMs } = statSync(join(local, folder, "plain.txt"));
+      if (format === "tar") assert.deepEqual([mode & 0o777, mtimeMs], [0o640, modifiedMs]);
+    });
+
+  test("gives chosen files, all of them or none", async () => {
+    await send(archiveOf({ "a.txt": "one", "b.txt": "two" }));
+    const choose = (...chosen: readonly string[]) =>
+      ask("/v1/archive/selection", {
+        method: "POST",
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify({ names: chosen.map((name) => `${folder}${name}`), folder }),
+      });
+    const listed = execFileSync("tar", ["-t"], { input: Buffer.from(await (await choose("b.txt")).arrayBuffer()) });
+    assert.equal(listed.toString(), "b.txt\n");
+    assert.equal((await choose("a.txt", "missing")).status, 404);
+  });
+
+  test("a lone surrogate in the folder is replaced in the archive's file name", async () => {
+    await send(archiveOf({ "a.txt": "one" }));
+    const answer = await ask("/v1/archive/selection", {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ names: [`${folder}a.txt`], folder: "a\ud800b/" }),
+    });
+    await answer.arrayBuffer();
+    assert.match(answer.headers.get("content-disposition") ?? "", /a%EF%BF%BDb\.tar/);
+  });
+
+  for (const format of ["tar", "zip"])
+    test(`gives no name in a ${format} that would lie outside the folder where it is unpacked`, async () => {
+      for (const [beginning, name] of [
+        ["", "/etc/passwd"],
+        ["deep", "/file"],
+        ["up", "../file"],
+        ["up/.", "../file"],
+      ] as const) {
+        const whole = `${folder}${beginning}${name}`;
+        await cluster.deposit(0, whole, Buffer.from("x"));
+        const answer = await ask(`/v1/archive/selection?format=${format}`, {
+          method: "POST",
+          headers: { "content-type": "application/json" },
+          body: JSON.stringify({ names: [whole], folder: `${folder}${beginning}` }),
+        });
+        const archive = Buffer.from(await answer.arrayBuffer());
+        assert.ok(archive.includes(whole), whole);
+      }
+    });
+
+  test("breaks the connection where a file cannot be read on", async () => {
+    await cluster.deposit(0, `${folder}1`, Buffer.from("fine"));
+    const { record } = await cluster.deposit(0, `${folder}2`, someBytes(3_000_000));
+    for (const { node } of record.holders) cluster.breaksReadsAt.set(node, 2_000_000);
+    try {
+      const answer = await ask(`/v1/archive?prefix=${folder}`);
+      assert.equal(answer.status, 200);
+      await assert.rejects(answer.arrayBuffer());
+    } finally {
+      cluster.breaksReadsAt.clear();
+    }
+  });
+});
+
+describe("POST /v1/changes", () => {
+  const change = async (changes: readonly object[], headers: Record<string, string> = {}) => {
+    const own = { "content-type": "application/json", ...headers };
+    const answer = await ask("/v1/changes", { method: "POST", headers: own, body: JSON.stringify({ changes }) });
+    return (await answer.json()) as {
+      results: { name: string; outcome: string; replicas?: number; problem?: { status: number } }[];
+    };
+  };
+
+  test("removes, renames and edits many files, each by its own conditions", async () => {
+    await send(archiveOf({ a: "a", b: "b", c: "c", d: "d", e: "e" }), { "deposito-replicas": "1" });
+    const { results } = await change([
+      { name: `${folder}a`, remove: true },
+      { name: `${folder}b`, remove: true, ifMatch: '"other"' },
+      { name: `${folder}c`, edit: { replicas: 3 } },
+      { name: `${folder}d`, edit: { name: `${folder}new` } },
+      { name: `${folder}missing`, remove: true },
+    ]);
+    assert.deepEqual(
+      results.map(({ name, outcome, replicas, problem }) => [
+        name.slice(folder.length),
+        outcome,
+        replicas ?? problem?.status,
+      ]),
+      [
+        ["a", "removed", undefined],
+        ["b", "refused", 412],
+        ["c", "edited", 3],
+        ["new", "edited", 1],
+        ["missing", "refused", 404],
+      ],
+    );
+    const { records } = await cluster
+      .node(0)
+      .service.list({ grant: cluster.grant, prefix: folder, delimiter: undefined, after: undefined, limit: 10 });
+    assert.deepEqual(
+      records.map(({ name }) => name.slice(folder.length)),
+      ["b", "c", "e", "new"],
+    );
+  });
+
+  test("deposits what is there already by its digest, and asks for what is not", async () => {
+    await send(archiveOf({ a: "a" }));
+    const { blob } = await cluster.record(0, `${folder}a`);
+    const deposit = { sha256: blob.sha256, size: 1 };
+    const { results } = await change([
+      { name: `${folder}a`, deposit },
+      { name: `${folder}b`, deposit },
+      { name: `${folder}a`, deposit: { sha256: blob.sha256, size: 1, description: "the first" } },
+    ]);
+    assert.deepEqual(
+      results.map(({ outcome }) => outcome),
+      ["unchanged", "bytes-needed", "replaced"],
+    );
+  });
+
+  test("counts once when it is sent again with its key", async () => {
+    await send(archiveOf({ a: "a" }));
+    const headers = { "idempotency-key": "changes" };
+    const removal = [{ name: `${folder}a`, remove: true }];
+    assert.equal((await change(removal, headers)).results[0]?.outcome, "removed");
+    await cluster.deposit(0, `${folder}a`, Buffer.from("newer"));
+    assert.equal((await change(removal, headers)).results[0]?.outcome, "removed");
+    assert.equal(await bytesOf("a"), "newer");
+  });
+});
+
+const unzip =
+  "import sys, zipfile; archive = zipfile.ZipFile(sys.argv[1]); assert archive.testzip() is None; archive.extractall(sys.argv[2])";
+
+function write(local: string, name: string): void {
+  mkdirSync(dirname(join(local, name)), { recursive: true });
+  writeFileSync(join(local, name), name);
+  utimesSync(join(local, name), modifiedMs / 1000, modifiedMs / 1000);
+}
+
+function tar(local: string): Buffer {
+  return execFileSync("tar", ["-c", "-C", local, "."]);
+}

@@ -1,0 +1,305 @@
+import assert from "node:assert/strict";
+import type { Socket } from "node:net";
+import { describe, test } from "node:test";
+import { editPlan, fileRecord, recordPage } from "../../../../../client/wire.ts";
+import type { Service } from "../../../../../node/service/types.ts";
+import { minFreeBytes } from "../../../../support/depot-cluster.ts";
+import { ManualClock } from "../../../../support/manual-clock.ts";
+import { assertProblem } from "../../../support/problem-assertions.ts";
+import { head, noConnections, RawConnection } from "../../../support/raw-http.ts";
+import { newClient, startApi, type TestClient } from "../../../support/running-api.ts";
+
+describe("records", async () => {
+  const { http, client, cluster, service } = await startApi();
+  const auth = { Authorization: client.basic };
+  const put = (name: string) => http.put(`/v1/files/${name}`).set(auth).send(name);
+
+  test("GET answers the record with the record's own ETag, each time anew: its replicas come and go without another", async () => {
+    await put("one");
+    const reply = await http.get("/v1/records/one").set(auth);
+    const record = fileRecord.strict().parse(reply.body);
+    assert.equal(reply.headers["etag"], `"v${record.version}"`);
+    assert.equal(record.etag, `"${record.sha256}"`);
+    const again = await http.get("/v1/records/one").set(auth).set("If-None-Match", `"v${record.version}"`);
+    assert.deepEqual([again.status, again.headers["cache-control"]], [200, "no-store"]);
+    assertProblem(await http.get("/v1/records/one").set(auth).set("If-Match", '"v0"'), "precondition-failed");
+  });
+
+  test("GET with verify=true answers when the replicas were read, and lets a proxy know meanwhile that it will", async () => {
+    const clock = new ManualClock();
+    const slow = await startApi({ clock });
+    const own = { Authorization: slow.client.basic };
+    await slow.http.put("/v1/files/large").set(own).send("large");
+    const [begun, read] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const { verify } = slow.service;
+    slow.service.verify = async (...asked) => {
+      begun.resolve();
+      await read.promise;
+      return verify(...asked);
+    };
+    const asked = fetch(`http://127.0.0.1:${slow.port}/v1/records/large?verify=true`, { headers: own });
+    await begun.promise;
+    clock.advance(25_000);
+    const answer = await asked;
+    assert.equal(answer.status, 200);
+    read.resolve();
+    const text = await answer.text();
+    assert.match(text, /^ +\{/);
+    const { placement } = fileRecord.strict().parse(JSON.parse(text));
+    assert.ok(placement.every(({ verifiedAt }) => verifiedAt !== undefined));
+  });
+
+  test("of many that one client asks for with verify=true few are read at once, and another's is not behind them", async () => {
+    const busy = await startApi();
+    const ben = await newClient(busy.service);
+    for (const { basic } of [busy.client, ben])
+      await busy.http.put("/v1/files/a").set("Authorization", basic).send(basic);
+    const begun: string[] = [];
+    const [isBensTurn, read] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const { verify } = busy.service;
+    busy.service.verify = async (record, signal) => {
+      begun.push(record.clientId);
+      if (record.clientId === ben.clientId) isBensTurn.resolve();
+      await read.promise;
+      return verify(record, signal);
+    };
+    const ask = ({ basic }: TestClient) =>
+      fetch(`http://127.0.0.1:${busy.port}/v1/records/a?verify=true`, { headers: { Authorization: basic } });
+    const asked = [...Array.from({ length: 20 }, () => ask(busy.client)), ask(ben)];
+    await isBensTurn.promise;
+    assert.ok(begun.length <= 3, `${begun.length} at once`);
+    read.resolve();
+    for (const answer of await Promise.all(asked)) assert.equal(answer.status, 200);
+  });
+
+  test("GET with verify=true has the record's ETag, too", async () => {
+    await put("verified");
+    const reply = await http.get("/v1/records/verified?verify=true").set(auth);
+    assert.equal(reply.headers["etag"], `"v${reply.body.version}"`);
+  });
+
+  test("each holder stands in the placement as what it is now", async () => {
+    const { http, client, cluster } = await startApi();
+    const placement = async (query = "") => {
+      const { body } = await http.get(`/v1/records/placed${query}`).set("Authorization", client.basic);
+      return fileRecord
+        .strict()
+        .parse(body)
+        .placement.toSorted((one, other) => one.node.localeCompare(other.node));
+    };
+    await cluster.deposit(0, "placed", Buffer.from("placed"), { replicas: 3 });
+    const { blob, holders } = await cluster.record(0, "placed");
+    await cluster.lose({ blob, holders: holders.filter(({ node }) => node === "n2") });
+    cluster.takeDown(2);
+    const [verified, ...others] = await placement("?verify=true");
+    assert.deepEqual([verified?.node, verified?.state, typeof verified?.verifiedAt], ["n1", "present", "string"]);
+    assert.deepEqual(others, [
+      { node: "n2", state: "damaged" },
+      { node: "n3", state: "away" },
+    ]);
+    cluster.bringBack(2);
+    await cluster.recount("placed", 1);
+    await cluster.recount("placed", 3);
+    assert.ok((await placement()).some(({ state }) => state === "missing"));
+  });
+
+  test("PATCH changes the count or the media type, and honours the record's ETag", async () => {
+    await put("edited");
+    const seen = await http.get("/v1/records/edited").set(auth);
+    const changed = await http
+      .patch("/v1/records/edited")
+      .set(auth)
+      .set("If-Match", seen.headers["etag"] ?? "")
+      .send({ replicas: 3 });
+    assert.equal(changed.status, 200);
+    assert.equal(fileRecord.strict().parse(changed.body).replicas, 3);
+    assert.equal(changed.headers["etag"], `"v${changed.body.version}"`);
+    assert.ok(changed.body.version > seen.body.version);
+    const stale = await http
+      .patch("/v1/records/edited")
+      .set(auth)
+      .set("If-Match", seen.headers["etag"] ?? "")
+      .send({ replicas: 1 });
+    assertProblem(stale, "precondition-failed");
+    const merged = await http
+      .patch("/v1/records/edited")
+      .set(auth)
+      .set("Content-Type", "application/merge-patch+json")
+      .send(JSON.stringify({ contentType: "text/plain; charset=utf-8" }));
+    assert.equal(merged.body.contentType, "text/plain; charset=utf-8");
+    assert.equal(merged.body.replicas, 3);
+  });
+
+  test("PATCH with dryRun=true tells what would come of it, and roughly what room is left, and changes nothing", async () => {
+    const { http, client, cluster } = await startApi();
+    const auth = { Authorization: client.basic };
+    await http.put("/v1/files/planned").set(auth).send("planned");
+    const { holders } = await cluster.record(0, "planned");
+    const free = cluster.ids.find((id) => !holders.some(({ node }) => node === id)) ?? assert.fail("all have it");
+    cluster.freeBytes.set(free, minFreeBytes + 123_456_789);
+    const seen = await http.get("/v1/records/planned").set(auth);
+    const ask = (query: string) => http.patch(`/v1/records/planned?${query}`).set(auth);
+    const plan = await ask("dryRun=true").send({ replicas: 3 });
+    assert.equal(plan.status, 200);
+    assert.deepEqual(editPlan.strict().parse(plan.body), {
+      replicas: 3,
+      bytesToCopy: seen.body.size,
+      bytesToFree: 0,
+      copyTo: [{ node: free, roomAfter: 120_000_000 }],
+      freeOn: [],
+    });
+    const lower = await ask("dryRun=true").send({ replicas: 1 });
+    const { freeOn, bytesToFree } = editPlan.strict().parse(lower.body);
+    assert.deepEqual([freeOn.length, bytesToFree], [1, seen.body.size]);
+    assert.ok(holders.some(({ node }) => node === freeOn[0]?.node));
+    assert.deepEqual((await http.get("/v1/records/planned").set(auth)).body, seen.body);
+    assertProblem(await ask("dryRun=true").send({ replicas: 9 }), "replicas-out-of-range");
+    assertProblem(await ask("dryRun=true").set("If-Match", '"v0"').send({ replicas: 1 }), "precondition-failed");
+    assertProblem(await ask("dryRun=yes").send({ replicas: 1 }), "invalid-query");
+    assert.equal((await ask("dryRun=false").send({ replicas: 1 })).body.replicas, 1);
+  });
+
+  test("Prefer: wait=N on PUT and PATCH answers the record as it stands then, and says what was granted", async (t) => {
+    const { whenReplicated } = service;
+    const waits = t.mock.method(service, "whenReplicated");
+    const put = await http.put("/v1/files/waited").set(auth).set("Prefer", "wait=3").send("waited");
+    assert.equal(put.headers["preference-applied"], "wait=3");
+    // No node makes the third replica: another change ends the wait.
+    waits.mock.mockImplementationOnce(async (...asked) => {
+      const [record] = await Promise.all([whenReplicated(...asked), cluster.recount("waited", 2)]);
+      return record;
+    });
+    const patch = http.patch("/v1/records/waited").set(auth);
+    const reply = await patch.set("Prefer", "respond-async, wait=9999").send({ replicas: 3 });
+    assert.equal(reply.headers["preference-applied"], "wait=50");
+    const { version } = await cluster.record(0, "waited");
+    assert.deepEqual([reply.body.replicas, reply.body.version, reply.headers["etag"]], [2, version, `"v${version}"`]);
+    const none = await http.patch("/v1/records/waited").set(auth).set("Prefer", "wait=long").send({ replicas: 1 });
+    assert.deepEqual([none.status, none.headers["preference-applied"]], [200, undefined]);
+    assert.deepEqual(
+      waits.mock.calls.map((call) => call.arguments[1].withinMs),
+      [3000, 50_000],
+    );
+  });
+
+  test("a range of media types is no type", async () => {
+    await put("typed");
+    const edit = http.patch("/v1/records/typed").set(auth);
+    assertProblem(await edit.send({ contentType: "image/*" }), "invalid-body");
+  });
+
+  test("a client that is gone is not waited for", async (t) => {
+    await put("left");
+    const { whenReplicated } = service;
+    const begun = Promise.withResolvers<{ readonly wait: Promise<unknown>; readonly signal: AbortSignal }>();
+    t.mock.method(service, "whenReplicated", (...asked: Parameters<Service["whenReplicated"]>) => {
+      const wait = whenReplicated(...asked);
+      begun.resolve({ wait, signal: asked[1].signal });
+      return wait;
+    });
+    const asked = http.patch("/v1/records/left").set(auth).set("Prefer", "wait=60").send({ replicas: 3 });
+    const gone = assert.rejects(asked.then((reply) => reply));
+    const { wait, signal } = await begun.promise;
+    asked.abort();
+    await Promise.all([wait, gone]);
+    assert.ok(signal.aborted);
+  });
+
+  test("DELETE answers 204 once, honours If-Match, and 404 afterwards", async () => {
+    await put("gone");
+    assertProblem(await http.delete("/v1/files/gone").set(auth).set("If-Match", '"other"'), "precondition-failed");
+    const reply = await http.delete("/v1/files/gone").set(auth);
+    assert.deepEqual([reply.status, reply.text], [204, ""]);
+    assertProblem(await http.delete("/v1/files/gone").set(auth), "file-not-found");
+    assertProblem(await http.get("/v1/records/gone").set(auth), "file-not-found");
+  });
+
+  test("a foreign name and a missing one look the same", async () => {
+    await put("private");
+    const otherClient = { Authorization: (await newClient(service)).basic };
+    for (const path of ["/v1/files/private", "/v1/records/private"]) {
+      const foreign = await http.get(path).set(otherClient).set("X-Request-Id", "same");
+      const missing = await http
+        .get(path)
+        .set({ Authorization: (await newClient(service)).basic })
+        .set("X-Request-Id", "same");
+      assertProblem(foreign, "file-not-found");
+      assert.equal(foreign.text, missing.text);
+    }
+    assert.deepEqual((await http.get("/v1/records").set(otherClient)).body, { records: [], prefixes: [], next: null });
+  });
+
+  test("the list is in the order of UTF-8 bytes, grouped by the delimiter, and pages go on where the last one ended", async () => {
+    const lister = { Authorization: (await newClient(service)).basic };
+    for (const name of ["b", "a/1", "a/2", "%C3%A9", "%F0%9F%98%80", "%EF%BC%A1"]) {
+      await http.put(`/v1/files/${name}`).set(lister).send("x");
+    }
+    const page = async (query: string) =>
+      recordPage.strict().parse((await http.get(`/v1/records?${query}`).set(lister)).body);
+    const names = (of: Awaited<ReturnType<typeof page>>) => of.records.map(({ name }) => name);
+    assert.deepEqual(names(await page("")), ["a/1", "a/2", "b", "é", "Ａ", "😀"]);
+    const grouped = await page("delimiter=%2F&limit=2");
+    assert.deepEqual([grouped.prefixes, names(grouped), grouped.next], [["a/"], ["b"], "b"]);
+    const rest = await page("delimiter=/&limit=1000&after=b");
+    assert.deepEqual([names(rest), rest.next], [["é", "Ａ", "😀"], null]);
+    assert.deepEqual(names(await page("prefix=a/")), ["a/1", "a/2"]);
+    assert.deepEqual(names(await page("after=forged%20cursor%00")), ["é", "Ａ", "😀"]);
+  });
+
+  test("one page has 100 records unless asked otherwise, 1000 at most", async () => {
+    const lister = { Authorization: (await newClient(service)).basic };
+    await Promise.all(Array.from({ length: 102 }, (_, at) => http.put(`/v1/files/${at}`).set(lister)));
+    const usual = await http.get("/v1/records").set(lister);
+    assert.equal(usual.body.records.length, 100);
+    assert.equal((await http.get("/v1/records?limit=1000").set(lister)).body.records.length, 102);
+    assert.equal((await http.get("/v1/records?limit=1").set(lister)).body.records.length, 1);
+  });
+});
+
+describe("many pages of records asked for at once", async () => {
+  const { port, server, service, client, http } = await startApi();
+
+  test("few are made at a time, and none for a client that has left", async () => {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const list = service.list.bind(service);
+    let begun = 0;
+    service.list = async (request) => {
+      begun += 1;
+      await promise;
+      return list(request);
+    };
+    let arrived = 0;
+    server.on("request", () => (arrived += 1));
+    const request = head("GET /v1/records HTTP/1.1", "Host: x", `Authorization: ${client.basic}`);
+    const connections = await Promise.all(Array.from({ length: 16 }, () => RawConnection.open(port)));
+    for (const connection of connections) connection.write(request);
+    while (arrived < connections.length || begun < 8) await turn();
+    await turn();
+    assert.equal(begun, 8);
+    for (const { socket } of connections) socket.destroy();
+    await noConnections(server);
+    resolve();
+    assert.equal((await http.get("/v1/records").set("Authorization", client.basic)).status, 200);
+    assert.equal(begun, 9);
+  });
+});
+
+test("a client that stops reading a compressed page of records is disconnected after a minute, as of any other", async () => {
+  const { server, client, http } = await startApi();
+  const auth = { Authorization: client.basic };
+  await Promise.all(Array.from({ length: 30 }, (_, at) => http.put(`/v1/files/${at}`).set(auth)));
+  const limits: number[] = [];
+  server.once("connection", (socket: Socket) => {
+    socket.setTimeout = (limitMs) => {
+      limits.push(limitMs);
+      return socket;
+    };
+  });
+  const page = await http.get("/v1/records").set(auth).set("Accept-Encoding", "gzip");
+  assert.equal(page.headers["content-encoding"], "gzip");
+  assert.ok(limits.includes(60_000), limits.join());
+});
+
+function turn(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
+}

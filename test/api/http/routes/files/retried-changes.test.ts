@@ -1,0 +1,101 @@
+// A request whose answer was lost is sent again, to another node, after another program has changed the same thing.
+
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import { DepotCluster } from "../../../../support/depot-cluster.ts";
+import { HttpClient, operatorToken } from "../../../s3/support/http-client.ts";
+
+const cluster = await DepotCluster.start({ nodes: 3 });
+const [first, second] = [await HttpClient.open(cluster, 0), await HttpClient.open(cluster, 1)];
+await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 7 * 86_400_000 });
+
+/** Sends one request twice, and does something in between. Returns the JSON of both answers. */
+async function twice(method: string, path: string, json: unknown, between: () => Promise<unknown>, more = {}) {
+  const headers = { "idempotency-key": randomUUID(), "content-type": "application/json", ...more };
+  const asked = { headers, body: json === undefined ? "" : JSON.stringify(json) };
+  const answers: unknown[] = [];
+  for (const door of [first, second]) {
+    const { status, text } = await door.ask(method, path, asked);
+    assert.ok(status < 300, text);
+    answers.push(text === "" ? undefined : JSON.parse(text));
+    if (door === first) await between();
+  }
+  return answers;
+}
+
+async function put(name: string, text: string): Promise<void> {
+  cluster.clock.advance(1000);
+  await cluster.deposit(2, name, Buffer.from(text));
+}
+async function remove(name: string): Promise<void> {
+  cluster.clock.advance(1000);
+  assert.equal((await second.ask("DELETE", `/v1/files/${name}`)).status, 204);
+}
+const contentOf = async (name: string) => String(await cluster.retrieve(0, name));
+const jsonOf = async (path: string) => JSON.parse((await first.ask("GET", path)).text) as never;
+
+test("Repeated requests: a folder goes back once, and keeps what came since", async () => {
+  for (const name of ["day/changed", "day/deleted", "day/same"]) await put(name, "old");
+  const to = new Date(cluster.clock.wallMs()).toISOString();
+  for (const name of ["day/changed", "day/deleted", "day/later"]) await put(name, "spoiled");
+  const [one, other] = await twice("POST", "/v1/reverts", { prefix: "day/", to }, async () => {
+    await put("day/changed", "new");
+    for (const name of ["day/later", "day/same"]) await put(name, "new");
+    await remove("day/deleted");
+  });
+  const counts = { reverted: 2, deleted: 1, unchanged: 1, lost: 0, busy: 0, next: null };
+  assert.partialDeepStrictEqual(one, counts);
+  assert.partialDeepStrictEqual(other, { ...counts, unchanged: 0, busy: 1 });
+  for (const name of ["day/changed", "day/later", "day/same"]) assert.equal(await contentOf(name), "new");
+  await assert.rejects(cluster.retrieve(0, "day/deleted"), { code: "file-not-found" });
+});
+
+test("Repeated requests: former versions are deleted once, and those that came since stay", async () => {
+  for (const text of ["one", "two", "three"]) await put("past", text);
+  await twice("DELETE", "/v1/versions/past", undefined, () => put("past", "four"));
+  const { versions } = (await jsonOf("/v1/versions/past")) as { versions: { ended: string | null }[] };
+  assert.deepEqual(
+    versions.map(({ ended }) => ended),
+    [null, "replaced"],
+  );
+});
+
+test("Repeated requests: rules, and what is public, are as another program has set them since", async () => {
+  const rule = (json: object) => async () => {
+    const headers = { "content-type": "application/json" };
+    const body = JSON.stringify(json);
+    assert.equal((await second.ask("PATCH", "/v1/rules", { headers, body })).status, 200);
+  };
+  const [, told] = await twice(
+    "PATCH",
+    "/v1/rules",
+    { folder: "logs/", deleteAfterDays: 1 },
+    rule({ folder: "logs/", deleteAfterDays: null }),
+  );
+  assert.deepEqual(told, { folder: "logs/" });
+  const path = "/v1/public-folders/site/";
+  const publish = async () => {
+    const headers = { "content-type": "application/json" };
+    assert.equal((await second.ask("PUT", path, { headers, body: "{}" })).status, 200);
+  };
+  await publish();
+  await twice("DELETE", path, undefined, publish);
+  const { folders } = (await jsonOf("/v1/public-folders")) as { folders: { folder: string }[] };
+  assert.deepEqual(
+    folders.map(({ folder }) => folder),
+    ["site/"],
+  );
+});
+
+test("Repeated requests: a client is as another operator has changed it since", async () => {
+  const { service } = cluster.node(2);
+  const { clientId } = (await service.registerClient("guest")).client;
+  const enable = () => service.editClient(clientId, { isDisabled: false });
+  const authorization = `Bearer ${operatorToken}`;
+  const answers = await twice("PATCH", `/v1/clients/${clientId}`, { disabled: true }, enable, { authorization });
+  assert.deepEqual(
+    answers.map((answer) => (answer as { disabled: boolean }).disabled),
+    [true, false],
+  );
+});

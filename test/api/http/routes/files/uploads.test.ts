@@ -1,0 +1,518 @@
+import assert from "node:assert/strict";
+import { createHash, randomBytes } from "node:crypto";
+import { connect, createServer, type Socket } from "node:net";
+import { describe, type TestContext, test } from "node:test";
+import { DepositoError } from "../../../../../node/base/errors.ts";
+import { minFreeBytes } from "../../../../support/depot-cluster.ts";
+import { listenOnFreePort } from "../../../../support/listen-on-free-port.ts";
+import { ManualClock } from "../../../../support/manual-clock.ts";
+import { sendInParts } from "../../../../support/send-in-parts.ts";
+import { sha256Of } from "../../../../support/sha256.ts";
+import { assertProblem } from "../../../support/problem-assertions.ts";
+import { head, RawConnection, rawRequest } from "../../../support/raw-http.ts";
+import { newClient, startApi, type TestClient } from "../../../support/running-api.ts";
+
+const tus = { "Tus-Resumable": "1.0.0" };
+const partType = "application/offset+octet-stream";
+
+describe("/v1/uploads", async () => {
+  const api = await startApi({ maxFileBytes: 10_000_000 });
+  const { http, client, cluster, service } = api;
+  const url = `http://127.0.0.1:${api.port}`;
+
+  const begin = (sizeBytes: number, metadata: Record<string, string>, by: TestClient = client) =>
+    http.post("/v1/uploads").set({
+      ...tus,
+      Authorization: by.basic,
+      "Upload-Length": String(sizeBytes),
+      "Upload-Metadata": encoded(metadata),
+    });
+  const begun = async (sizeBytes: number, metadata: Record<string, string>): Promise<string> => {
+    const reply = await begin(sizeBytes, metadata);
+    assert.equal(reply.status, 201, reply.text);
+    return String(reply.headers["location"]);
+  };
+  const part = (upload: string, offset: number, bytes: string | Buffer, more: Record<string, string> = {}) =>
+    http
+      .patch(upload)
+      .set({ ...tus, Authorization: client.basic, "Upload-Offset": String(offset), "Content-Type": partType, ...more })
+      .send(bytes);
+  const look = (upload: string, by: TestClient = client) => http.head(upload).set({ ...tus, Authorization: by.basic });
+  const stored = (name: string) => cluster.retrieve(0, name);
+  /** The answer to a request of which no command finds a majority. */
+  const withoutMajority = async <Reply>(t: TestContext, request: PromiseLike<Reply>): Promise<Reply> => {
+    const refuse = () => Promise.reject(new DepositoError("no-quorum", "no majority answered"));
+    const { mock } = t.mock.method(cluster.node(0).replication, "interfere", refuse);
+    const reply = await request;
+    mock.restore();
+    return reply;
+  };
+
+  test("a file that tus-js-client sends in parts is deposited as its metadata says, and the last answer tells the outcome", async () => {
+    const bytes = randomBytes(1_000_000);
+    const metadata = { name: "in/parts", contentType: "image/png", replicas: "3", sha256: sha256Of(bytes) };
+    const last = await sendInParts(bytes, { api: url, authorization: client.basic, metadata, partBytes: 300_000 });
+    assert.equal(last.getHeader("Deposito-Outcome"), "created");
+    assert.equal(last.getHeader("ETag"), `"${sha256Of(bytes)}"`);
+    assert.equal(last.getHeader("Content-Location"), "/v1/files/in/parts");
+    const { body: record } = await http.get("/v1/records/in/parts").set("Authorization", client.basic);
+    assert.deepEqual([record.contentType, record.replicas, record.sha256], ["image/png", 3, sha256Of(bytes)]);
+    assert.equal(last.getHeader("Deposito-Version"), String(record.version));
+    assert.ok(bytes.equals(await stored("in/parts")));
+  });
+
+  test("tus-js-client goes on where it was when its node restarts, however the node refuses it meanwhile", async () => {
+    const bytes = randomBytes(600_000);
+    const answers: string[] = [];
+    const refusals = ["no-quorum", "too-many-requests", "no-quorum"] as const;
+    let refused = 0;
+    const { uploads } = service;
+    service.uploads = {
+      ...uploads,
+      status: async (grant, uploadId) => {
+        const code = refused === 0 ? undefined : refusals[refused - 1];
+        if (code === undefined) return uploads.status(grant, uploadId);
+        refused += 1;
+        throw new DepositoError(code, "the node is starting");
+      },
+      append: async (grant, uploadId, part) => {
+        if (part.offset === 0 || refused > refusals.length) return uploads.append(grant, uploadId, part);
+        refused = 1;
+        throw new DepositoError("no-quorum", "the node is stopping");
+      },
+    };
+    try {
+      await sendInParts(bytes, {
+        api: url,
+        authorization: client.basic,
+        metadata: { name: "restarted" },
+        partBytes: 300_000,
+        retryDelaysMs: [1, 1, 1, 1, 1, 1],
+        onAnswer: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
+      });
+    } finally {
+      service.uploads = uploads;
+    }
+    assert.equal(answers.filter((answer) => answer.startsWith("POST")).length, 1, answers.join(", "));
+    assert.equal(answers.filter((answer) => answer === "HEAD 423").length, 3, answers.join(", "));
+    assert.ok(bytes.equals(await stored("restarted")));
+  });
+
+  test("tus-js-client goes on after a long pause in the middle of a part, and after a part that came too soon", async () => {
+    const slow = await startApi({ uploadIdleMs: 100 });
+    const bytes = randomBytes(2_000_000);
+    const answers: string[] = [];
+    const through = await openPausingPort(slow.port, 1_000_000);
+    const { uploads } = slow.service;
+    let refused = false;
+    slow.service.uploads = {
+      ...uploads,
+      append: async (grant, uploadId, part) => {
+        if (part.offset === 0 || refused) return uploads.append(grant, uploadId, part);
+        refused = true;
+        throw new DepositoError("too-many-requests", "one after the other");
+      },
+    };
+    await sendInParts(bytes, {
+      api: through,
+      authorization: slow.client.basic,
+      metadata: { name: "paused" },
+      retryDelaysMs: [1, 1, 1],
+      onAnswer: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
+    });
+    assert.deepEqual(answers, ["POST 201", "PATCH 409", "HEAD 200", "PATCH 423", "HEAD 200", "PATCH 204"]);
+  });
+
+  test("tus-js-client begins anew by itself when the node that had its upload is lost", async () => {
+    const { uploads } = service;
+    const answers: string[] = [];
+    let lost: string | undefined;
+    service.uploads = {
+      ...uploads,
+      status: async (grant, uploadId) => {
+        if (uploadId !== lost) return uploads.status(grant, uploadId);
+        const cause = new DepositoError("peer-unreachable", "no answer");
+        throw new DepositoError("upload-not-found", "its node is away: begin it anew", { cause });
+      },
+      append: async (grant, uploadId, part) => {
+        lost ??= uploadId;
+        return uploads.append(grant, uploadId, part);
+      },
+    };
+    const bytes = randomBytes(200_000);
+    try {
+      await sendInParts(bytes, {
+        api: url,
+        authorization: client.basic,
+        metadata: { name: "begun-anew" },
+        partBytes: 100_000,
+        retryDelaysMs: [1],
+        onAnswer: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
+      });
+    } finally {
+      service.uploads = uploads;
+    }
+    const anew = ["PATCH 409", "HEAD 404", "POST 201", "PATCH 204", "PATCH 204"];
+    assert.deepEqual(answers, ["POST 201", "PATCH 204", ...anew]);
+    assert.ok(bytes.equals(await stored("begun-anew")));
+  });
+
+  test("a question about an upload whose node is down waits for it; the library is answered at once", async () => {
+    const clock = new ManualClock();
+    const slow = await startApi({ clock });
+    const { uploads } = slow.service;
+    const ask = { ...tus, Authorization: slow.client.basic };
+    const metadata = encoded({ name: "waits" });
+    const begun = await slow.http
+      .post("/v1/uploads")
+      .set({ ...ask, "Upload-Length": "5", "Upload-Metadata": metadata });
+    const upload = String(begun.headers["location"]);
+    let looks = 0;
+    let isBackAfter = 10;
+    slow.service.uploads = {
+      ...uploads,
+      status: async (grant, uploadId) => {
+        looks += 1;
+        // The clock goes on once the answer is awaited.
+        setImmediate(() => setImmediate(() => clock.advance(1000)));
+        if (looks > isBackAfter) return uploads.status(grant, uploadId);
+        throw new DepositoError("upload-unreachable", "its node cannot be reached");
+      },
+    };
+    assert.equal((await slow.http.head(upload).set(ask)).status, 200);
+    [looks, isBackAfter] = [0, Number.POSITIVE_INFINITY];
+    assert.equal((await slow.http.head(upload).set(ask)).status, 423);
+    looks = 0;
+    assertProblem(await slow.http.post(upload).set({ ...ask, "X-HTTP-Method-Override": "HEAD" }), "upload-unreachable");
+    assert.equal(looks, 1);
+  });
+
+  test("while a file is being deposited its client gets an answer every 20 seconds, and then the outcome", async () => {
+    const clock = new ManualClock();
+    const slow = await startApi({ clock });
+    const decided = Promise.withResolvers<void>();
+    slow.service.beforeDecision = decided.promise;
+    const bytes = randomBytes(100_000);
+    const offsets: string[] = [];
+    let isDone = false;
+    const sent = sendInParts(bytes, {
+      api: `http://127.0.0.1:${slow.port}`,
+      authorization: slow.client.basic,
+      metadata: { name: "large", ifNoneMatch: "*" },
+      onAnswer: (method, answer) => {
+        if (method !== "PATCH") return;
+        offsets.push(String(answer.getHeader("Upload-Offset")));
+        if (offsets.length === 4) decided.resolve();
+      },
+    }).finally(() => (isDone = true));
+    for (let second = 0; second < 600 && !isDone; second += 1) {
+      clock.advance(1000);
+      await slow.http.get("/livez");
+    }
+    decided.resolve();
+    assert.equal((await sent).getHeader("Deposito-Outcome"), "created");
+    assert.deepEqual(offsets.slice(0, 4), ["99744", "99745", "99746", "99747"]);
+    assert.equal(offsets.at(-1), "100000");
+  });
+
+  test("what proxies add to a request does not concern the protocol", async () => {
+    const upload = await begun(5, { name: "behind/proxies" });
+    const added = { "X-Forwarded-Proto": "https,http", "X-Forwarded-Host": "a, b", Forwarded: "host=a, host=b" };
+    assert.equal((await look(upload).set(added)).status, 200);
+    assert.equal((await part(upload, 0, "bytes", added)).status, 204);
+    const reply = await begin(5, { name: "behind/proxies" }).set(added);
+    assert.match(String(reply.headers["location"]), /^\/v1\/uploads\/[^/]+$/);
+  });
+
+  test("filename and filetype, which tus clients send by themselves, will do; an empty one says nothing", async () => {
+    const send = (metadata: Readonly<Record<string, string>>) =>
+      sendInParts(Buffer.from("hello"), { api: url, authorization: client.basic, metadata });
+    await send({ filename: "by/uppy.txt", filetype: "text/markdown", relativePath: "null" });
+    await send({ filename: "by/browser", filetype: "" });
+    await send({ filename: "guessed.txt", filetype: "text/plain" });
+    const types = ["by/uppy.txt", "by/browser", "guessed.txt"].map(async (name) => {
+      const { body } = await http.get(`/v1/records/${name}`).set("Authorization", client.basic);
+      return body.contentType;
+    });
+    const found = "text/plain; charset=utf-8";
+    assert.deepEqual(await Promise.all(types), ["text/markdown", found, found]);
+  });
+
+  test("files of equal names in different folders, as Uppy sends a folder, stay apart", async () => {
+    const send = (metadata: Readonly<Record<string, string>>) =>
+      sendInParts(Buffer.from(metadata["relativePath"] ?? ""), { api: url, authorization: client.basic, metadata });
+    await send({ name: "one.txt", filename: "one.txt", relativePath: "holiday/a/one.txt" });
+    await send({ name: "one.txt", filename: "one.txt", relativePath: "/holiday/b/one.txt" });
+    await send({ name: "renamed.txt", filename: "renamed.txt", relativePath: "holiday/a/one.txt" });
+    await send({ name: "whole/one.txt", relativePath: "a/one.txt" });
+    const { body } = await http.get("/v1/records?prefix=holiday/").set("Authorization", client.basic);
+    const names = (body.records as { name: string }[]).map(({ name }) => name);
+    assert.deepEqual(names, ["holiday/a/one.txt", "holiday/a/renamed.txt", "holiday/b/one.txt"]);
+    assert.equal(String(await stored("whole/one.txt")), "a/one.txt");
+  });
+
+  test("an empty file is deposited when it is begun, and the first part may come with the beginning", async (t) => {
+    const empty = await begin(0, { name: "empty" });
+    assert.deepEqual([empty.status, empty.headers["deposito-outcome"]], [201, "created"]);
+    assertProblem(await withoutMajority(t, begin(0, { name: "empty-again" })), "no-quorum");
+    const first = await begin(10, { name: "with-upload" }).set("Content-Type", partType).send("01234");
+    assert.deepEqual([first.status, first.headers["upload-offset"]], [201, "5"]);
+    const last = await part(String(first.headers["location"]), 5, "56789");
+    assert.deepEqual([last.status, last.headers["upload-offset"]], [204, "10"]);
+    assert.equal(String(await stored("with-upload")), "0123456789");
+  });
+
+  test("a connection may break at any byte: what came before is kept, and the rest completes the file", async () => {
+    const bytes = randomBytes(400_000);
+    const upload = await begun(bytes.length, { name: "broken", sha256: sha256Of(bytes) });
+    let offset = 0;
+    for (const sentBytes of [0, 1, 4095, 65_536, 100_001, 17]) {
+      const connection = await RawConnection.open(api.port);
+      const fields = [`Host: a`, "Tus-Resumable: 1.0.0", `Authorization: ${client.basic}`, `Content-Type: ${partType}`];
+      const length = `Content-Length: ${bytes.length - offset}`;
+      const expect = "Expect: 100-continue";
+      connection.write(head(`PATCH ${upload} HTTP/1.1`, ...fields, `Upload-Offset: ${offset}`, length, expect));
+      assert.match(await connection.until("\r\n\r\n"), /^HTTP\/1.1 100/);
+      connection.write(bytes.subarray(offset, offset + sentBytes));
+      await new Promise<void>((resolve) => connection.socket.end(resolve));
+      await connection.closed();
+      offset += sentBytes;
+      assert.equal((await look(upload)).headers["upload-offset"], String(offset));
+    }
+    const last = await part(upload, offset, bytes.subarray(offset));
+    assert.equal(last.headers["deposito-outcome"], "created", last.text);
+    assert.ok(bytes.equals(await stored("broken")));
+  });
+
+  test("the whole size is told only once the file is deposited; the last byte, sent again, brings the outcome", async (t) => {
+    const upload = await begun(10, { name: "no-majority" });
+    const refused = await withoutMajority(t, part(upload, 0, "0123456789"));
+    assert.equal(assertProblem(refused, "no-quorum"), "no majority answered");
+    assert.equal((await look(upload)).headers["upload-offset"], "9");
+    assertProblem(await part(upload, 0, "0123456789"), "upload-conflict");
+    const again = await part(upload, 9, "9");
+    assert.deepEqual([again.status, again.headers["deposito-outcome"]], [204, "created"]);
+    const repeated = await part(upload, 9, "9");
+    assert.deepEqual([repeated.status, repeated.headers["deposito-outcome"]], [204, "created"]);
+    const after = await look(upload);
+    assert.deepEqual([after.headers["upload-offset"], after.headers["deposito-outcome"]], ["10", "created"]);
+    assert.equal((await part(upload, 10, "")).headers["deposito-outcome"], "created");
+  });
+
+  test("a wrong digest and a failed precondition are the outcome, told again to who asks; nothing is stored", async () => {
+    const wrong = await begun(4, { name: "wrong", sha256: sha256Of("other") });
+    assertProblem(await part(wrong, 0, "four"), "digest-mismatch");
+    assert.equal((await look(wrong)).status, 422);
+    await assert.rejects(stored("wrong"), { code: "file-not-found" });
+    const second = await begun(4, { name: "there", ifNoneMatch: "*" });
+    await sendInParts(Buffer.from("there"), { api: url, authorization: client.basic, metadata: { name: "there" } });
+    assertProblem(await part(second, 0, "four"), "precondition-failed");
+    assert.equal((await look(second)).status, 412);
+    assertProblem(await begin(4, { name: "there", ifNoneMatch: "*" }), "precondition-failed");
+    assert.equal(String(await stored("there")), "there");
+  });
+
+  test("a condition that an upload would pass over is refused, with where to say it", async () => {
+    const date = { "If-Unmodified-Since": "Sun, 06 Nov 1994 08:49:37 GMT" };
+    for (const condition of [{ "If-Match": '"a"' }, { "If-None-Match": "*" }, date]) {
+      const reply = await begin(1, { name: "conditional" }).set(condition);
+      assertProblem(reply, "invalid-header");
+      assert.match(reply.body.detail, /say it as if(?:None)?Match in Upload-Metadata/);
+    }
+  });
+
+  test("an upload replaces the file that its page has seen, by the tag that the page got when it showed it", async () => {
+    const path = "/v1/files/shown";
+    await http.put(path).set("Authorization", client.basic).send("seen");
+    const shown = await http.get(path).set({ Authorization: client.basic, "Sec-Fetch-Dest": "image" });
+    const upload = await begun(4, { name: "shown", ifMatch: String(shown.headers["etag"]) });
+    assert.equal((await part(upload, 0, "next")).headers["deposito-outcome"], "replaced");
+  });
+
+  test("another client's upload is as one that never was, whatever is asked", async () => {
+    const otherClient = await newClient(service);
+    const upload = await begun(10, { name: "private" });
+    const missing = upload.replace(/[0-9a-f]{12}$/, "000000000000");
+    for (const ask of [
+      (path: string) => http.patch(path).set({ "Upload-Offset": "0", "Content-Type": partType }).send("x"),
+      (path: string) => http.delete(path),
+    ]) {
+      const replies = [
+        await ask(upload).set(tus).set("Authorization", otherClient.basic),
+        await ask(missing).set(tus).set("Authorization", client.basic),
+      ];
+      const details = replies.map((reply) => assertProblem(reply, "upload-not-found").replace(/\S+\.\S+/, "…"));
+      assert.equal(details[0], details[1]);
+    }
+    assert.deepEqual([(await look(upload, otherClient)).status, (await look(missing)).status], [404, 404]);
+    assert.equal((await look(upload)).headers["upload-offset"], "0");
+  });
+
+  test("of a part that cannot be written yet, little is taken from its client", async () => {
+    const slow = await startApi();
+    const sockets: Socket[] = [];
+    slow.server.on("connection", (socket) => sockets.push(socket));
+    const [taken, written] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const { uploads } = slow.service;
+    slow.service.uploads = {
+      ...uploads,
+      append: async (grant, uploadId, part) => {
+        await part.bytes[Symbol.asyncIterator]().next();
+        taken.resolve();
+        await written.promise;
+        return uploads.status(grant, uploadId);
+      },
+    };
+    const sending = fetch(`http://127.0.0.1:${slow.port}/v1/uploads`, {
+      method: "POST",
+      headers: {
+        ...tus,
+        Authorization: slow.client.basic,
+        "Upload-Length": "4000000",
+        "Upload-Metadata": encoded({ name: "slow" }),
+        "Content-Type": partType,
+      },
+      body: Buffer.alloc(4_000_000),
+    });
+    await taken.promise;
+    for (let asked = 0; asked < 5; asked++) await slow.http.get("/livez"); // whatever would read ahead has its time
+    const bytes = sockets[0]?.bytesRead ?? 0;
+    assert.ok(bytes < 200_000, `${bytes} bytes`);
+    written.resolve();
+    await (await sending).text();
+  });
+
+  test("a part with a checksum is kept whole or not at all", async () => {
+    const upload = await begun(10, { name: "checked" });
+    const sha1 = createHash("sha1").update("01234").digest("base64");
+    assertProblem(await part(upload, 0, "0123X", { "Upload-Checksum": `sha1 ${sha1}` }), "checksum-mismatch");
+    assert.equal((await look(upload)).headers["upload-offset"], "0");
+    assertProblem(await part(upload, 0, "01234", { "Upload-Checksum": `crc7 ${sha1}` }), "invalid-header");
+    assert.equal((await part(upload, 0, "01234", { "Upload-Checksum": `sha1 ${sha1}` })).headers["upload-offset"], "5");
+    await part(upload, 5, "56789");
+    assert.equal(String(await stored("checked")), "0123456789");
+  });
+
+  test("an upload can be given up; a file that came of one stays", async () => {
+    const end = (path: string) => http.delete(path).set({ ...tus, Authorization: client.basic });
+    const upload = await begun(10, { name: "given-up" });
+    assert.equal((await end(upload)).status, 204);
+    assert.equal((await look(upload)).status, 404);
+    const done = await begun(4, { name: "done" });
+    await part(done, 0, "done");
+    assert.equal((await end(done)).status, 204);
+    assert.equal(String(await stored("done")), "done");
+  });
+
+  test("a client that cannot send PATCH says what it means in X-HTTP-Method-Override", async () => {
+    const upload = await begun(4, { name: "overridden" });
+    const post = (method: string) =>
+      http
+        .post(upload)
+        .set({ ...tus, Authorization: client.basic, "Upload-Offset": "0", "Content-Type": partType })
+        .set("X-HTTP-Method-Override", method)
+        .send("four");
+    assertProblem(await post("PUT"), "invalid-header");
+    assert.equal((await post("PATCH")).status, 204);
+    assert.equal(String(await stored("overridden")), "four");
+  });
+
+  test("a full disk is 507, at the beginning and in the middle; what came before stays", async () => {
+    const upload = await begun(10, { name: "full" });
+    await part(upload, 0, "01234");
+    for (const id of cluster.ids) cluster.freeBytes.set(id, minFreeBytes + 3);
+    assertProblem(await begin(10, { name: "another" }), "not-enough-space");
+    assertProblem(await part(upload, 5, "56789"), "not-enough-space");
+    cluster.freeBytes.clear();
+    assert.equal((await look(upload)).headers["upload-offset"], "5");
+    assert.equal((await part(upload, 5, "56789")).status, 204);
+  });
+
+  test("OPTIONS tells every client what there is, and another version is refused with the one there is", async () => {
+    const { status, headers } = await http.options("/v1/uploads");
+    assert.equal(status, 204);
+    assert.equal(headers["tus-version"], "1.0.0");
+    assert.equal(headers["tus-extension"], "creation,creation-with-upload,checksum,expiration,termination");
+    assert.equal(headers["tus-checksum-algorithm"], "sha1,sha256,sha512,md5");
+    assert.equal(headers["tus-max-size"], "10000000");
+    const reply = await begin(1, { name: "a" }).set("Tus-Resumable", "0.2.2");
+    assertProblem(reply, "precondition-failed");
+    assert.equal(reply.headers["tus-version"], "1.0.0");
+  });
+
+  const refused: readonly (readonly [string, Record<string, string>, Parameters<typeof assertProblem>[1]])[] = [
+    ["no name", { "Upload-Metadata": encoded({ replicas: "2" }) }, "invalid-name"],
+    ["a name that is none", { "Upload-Metadata": encoded({ name: "/a" }) }, "invalid-name"],
+    ["metadata that is no Base64", { "Upload-Metadata": "name ???" }, "invalid-header"],
+    ["a count that is none", { "Upload-Metadata": encoded({ name: "a", replicas: "two" }) }, "invalid-header"],
+    ["a digest that is none", { "Upload-Metadata": encoded({ name: "a", sha256: "abc" }) }, "invalid-header"],
+    ["a media type that is none", { "Upload-Metadata": encoded({ name: "a", contentType: "text" }) }, "invalid-header"],
+    [
+      "more metadata than is kept",
+      { "Upload-Metadata": encoded({ name: "a", note: "x".repeat(10_000) }) },
+      "invalid-header",
+    ],
+    ["no length", { "Upload-Length": "many" }, "invalid-header"],
+    ["a length that comes later", { "Upload-Defer-Length": "1" }, "invalid-header"],
+    ["a name that is no text", { "Upload-Metadata": "name Yf8=" }, "invalid-header"],
+    ["a content coding", { "Content-Encoding": "gzip" }, "unsupported-media-type"],
+  ];
+  for (const [what, fields, code] of refused) {
+    test(`${what} is ${code}, and nothing is begun`, async () => {
+      assertProblem(await begin(10, { name: "a" }).set(fields), code);
+    });
+  }
+
+  test("too large a file is refused with the limit, and a client that breaks off is no bug", async () => {
+    const reply = await begin(10_000_001, { name: "large" });
+    assert.match(assertProblem(reply, "file-too-large"), /10000000 bytes/);
+    const upload = await begun(4, { name: "broken" });
+    const { uploads } = api.service;
+    api.service.uploads = {
+      ...uploads,
+      append: () => Promise.reject(new DOMException("left", "AbortError")),
+    };
+    await assert.rejects(part(upload, 0, "four"), { code: "ECONNRESET" });
+    api.service.uploads = uploads;
+  });
+
+  test("a part without its offset or type, and one beyond the size, are refused", async () => {
+    const upload = await begun(4, { name: "strict" });
+    const ask = () => http.patch(upload).set({ ...tus, Authorization: client.basic });
+    assertProblem(await ask().set("Content-Type", partType).send("four"), "invalid-header");
+    assertProblem(await ask().set({ "Upload-Offset": "0" }).send("four"), "unsupported-media-type");
+    assertProblem(await part(upload, 0, "fives"), "file-too-large");
+    const fields = [`Authorization: ${client.basic}`, `Content-Type: ${partType}`, "Tus-Resumable: 1.0.0", "Host: a"];
+    const chunked = head(`PATCH ${upload} HTTP/1.1`, ...fields, "Upload-Offset: 0", "Transfer-Encoding: chunked");
+    assertProblem(await rawRequest(api.port, `${chunked}5\r\nfives\r\n0\r\n\r\n`), "file-too-large");
+    assert.equal((await look(upload)).headers["upload-offset"], "0");
+  });
+});
+
+/** A port that passes everything on, but takes nothing more of its first connection after so many bytes. */
+async function openPausingPort(target: number, pauseAfterBytes: number): Promise<string> {
+  let passedBytes = 0;
+  let isPaused = false;
+  const server = createServer((client) => {
+    const node = connect(target, "127.0.0.1");
+    const end = () => {
+      client.destroy();
+      node.destroy();
+    };
+    client.on("data", (chunk: Buffer) => {
+      passedBytes += chunk.length;
+      if (isPaused || passedBytes < pauseAfterBytes) node.write(chunk);
+      else client.pause();
+      isPaused ||= passedBytes >= pauseAfterBytes;
+    });
+    node.on("data", (chunk: Buffer) => client.write(chunk));
+    for (const socket of [client, node]) socket.on("error", end).on("close", end);
+  });
+  return `http://127.0.0.1:${await listenOnFreePort(server)}`;
+}
+
+function encoded(metadata: Record<string, string>): string {
+  return Object.entries(metadata)
+    .map(([key, value]) => `${key} ${Buffer.from(value).toString("base64")}`)
+    .join(",");
+}

@@ -1,0 +1,242 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { requestTarget } from "../../../../node/api/request-target.ts";
+import { canonicalRequest, sha256Hex } from "../../../../node/api/s3/auth/canonical-request.ts";
+import {
+  parseSignatureV4,
+  type SignedRequest,
+  signChunk,
+  signPolicy,
+  verifySignatureV4,
+} from "../../../../node/api/s3/auth/signature-v4.ts";
+import { parseAddress } from "../../../../node/api/s3/request/address.ts";
+import { routeRequest } from "../../../../node/api/s3/router.ts";
+import { refusedWith } from "../support/responses.ts";
+import { signRequest } from "../support/sign-request.ts";
+
+// The requests, and what they come to, are the examples of the Amazon S3 API Reference ("Authenticating Requests").
+const secret = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
+const nowMs = Date.UTC(2013, 4, 24, 0, 1);
+const noBytes = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+
+function requestOf(method: string, url: string, headers: Record<string, string>): SignedRequest {
+  const target = requestTarget(url);
+  const lower = Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
+  const query = new URLSearchParams(target.query);
+  return {
+    request: { method, headers: lower, rawHeaders: Object.entries(headers).flat() },
+    target,
+    query: new Map(query),
+  };
+}
+
+function authorization(signedHeaders: string, signature: string): string {
+  const credential = "AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request";
+  return `AWS4-HMAC-SHA256 Credential=${credential},SignedHeaders=${signedHeaders},Signature=${signature}`;
+}
+
+const getWithRange = {
+  Host: "examplebucket.s3.amazonaws.com",
+  Range: "bytes=0-9",
+  "x-amz-content-sha256": noBytes,
+  "x-amz-date": "20130524T000000Z",
+  Authorization: authorization(
+    "host;range;x-amz-content-sha256;x-amz-date",
+    "f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41",
+  ),
+};
+
+function verified(request: SignedRequest, at = nowMs) {
+  const stated = parseSignatureV4(request, at);
+  assert.ok(stated);
+  return verifySignatureV4(stated, request, secret);
+}
+
+test("S3 signature: a signed GET is recognised", () => {
+  verified(requestOf("GET", "/test.txt", getWithRange));
+});
+
+test("S3 signature: a key with characters that need escaping is signed as it was sent, escaped or not", () => {
+  const headers = {
+    Host: "examplebucket.s3.amazonaws.com",
+    Date: "Fri, 24 May 2013 00:00:00 GMT",
+    "x-amz-date": "20130524T000000Z",
+    "x-amz-storage-class": "REDUCED_REDUNDANCY",
+    "x-amz-content-sha256": "44ce7dd67c959e0d3524ffac1771dfbba87d2b6b4b4e99e42034a8b803f8b072",
+    Authorization: authorization(
+      "date;host;x-amz-content-sha256;x-amz-date;x-amz-storage-class",
+      "98ad721746da40c64f1a55b78f14c238d841ea1380cd77a1b5971af0ece108bd",
+    ),
+  };
+  for (const path of ["/test%24file.text", "/test$file.text"]) verified(requestOf("PUT", path, headers));
+});
+
+test("S3 signature: parameters of the query are signed in their order, with or without a value", () => {
+  const signed = (signature: string) => ({
+    Host: "examplebucket.s3.amazonaws.com",
+    "x-amz-date": "20130524T000000Z",
+    "x-amz-content-sha256": noBytes,
+    Authorization: authorization("host;x-amz-content-sha256;x-amz-date", signature),
+  });
+  const lifecycle = signed("fea454ca298b7da1c68078a5d1bdbfbbe0d65c699e0f91ac7a200a0136783543");
+  verified(requestOf("GET", "/?lifecycle", lifecycle));
+  const list = signed("34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7");
+  verified(requestOf("GET", "/?prefix=J&max-keys=2", list));
+});
+
+test("S3 signature: chunks are signed one from the other", () => {
+  const headers = {
+    Host: "s3.amazonaws.com",
+    "x-amz-date": "20130524T000000Z",
+    "x-amz-storage-class": "REDUCED_REDUNDANCY",
+    "x-amz-content-sha256": "STREAMING-AWS4-HMAC-SHA256-PAYLOAD",
+    "Content-Encoding": "aws-chunked",
+    "x-amz-decoded-content-length": "66560",
+    "Content-Length": "66824",
+    Authorization: authorization(
+      "content-encoding;content-length;host;x-amz-content-sha256;x-amz-date;x-amz-decoded-content-length;x-amz-storage-class",
+      "4f232c4386841ef735655705268965c44a0e4690baa4adea153f7db9fa80a0a9",
+    ),
+  };
+  const key = verified(requestOf("PUT", "/examplebucket/chunkObject.txt", headers));
+  const first = signChunk(key, key.seed, "bf718b6f653bebc184e1479f1935b8da974d701b893afcf49e701f3e2f9f9c5a");
+  assert.equal(first, "ad80c730a21e5b8d04586a2213dd63b9a0e99e0e2307b0ade35a65485a288648");
+});
+
+test("S3 signature: a field that is no ASCII counts as the bytes that were sent, or as the UTF-8 of Latin-1", () => {
+  const signed = signRequest({
+    method: "PUT",
+    url: "/a",
+    headers: { "x-amz-meta-a": Buffer.from("é").toString("latin1") },
+    port: 1,
+    clientId: "client",
+    secret,
+    nowMs,
+  });
+  const { authorization, ...headers } = signed;
+  verified(requestOf("PUT", "/a", { ...headers, Authorization: authorization ?? "" }));
+  // What Python sends as the byte E9 it has signed as C3 A9.
+  verified(requestOf("PUT", "/a", { ...headers, "x-amz-meta-a": "é", Authorization: authorization ?? "" }));
+});
+
+const link =
+  "/test.txt?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=AKIAIOSFODNN7EXAMPLE%2F20130524%2Fus-east-1%2Fs3%2Faws4_request" +
+  "&X-Amz-Date=20130524T000000Z&X-Amz-Expires=86400&X-Amz-SignedHeaders=host" +
+  "&X-Amz-Signature=aeeed9bbccd4d02ee5c0109b86d86835f995330da4c265957d157751f604d404";
+
+test("S3 signature: a presigned link opens until it expires, and not for another file", () => {
+  const host = { Host: "examplebucket.s3.amazonaws.com" };
+  verified(requestOf("GET", link, host), nowMs + 86_000_000);
+  assert.throws(() => verified(requestOf("GET", link, host), nowMs + 86_400_000), refusedWith("AccessDenied"));
+  const other = requestOf("GET", link.replace("test.txt", "text.txt"), host);
+  assert.throws(() => verified(other), refusedWith("SignatureDoesNotMatch"));
+  assert.throws(() => verified(requestOf("PUT", link, host)), refusedWith("SignatureDoesNotMatch"));
+});
+
+test("S3 signature: a link may sign in a header field what the body is", () => {
+  const [path = "", query = ""] =
+    link.replace("=host&", "=host%3Bx-amz-content-sha256&").split("&X-Amz-Signature=")[0]?.split("?") ?? [];
+  const headers = { Host: "h", "x-amz-content-sha256": noBytes };
+  const parts = {
+    method: "PUT",
+    target: requestTarget(`${path}?${query}`),
+    rawHeaders: Object.entries(headers).flat(),
+  };
+  const signedHeaders = ["host", "x-amz-content-sha256"];
+  const canonical = sha256Hex(canonicalRequest({ ...parts, signedHeaders, payload: noBytes }));
+  const scope = { date: "20130524", region: "us-east-1" };
+  const text = `AWS4-HMAC-SHA256\n20130524T000000Z\n20130524/us-east-1/s3/aws4_request\n${canonical}`;
+  const signed = requestOf("PUT", `${path}?${query}&X-Amz-Signature=${signPolicy(secret, scope, text)}`, headers);
+  verified(signed);
+  assert.equal(parseSignatureV4(signed, nowMs)?.payload, noBytes);
+});
+
+test("S3 signature: the time may be in the Date field, and what stands for the body need not be signed twice", () => {
+  const headers = { Host: "h", Date: "20130524T000000Z", "x-amz-content-sha256": noBytes };
+  const rawHeaders = Object.entries(headers).flat();
+  const parts = { method: "GET", target: requestTarget("/test.txt"), rawHeaders, payload: noBytes };
+  const canonical = sha256Hex(canonicalRequest({ ...parts, signedHeaders: ["date", "host"] }));
+  const text = `AWS4-HMAC-SHA256\n20130524T000000Z\n20130524/us-east-1/s3/aws4_request\n${canonical}`;
+  const signature = signPolicy(secret, { date: "20130524", region: "us-east-1" }, text);
+  const Authorization = authorization("date;host", signature);
+  verified(requestOf("GET", "/test.txt", { ...headers, Authorization }));
+  const { Host, Date } = headers;
+  verified(requestOf("GET", "/test.txt", { Host, Date, Authorization })); // as older versions of curl send it
+  const other = { ...headers, Authorization, "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
+  assert.throws(() => verified(requestOf("GET", "/test.txt", other)), refusedWith("SignatureDoesNotMatch"));
+});
+
+test("S3 signature: a changed or added field, an old date and a second signature are refused", () => {
+  const changed = { ...getWithRange, Range: "bytes=0-99" };
+  assert.throws(() => verified(requestOf("GET", "/test.txt", changed)), refusedWith("SignatureDoesNotMatch"));
+  const added = { ...getWithRange, "x-amz-acl": "public-read" };
+  assert.throws(() => verified(requestOf("GET", "/test.txt", added)), refusedWith("AccessDenied"));
+  const late = nowMs + 16 * 60_000;
+  assert.throws(() => verified(requestOf("GET", "/test.txt", getWithRange), late), refusedWith("RequestTimeTooSkewed"));
+  assert.throws(() => verified(requestOf("GET", link, getWithRange)), refusedWith("InvalidArgument"));
+});
+
+test("S3 signature: what CloudFront adds to each request need not be signed", () => {
+  verified(requestOf("GET", "/test.txt", { ...getWithRange, "X-Amz-Cf-Id": "HqTyK0v1" }));
+});
+
+test("S3 signature: parameters of a link that begin with x- are for a log, and ask for nothing", () => {
+  const logged = requestOf("GET", "/photos/cat.jpg?x-user=johndoe&X-Trace=1", { Host: "h" });
+  assert.equal(routeRequest({ ...logged, bucket: "photos", key: "cat.jpg" }).route, "s3 GET /{bucket}/{key}");
+});
+
+/** What an SDK signs, as it comes behind a proxy that writes `sent` in its place. */
+function changed(signed: Readonly<Record<string, string>>, sent: Readonly<Record<string, string>>): SignedRequest {
+  const headers = { host: "h", "x-amz-content-sha256": noBytes, "x-amz-date": "20130524T000000Z" };
+  const all = { ...headers, ...signed };
+  const signedHeaders = Object.keys(all).sort();
+  const parts = {
+    method: "GET",
+    target: requestTarget("/b/a"),
+    rawHeaders: Object.entries(all).flat(),
+    payload: noBytes,
+  };
+  const canonical = sha256Hex(canonicalRequest({ ...parts, signedHeaders }));
+  const text = `AWS4-HMAC-SHA256\n20130524T000000Z\n20130524/us-east-1/s3/aws4_request\n${canonical}`;
+  const signature = signPolicy(secret, { date: "20130524", region: "us-east-1" }, text);
+  const request = requestOf("GET", "/b/a", {
+    ...headers,
+    ...sent,
+    Authorization: authorization(signedHeaders.join(";"), signature),
+  });
+  const domains = ["s3.example.org"];
+  return { ...request, ...parseAddress(request.target, request.request.headers, domains) };
+}
+
+test("S3 signature: an Accept-Encoding that a proxy has changed or left out is taken for the one that SDKs sign", () => {
+  for (const signed of ["identity", "gzip"])
+    for (const sent of [{}, { "accept-encoding": "" }, { "accept-encoding": "gzip, br" }] as const)
+      verified(changed({ "accept-encoding": signed }, sent));
+});
+
+test("S3 signature: a Host that a proxy has changed is taken for a configured domain, or the one that it names", () => {
+  for (const [host, sent] of [
+    ["s3.example.org", { host: "10.0.0.7:4201" }],
+    ["s3.example.org:4201", { host: "10.0.0.7:4201" }],
+    ["s3.example.org:8443", { host: "10.0.0.7:4201", "x-forwarded-port": "8443" }],
+    [
+      "files.example.net:26900",
+      { host: "s3.example.org", "x-forwarded-host": "files.example.net:26900, s3.example.org" },
+    ],
+    ["s3.example.org", { host: "10.0.0.7:4201", "accept-encoding": "br" }],
+  ] as const)
+    verified(changed({ host, "accept-encoding": "identity" }, sent));
+});
+
+test("S3 signature: another Host stands for none that names a bucket, and the refusal names it", () => {
+  const signed = { host: "photos.s3.example.org" };
+  const forwarded = changed(signed, { host: "10.0.0.7:4201", "x-forwarded-host": "photos.s3.example.org" });
+  assert.equal(forwarded.bucketOfHost, "photos");
+  verified(forwarded);
+  for (const other of [
+    { host: "10.0.0.7:4201" },
+    { host: "videos.s3.example.org", "x-forwarded-host": "photos.s3.example.org" },
+    { host: "10.0.0.7:4201", "x-forwarded-host": "videos.s3.example.org" },
+  ])
+    assert.throws(() => verified(changed(signed, other)), { code: "SignatureDoesNotMatch", message: /proxy.*Host/ });
+});

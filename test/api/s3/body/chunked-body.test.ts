@@ -1,0 +1,87 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { sha256Hex } from "../../../../node/api/s3/auth/canonical-request.ts";
+import { type SigningKey, signChunk, signingKey, signTrailer } from "../../../../node/api/s3/auth/signature-v4.ts";
+import { type ChunkedBody, decodeChunks } from "../../../../node/api/s3/body/chunked-body.ts";
+import { refusedWith } from "../support/responses.ts";
+
+const scope = { date: "20261220", region: "us-east-1" };
+const signing: SigningKey = {
+  key: signingKey("secret", scope),
+  signedAt: "20261220T101500Z",
+  scope,
+  seed: "0".repeat(64),
+};
+
+/** A body as an SDK would write it. */
+function wrap(chunks: readonly string[], { trailer = "", isSigned = true } = {}): string {
+  let before = signing.seed;
+  const head = (chunk: string): string => {
+    const size = Buffer.byteLength(chunk).toString(16);
+    if (!isSigned) return size;
+    before = signChunk(signing, before, sha256Hex(chunk));
+    return `${size};chunk-signature=${before}`;
+  };
+  const body = chunks.map((chunk) => `${head(chunk)}\r\n${chunk}\r\n`).join("");
+  const last = `${head("")}\r\n`;
+  if (trailer === "") return `${body}${last}\r\n`;
+  const proof = isSigned ? `x-amz-trailer-signature:${signTrailer(signing, before, `${trailer}\n`)}\r\n` : "";
+  return `${body}${last}${trailer}\r\n${proof}\r\n`;
+}
+
+async function decode(
+  text: string,
+  { pieceBytes = text.length, ...options }: Partial<ChunkedBody> & { pieceBytes?: number } = {},
+) {
+  let trailer: ReadonlyMap<string, string> = new Map();
+  async function* pieces(): AsyncGenerator<Uint8Array> {
+    for (let at = 0; at < text.length; at += pieceBytes) yield Buffer.from(text.slice(at, at + pieceBytes));
+  }
+  const onTrailer = (fields: ReadonlyMap<string, string>) => {
+    trailer = fields;
+  };
+  const body = { bytes: pieces(), signing, hasTrailer: false, decodedBytes: undefined, onTrailer, ...options };
+  const read: Uint8Array[] = [];
+  for await (const piece of decodeChunks(body)) read.push(piece);
+  return { text: Buffer.concat(read).toString(), trailer: Object.fromEntries(trailer) };
+}
+
+test("S3 chunks: the bytes come out, however the network cuts them", async () => {
+  const body = wrap(["hello ", "wor\r\nld"]);
+  for (const pieceBytes of [1, 2, 7, 64, 10_000]) {
+    const { text } = await decode(body, { pieceBytes, decodedBytes: 13 });
+    assert.equal(text, "hello wor\r\nld");
+  }
+});
+
+test("S3 chunks: what follows the last chunk is told, signed or not", async () => {
+  const trailer = "x-amz-checksum-crc32:NhCmhg==";
+  for (const isSigned of [true, false]) {
+    const options = { hasTrailer: true, signing: isSigned ? signing : undefined };
+    const read = await decode(wrap(["hello"], { trailer, isSigned }), options);
+    assert.deepEqual(read, { text: "hello", trailer: { "x-amz-checksum-crc32": "NhCmhg==" } });
+  }
+});
+
+test("S3 chunks: a changed byte, a changed trailer and a chunk without its signature are refused", async () => {
+  const body = wrap(["hello", "world"]);
+  await assert.rejects(decode(body.replace("world", "w0rld")), refusedWith("SignatureDoesNotMatch"));
+  await assert.rejects(decode(wrap(["hello"], { isSigned: false })), refusedWith("SignatureDoesNotMatch"));
+  const signed = wrap(["hello"], { trailer: "x-amz-checksum-crc32:NhCmhg==" }).replace("NhCmhg", "AAAAAA");
+  await assert.rejects(decode(signed, { hasTrailer: true }), refusedWith("SignatureDoesNotMatch"));
+});
+
+test("S3 chunks: a body that ends early, or is of another length than it says, is no file", async () => {
+  const body = wrap(["hello", "world"]);
+  const end = body.lastIndexOf("0;chunk-signature");
+  for (const length of [10, 95, end, end + 5])
+    await assert.rejects(decode(body.slice(0, length)), refusedWith("IncompleteBody"));
+  for (const decodedBytes of [9, 11])
+    await assert.rejects(decode(body, { decodedBytes }), refusedWith("IncompleteBody"));
+});
+
+test("S3 chunks: fields without end behind the last chunk are refused, and not kept in memory", async () => {
+  const fields = Array.from({ length: 1000 }, (_, at) => `x-${at}:value`).join("\r\n");
+  const body = wrap(["a cat"], { trailer: fields, isSigned: false });
+  await assert.rejects(decode(body, { signing: undefined, hasTrailer: true }), refusedWith("InvalidRequest"));
+});

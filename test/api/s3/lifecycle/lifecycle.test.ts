@@ -1,0 +1,336 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { AllRules } from "../../../../client/rules-wire.ts";
+import { S3Error } from "../../../../node/api/s3/errors.ts";
+import { lifecycleDocument } from "../../../../node/api/s3/lifecycle/document.ts";
+import { toS3Rules, withConfiguration } from "../../../../node/api/s3/lifecycle/folder-rules.ts";
+import { parseLifecycleRules } from "../../../../node/api/s3/lifecycle/parse-rules.ts";
+import { parseXml } from "../../../../node/api/s3/xml/reader.ts";
+import type { ReplicaCount } from "../../../../node/base/ids.ts";
+import { type FolderRules, patchRules } from "../../../../node/catalog/tables/rules.ts";
+import { LifecycleScanner } from "../../../../node/maintenance/leader/lifecycle-scanner.ts";
+import { HttpClient } from "../support/http-client.ts";
+import { elements, uploadIdOf } from "../support/responses.ts";
+import { S3Client } from "../support/s3-client.ts";
+import { startS3Server } from "../support/start-server.ts";
+
+const dayMs = 86_400_000;
+const one = 1 as ReplicaCount;
+const settings = { domains: [], storageClasses: { GLACIER: 1 } };
+
+const days = (count: number) => `<Expiration><Days>${count}</Days></Expiration>`;
+const to2 = "<Transition><Days>2</Days><StorageClass>REPLICAS_1</StorageClass></Transition>";
+const rule = (prefix: string, does: string, id = prefix) =>
+  `<Rule><ID>${id}</ID><Filter><Prefix>${prefix}</Prefix></Filter><Status>Enabled</Status>${does}</Rule>`;
+const documentOf = (...rules: readonly string[]) =>
+  `<LifecycleConfiguration>${rules.join("")}</LifecycleConfiguration>`;
+
+/** The rules of a client after a configuration was put; without rules it is taken away. */
+function put(all: readonly FolderRules[], ...rules: readonly string[]): readonly FolderRules[] {
+  if (rules.length === 0) return withConfiguration(all, "b/", undefined);
+  const read = parseLifecycleRules(parseXml(documentOf(...rules), lifecycleDocument), "b/", settings);
+  return withConfiguration(all, "b/", { rules: read });
+}
+/** Without the text of the configuration itself. */
+function rulesIn(all: readonly FolderRules[]): readonly FolderRules[] {
+  return all.map(({ lifecycle: _, ...rules }) => rules).filter((each) => Object.keys(each).length > 1);
+}
+function idsOf(all: readonly FolderRules[]): readonly string[] {
+  return toS3Rules(all, "b/").map(({ ID }) => ID);
+}
+
+test("S3: of several lifecycle rules for an object, the one that is due first acts, whichever folder it is for", () => {
+  const all = put(
+    [],
+    rule("", days(30)),
+    rule(
+      "logs/",
+      `${days(90)}<NoncurrentVersionExpiration><NoncurrentDays>3</NoncurrentDays></NoncurrentVersionExpiration>`,
+    ),
+    rule("logs/a", `<Transition><Days>2</Days><StorageClass>GLACIER</StorageClass></Transition>`),
+    rule(
+      "tmp/",
+      `${days(1)}<AbortIncompleteMultipartUpload><DaysAfterInitiation>2</DaysAfterInitiation></AbortIncompleteMultipartUpload>`,
+    ),
+  );
+  assert.deepEqual(rulesIn(all), [
+    { folder: "b/", removeAfterMs: 30 * dayMs },
+    { folder: "b/logs/", removeAfterMs: 30 * dayMs, keepFormerMs: 3 * dayMs },
+    { folder: "b/logs/a", later: { afterMs: 2 * dayMs, replicas: 1 } },
+    { folder: "b/tmp/", removeAfterMs: dayMs, endUploadsMs: 2 * dayMs },
+  ]);
+  assert.deepEqual(
+    idsOf(all),
+    ["", "logs/", "logs/a", "tmp/"].map((id, at) => id || `rule-${at + 1}`),
+  );
+});
+
+test("S3: a lifecycle takes the place of the former one, and leaves what it cannot say", () => {
+  const standing: readonly FolderRules[] = [
+    { folder: "", removeAfterMs: 400 * dayMs },
+    { folder: "b/", removeAfterMs: 30 * dayMs, keepFormerMs: 7 * dayMs, replicas: one },
+    { folder: "b/kept/", removeAfterMs: 0 },
+    { folder: "b/long/", removeAfterMs: 90 * dayMs },
+    { folder: "b/short/", removeAfterMs: 10 * dayMs },
+    { folder: "other/", removeAfterMs: dayMs },
+  ];
+  assert.deepEqual(idsOf(standing), ["b/", "b/short/"], "what was ruled by others shows as far as S3 can say it");
+  const all = put(standing, rule("logs/", days(5)));
+  assert.deepEqual(rulesIn(all), [
+    { folder: "", removeAfterMs: 400 * dayMs },
+    { folder: "b/", keepFormerMs: 7 * dayMs, replicas: 1 },
+    { folder: "b/kept/", removeAfterMs: 0 },
+    { folder: "b/logs/", removeAfterMs: 5 * dayMs },
+    { folder: "other/", removeAfterMs: dayMs },
+  ]);
+  assert.deepEqual(idsOf(all), ["logs/"]);
+  const shorter = rulesIn(put(standing, rule("", days(20))));
+  assert.deepEqual(
+    shorter.filter(({ folder }) => folder.startsWith("b/")),
+    [
+      { folder: "b/", removeAfterMs: 20 * dayMs, keepFormerMs: 7 * dayMs, replicas: 1 },
+      { folder: "b/kept/", removeAfterMs: 0 },
+      { folder: "b/long/", removeAfterMs: 90 * dayMs },
+    ],
+    "an exception to a rule that is still there stays",
+  );
+});
+
+test("S3: a folder that others have excepted stays so when the lifecycle says something else of it, or of one in it", () => {
+  const standing: readonly FolderRules[] = [{ folder: "b/kept/", removeAfterMs: 0 }];
+  const aborted =
+    "<AbortIncompleteMultipartUpload><DaysAfterInitiation>2</DaysAfterInitiation></AbortIncompleteMultipartUpload>";
+  const all = put(standing, rule("", days(30)), rule("kept/", aborted), rule("kept/in/", to2));
+  assert.deepEqual(rulesIn(all), [
+    { folder: "b/", removeAfterMs: 30 * dayMs },
+    { folder: "b/kept/", removeAfterMs: 0, endUploadsMs: 2 * dayMs },
+    { folder: "b/kept/in/", later: { afterMs: 2 * dayMs, replicas: 1 } },
+  ]);
+  assert.deepEqual(idsOf(all), ["rule-1", "kept/", "kept/in/"]);
+  assert.deepEqual(rulesIn(put(all)), standing);
+});
+
+test("S3: a rule of a folder that is changed by others is told as it is now, and those that stay, as they were put", () => {
+  const off =
+    "<Rule><ID>off</ID><Prefix>x/</Prefix><Status>Disabled</Status><Expiration><Date>2030-01-01</Date></Expiration></Rule>";
+  const all = put([], rule("a/", days(5), "mine"), rule("c/", days(6), "other"), off);
+  assert.deepEqual(idsOf(all), ["mine", "other", "off"]);
+  const changed = patchRules(all, "b/c/", { removeAfterMs: 7 * dayMs });
+  assert.deepEqual(idsOf(changed), ["mine", "off", "b/c/"]);
+  const last = toS3Rules(changed, "b/").at(-1);
+  assert.deepEqual([last?.["Expiration"], last?.["Filter"]], [{ Days: 7 }, { Prefix: "c/" }]);
+});
+
+test("S3: a lifecycle that says nothing of former versions leaves their time, which is for ever where S3 has versions", () => {
+  const former = "<NoncurrentVersionExpiration><NoncurrentDays>3</NoncurrentDays></NoncurrentVersionExpiration>";
+  const keep = (all: readonly FolderRules[]) => all.find(({ folder }) => folder === "b/")?.keepFormerMs;
+  const ruled = [{ folder: "b/", keepFormerMs: 9 * dayMs }];
+  assert.deepEqual([keep(put(ruled)), idsOf(put(ruled))], [9 * dayMs, []]);
+  assert.deepEqual(
+    [keep(put(ruled, rule("", former))), keep(put(put(ruled, rule("", former))))],
+    [3 * dayMs, undefined],
+  );
+  const versioned: readonly FolderRules[] = [{ folder: "b/", s3Versions: "enabled", keepFormerMs: 36_500 * dayMs }];
+  const limited = put(versioned, rule("", former));
+  assert.deepEqual([idsOf(versioned), keep(limited), keep(put(limited))], [[], 3 * dayMs, 36_500 * dayMs]);
+});
+
+test("S3: a lifecycle that asks for what is not there is refused, and one that is not one, too", () => {
+  const refused = (...rules: readonly string[]) => {
+    try {
+      put([], ...rules);
+      return "nothing";
+    } catch (error) {
+      assert.ok(error instanceof S3Error);
+      return error.code;
+    }
+  };
+  const filtered = (filter: string) => `<Rule><Filter>${filter}</Filter><Status>Enabled</Status>${days(1)}</Rule>`;
+  const to = (name: string, after: number) =>
+    `<Transition><Days>${after}</Days><StorageClass>${name}</StorageClass></Transition>`;
+  const cannot = [
+    rule("", "<Expiration><Date>2030-01-01T00:00:00Z</Date></Expiration>"),
+    filtered("<Tag><Key>a</Key><Value>b</Value></Tag>"),
+    filtered("<And><Prefix>a</Prefix><ObjectSizeLessThan>5</ObjectSizeLessThan></And>"),
+    rule(
+      "",
+      `<NoncurrentVersionExpiration><NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>`,
+    ),
+    rule("", "<Expiration><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration>"),
+    rule("", to("GLACIER", 1) + to("REPLICAS_2", 2)),
+  ];
+  for (const each of cannot) assert.equal(refused(each), "NotImplemented", each);
+  assert.equal(refused(rule("", to("REPLICAS_2", 1)), rule("a/", to("GLACIER", 5))), "NotImplemented");
+  assert.equal(
+    refused(rule("", to("REPLICAS_2", 5)), rule("a/", to("GLACIER", 1))),
+    "nothing",
+    "the sooner is the cheaper",
+  );
+  const wrong = [
+    days(0),
+    days(-1),
+    days(36_501),
+    "<Expiration><Date>2030-01-01T05:00:00Z</Date></Expiration>",
+    to("STANDARD", 1),
+  ];
+  for (const does of wrong) assert.equal(refused(rule("", does)), "InvalidArgument", does);
+  assert.equal(refused(rule("", to("COLD", 1))), "InvalidStorageClass");
+  assert.equal(refused(rule("a/", days(1), "x"), rule("c/", days(1), "x")), "InvalidArgument");
+  assert.equal(refused(rule("", "")), "InvalidRequest");
+  const broken = ["<Expiration/>", "<Expiration><Days>one</Days></Expiration>", days(1) + days(2)];
+  for (const does of broken) assert.equal(refused(rule("", does)), "MalformedXML", does);
+  assert.equal(
+    refused(`<Rule><Status>Enabled</Status>${days(1)}</Rule>`),
+    "MalformedXML",
+    "a forgotten prefix is not all",
+  );
+});
+
+test("S3: a lifecycle is read as it was put through every node, says when objects end, and ends with its bucket", async () => {
+  const { cluster, door } = await startS3Server(3);
+  const other = await S3Client.open(cluster, 1);
+  await door.ask("PUT", "/photos");
+  const lifecycle = "/photos?lifecycle";
+  assert.equal((await door.ask("GET", lifecycle)).status, 404);
+  assert.equal((await door.ask("DELETE", lifecycle)).status, 204);
+  const size = { "x-amz-transition-default-minimum-object-size": "all_storage_classes_128K" };
+  const body = documentOf(rule("logs/", days(3), "three days"), rule("", to2, "cheaper"));
+  assert.equal((await door.ask("PUT", lifecycle, { body, headers: size })).status, 200);
+  const read = await other.ask("GET", lifecycle);
+  assert.ok(read.text.includes(body.slice("<LifecycleConfiguration>".length)), read.text);
+  assert.equal(read.headers["x-amz-transition-default-minimum-object-size"], "all_storage_classes_128K");
+  const endsAt = new Date(Math.ceil(cluster.clock.wallMs() / dayMs + 3) * dayMs).toUTCString(); // the next midnight
+  const said = `expiry-date="${endsAt}", rule-id="three%20days"`;
+  const answers = [await door.ask("PUT", "/photos/logs/1", { body: "1" }), await door.ask("HEAD", "/photos/logs/1")];
+  assert.deepEqual(
+    answers.map(({ headers }) => headers["x-amz-expiration"]),
+    [said, said],
+  );
+  assert.equal((await door.ask("PUT", "/photos/other", { body: "1" })).headers["x-amz-expiration"], undefined);
+  for (const name of ["logs/1", "other"]) await door.ask("DELETE", `/photos/${name}`);
+  assert.deepEqual(
+    [(await door.ask("DELETE", "/photos")).status, (await door.ask("PUT", "/photos")).status],
+    [204, 200],
+  );
+  assert.equal((await door.ask("GET", lifecycle)).status, 404);
+});
+
+test("S3: with a bucket go the rules of its folders, whoever has set them", async () => {
+  const { cluster, door } = await startS3Server();
+  const { rules } = cluster.node(0).service;
+  const others = [
+    { folder: "", keepFormerMs: 7 * dayMs },
+    { folder: "logs-old/", removeAfterMs: dayMs },
+  ];
+  for (const { folder, ...change } of others) await rules.set(cluster.grant, folder, change);
+  await door.ask("PUT", "/logs");
+  await rules.set(cluster.grant, "logs/", { removeAfterMs: dayMs, replicas: 1 as ReplicaCount });
+  await rules.set(cluster.grant, "logs/a/", { keepFormerMs: 90 * dayMs, endUploadsMs: dayMs });
+  const body = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
+  assert.equal((await door.ask("PUT", "/logs?versioning", { body })).status, 200);
+  assert.equal((await door.ask("DELETE", "/logs")).status, 204);
+  assert.deepEqual(await rules.list(cluster.grant), others);
+});
+
+test("S3: an upload that is unfinished for longer than the lifecycle says is given up with its parts", async () => {
+  const { cluster, door } = await startS3Server();
+  await door.ask("PUT", "/photos");
+  const begin = async (key: string) => {
+    const id = uploadIdOf(await door.ask("POST", `/photos/${key}?uploads`));
+    const part = `/photos/${key}?partNumber=1&uploadId=${id}`;
+    assert.equal((await door.ask("PUT", part, { body: "part" })).status, 200);
+    return part;
+  };
+  const [old, other] = [await begin("logs/1"), await begin("other/1")];
+  const aborted =
+    "<AbortIncompleteMultipartUpload><DaysAfterInitiation>2</DaysAfterInitiation></AbortIncompleteMultipartUpload>";
+  await door.ask("PUT", "/photos?lifecycle", { body: documentOf(rule("logs/", aborted)) });
+  cluster.clock.advance(2 * dayMs);
+  const { replication } = cluster.node(0);
+  const limits = { minFreeBytes: 0 };
+  const walk = new LifecycleScanner({ cluster: replication, gossipOf: () => undefined, limits, clock: cluster.clock });
+  while (await walk.step());
+  const { text } = await door.ask("GET", "/photos?uploads");
+  assert.deepEqual(elements(text, "Key"), ["other/1"]);
+  const statuses = [old, other].map(async (part) => (await door.ask("PUT", part, { body: "again" })).status);
+  assert.deepEqual(await Promise.all(statuses), [404, 200]);
+});
+
+test("S3: a bucket stays with its settings when the lifecycle has ended all objects in it", async () => {
+  const { cluster, door } = await startS3Server();
+  await door.ask("PUT", "/cache");
+  const tags = "<Tagging><TagSet><Tag><Key>team</Key><Value>web</Value></Tag></TagSet></Tagging>";
+  assert.equal((await door.ask("PUT", "/cache?tagging", { body: tags })).status, 200);
+  await door.ask("PUT", "/cache/old", { body: "1" });
+  await door.ask("PUT", "/cache/folder/", { body: "" });
+  await cluster.deposit(0, "unmarked/old", Buffer.from("1"));
+  for (const bucket of ["cache", "unmarked"])
+    await door.ask("PUT", `/${bucket}?lifecycle`, { body: documentOf(rule("", days(1))) });
+  cluster.clock.advance(2 * dayMs);
+  const { replication } = cluster.node(0);
+  const limits = { minFreeBytes: 0 };
+  const walk = new LifecycleScanner({ cluster: replication, gossipOf: () => undefined, limits, clock: cluster.clock });
+  while (await walk.step());
+  assert.doesNotMatch((await door.ask("GET", "/cache")).text, /<Key>/);
+  assert.match((await door.ask("GET", "/cache?tagging")).text, /web/);
+  for (const bucket of ["cache", "unmarked"])
+    assert.equal((await door.ask("PUT", `/${bucket}/new`, { body: "2" })).status, 200, bucket);
+});
+
+test("S3: the HTTP API shows the rules of a lifecycle, and changes those for other prefixes than folders, too", async () => {
+  const { cluster, door } = await startS3Server();
+  const api = await HttpClient.open(cluster, 0);
+  await door.ask("PUT", "/photos");
+  await door.ask("PUT", "/photos?lifecycle", { body: documentOf(rule("img-", days(3)), rule("tmp/", days(1))) });
+  const folders = async () => (JSON.parse((await api.ask("GET", "/v1/rules")).text) as AllRules).folders;
+  assert.deepEqual(await folders(), [
+    { folder: "photos/img-", deleteAfterDays: 3 },
+    { folder: "photos/tmp/", deleteAfterDays: 1 },
+  ]);
+  const remove = (folder: string) =>
+    api.ask("PATCH", "/v1/rules", {
+      body: JSON.stringify({ folder, deleteAfterDays: null }),
+      headers: { "content-type": "application/json" },
+    });
+  assert.deepEqual([(await remove("photos/im")).status, (await remove("photos/img-")).status], [400, 200]);
+  assert.deepEqual(await folders(), [{ folder: "photos/tmp/", deleteAfterDays: 1 }]);
+  assert.doesNotMatch((await door.ask("GET", "/photos?lifecycle")).text, /img-/);
+});
+
+test("S3: a rule that was cut short by a wider one tells the time that holds, once others have taken the wider one away", () => {
+  const all = put([], rule("", days(30), "all"), rule("logs/", days(90), "logs"));
+  const told = toS3Rules(patchRules(all, "b/", { removeAfterMs: null }), "b/");
+  assert.deepEqual(
+    told.map((each) => [each["Filter"], each["Expiration"]]),
+    [[{ Prefix: "logs/" }, { Days: 30 }]],
+  );
+});
+
+test("S3: a rule of 36,500 days is read as it was put, and ends with its lifecycle", () => {
+  const former = "<NoncurrentVersionExpiration><NoncurrentDays>36500</NoncurrentDays></NoncurrentVersionExpiration>";
+  for (const does of [days(36_500), former]) {
+    const all = put([], rule("a/", does, "century"));
+    assert.deepEqual(idsOf(all), ["century"]);
+    assert.deepEqual(put(all), []);
+  }
+});
+
+test("S3: the work of a lifecycle grows with the number of folders, not with its square", (t) => {
+  const comparisons = (count: number) => {
+    // Exceptions to the bucket's rule: they all go with it.
+    const exceptions = Array.from({ length: count }, (_, at) => ({
+      folder: `b/${1000 + at}/`,
+      removeAfterMs: 9 * dayMs,
+    }));
+    const all = [{ folder: "b/", removeAfterMs: dayMs }, ...exceptions];
+    const rules = exceptions.map(({ folder }) => rule(`new${folder}`, days(1)));
+    const spies = [t.mock.method(String.prototype, "startsWith"), t.mock.method(Buffer, "compare")];
+    const ids = idsOf(put(all, ...rules));
+    const calls = spies.reduce((sum, { mock }) => sum + mock.callCount(), 0);
+    t.mock.restoreAll();
+    assert.equal(ids.length, count);
+    return calls;
+  };
+  const [few, many] = [comparisons(8), comparisons(32)];
+  assert.ok(many < 8 * few, `${few} comparisons for 8 folders, ${many} for 32`);
+});

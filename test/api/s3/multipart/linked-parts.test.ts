@@ -1,0 +1,237 @@
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
+import { afterEach, test } from "node:test";
+import { type ChecksumAlgorithm, createChecksum } from "../../../../node/api/s3/body/checksums.ts";
+import { DepositoError } from "../../../../node/base/errors.ts";
+import type { NodeId, ReplicaCount } from "../../../../node/base/ids.ts";
+import { partName } from "../../../../node/catalog/model/multipart-names.ts";
+import type { FileRecord } from "../../../../node/catalog/model/types.ts";
+import { DepotCluster, minFreeBytes } from "../../../support/depot-cluster.ts";
+import { damage } from "../../../support/disk-faults.ts";
+import { replicaFilesIn, replicasIn, whereLies } from "../../../support/replicas-on-disk.ts";
+import { sha256Of } from "../../../support/sha256.ts";
+import { codeOf, elements, uploadIdOf } from "../support/responses.ts";
+import { S3Client, type S3Response } from "../support/s3-client.ts";
+
+type Headers = Readonly<Record<string, string>>;
+
+const clusterSecret = "the secret of the cluster";
+const cluster = await DepotCluster.start({ nodes: 4, clusterSecret });
+const doors = await Promise.all([0, 1, 2, 3].map((at) => S3Client.open(cluster, at)));
+const door = doors[0]!;
+await door.ask("PUT", "/films");
+afterEach(() => {
+  cluster.onCall = () => undefined;
+  cluster.freeBytes.clear();
+  for (const at of [0, 1, 2, 3]) cluster.bringBack(at);
+});
+
+const textOf = (sizeBytes: number) => randomBytes(sizeBytes).toString("base64").slice(0, sizeBytes);
+const [first, second, last] = [textOf(5 * 2 ** 20 + 1), textOf(5 * 2 ** 20 + 70_000), textOf(1000)];
+
+/** An upload whose parts go through all nodes in turn. */
+class Upload {
+  readonly key: string;
+  readonly id: string;
+  readonly #doors: readonly S3Client[];
+  readonly #tags = new Map<number, string>();
+
+  private constructor(key: string, id: string, through: readonly S3Client[]) {
+    this.key = key;
+    this.id = id;
+    this.#doors = through;
+  }
+
+  static async begin(key: string, parts: readonly string[], headers: Headers = {}, through = doors): Promise<Upload> {
+    const id = uploadIdOf(await through[0]!.ask("POST", `/films/${key}?uploads`, { headers }));
+    const upload = new Upload(key, id, through);
+    for (const [at, body] of parts.entries()) await upload.put(at + 1, { body });
+    return upload;
+  }
+
+  get url(): string {
+    return `/films/${this.key}?uploadId=${this.id}`;
+  }
+
+  async put(number: number, request: { readonly body?: string; readonly headers?: Headers }): Promise<void> {
+    const through = this.#doors[number % this.#doors.length]!;
+    const answer = await through.ask("PUT", `${this.url}&partNumber=${number}`, request);
+    assert.equal(answer.status, 200, answer.text);
+    this.#tags.set(number, answer.headers.etag ?? elements(answer.text, "ETag")[0] ?? "");
+  }
+
+  complete(headers: Headers = {}, numbers = [...this.#tags.keys()]): Promise<S3Response> {
+    const parts = numbers.map((n) => `<Part><PartNumber>${n}</PartNumber><ETag>${this.#tags.get(n)}</ETag></Part>`);
+    const body = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
+    cluster.calls.length = 0;
+    return this.#doors.at(-1)!.ask("POST", this.url, { headers, body });
+  }
+
+  part(number: number): Promise<FileRecord> {
+    return cluster.node(0).service.record(cluster.grant, partName(this.id, number));
+  }
+}
+
+const dataDirOf = (node: NodeId) => cluster.nodes.find(({ id }) => id === node)!.dataDir;
+const didSendBytes = () => cluster.calls.some(({ type }) => type === "write" || type === "pull");
+
+/** The object has these bytes and their sha256, and every holder has an intact replica. */
+async function assertStored(key: string, text: string, replicas = 2): Promise<void> {
+  const { blob, holders } = await cluster.record(0, `films/${key}`);
+  assert.equal(blob.sha256, sha256Of(Buffer.from(text)));
+  assert.equal(holders.filter(({ state }) => state === "present").length, replicas);
+  for (const { node } of holders) {
+    const { path } = await whereLies(dataDirOf(node), blob.blobId);
+    const chunks = await cluster.holder(node).read(blob.blobId, { start: 0, end: blob.sizeBytes });
+    assert.ok(Buffer.concat(await Array.fromAsync(chunks)).toString() === text, path);
+  }
+}
+
+async function linkFolders(): Promise<ReadonlySet<string>> {
+  const files = await Promise.all(cluster.nodes.map(({ dataDir }) => replicaFilesIn(dataDir)));
+  return new Set(files.flat().flatMap((path) => /^.*\.links/.exec(path) ?? []));
+}
+
+test("S3 parts: completion sends no bytes and needs no space for them, whichever nodes took the parts", async () => {
+  const upload = await Upload.begin("linked", [first, last, "omitted", last]);
+  await upload.put(2, { body: second });
+  for (const id of cluster.ids) cluster.freeBytes.set(id, minFreeBytes + 100_000);
+  const completed = await upload.complete({}, [1, 2, 4]);
+  assert.equal(codeOf(completed), undefined);
+  assert.equal(didSendBytes(), false);
+  await assertStored("linked", first + second + last);
+  assert.ok((await door.ask("GET", "/films/linked?partNumber=2")).text === second);
+  const across = { range: `bytes=${first.length - 2}-${first.length + 1}` };
+  assert.equal(
+    (await door.ask("GET", "/films/linked", { headers: across })).text,
+    first.slice(-2) + second.slice(0, 2),
+  );
+  assert.deepEqual(elements((await upload.complete({}, [1, 2, 4])).text, "ETag"), elements(completed.text, "ETag"));
+  for (const { dataDir } of cluster.nodes) assert.ok((await replicasIn(dataDir)).every(({ intact }) => intact));
+});
+
+test("S3 parts: a linked object is copied, and pulled by another node, like any other", async () => {
+  await (await Upload.begin("source", [first, last])).complete();
+  await door.ask("PUT", "/films/copy", { headers: { "x-amz-copy-source": "films/source" } });
+  await assertStored("copy", first + last);
+  const { blob, holders } = await cluster.record(0, "films/source");
+  const other = cluster.nodes.find(({ id }) => holders.every(({ node }) => node !== id))!;
+  await other.holder.pull(holders[0]!.node, blob);
+  assert.ok((await replicasIn(other.dataDir)).some(({ blobId, intact }) => blobId === blob.blobId && intact));
+});
+
+test("S3 parts: parts that are copied ranges are linked, too", async () => {
+  await doors[2]!.ask("PUT", "/films/whole", { body: first });
+  const upload = await Upload.begin("of-copies", []);
+  const source = { "x-amz-copy-source": "films/whole" };
+  await upload.put(1, { headers: { ...source, "x-amz-copy-source-range": `bytes=1-${first.length - 1}` } });
+  await upload.put(2, { headers: { ...source, "x-amz-copy-source-range": "bytes=0-9" } });
+  await upload.complete();
+  assert.equal(didSendBytes(), false);
+  await assertStored("of-copies", first.slice(1) + first.slice(0, 10));
+});
+
+test("S3 parts: a whole object that its own holders copy as a part is joined with parts on other nodes", async () => {
+  await doors[2]!.ask("PUT", "/films/single", { body: first, headers: { "x-amz-storage-class": "REPLICAS_1" } });
+  const upload = await Upload.begin("of-whole", []);
+  await upload.put(1, { headers: { "x-amz-copy-source": "films/single" } });
+  await upload.put(2, { body: last });
+  await upload.complete();
+  await assertStored("of-whole", first + last);
+});
+
+for (const replicas of [1, 3])
+  test(`S3 parts: an object of ${replicas} replicas is linked`, async () => {
+    const upload = await Upload.begin(`count-${replicas}`, [first, last], {
+      "x-amz-storage-class": `REPLICAS_${replicas}`,
+    });
+    await upload.complete();
+    assert.equal(didSendBytes(), false);
+    await assertStored(upload.key, first + last, replicas);
+  });
+
+test("S3 parts: an object whose count comes from its folder's rule is linked", async () => {
+  await cluster.node(0).service.rules.set(cluster.grant, "films/valuable/", { replicas: 3 as ReplicaCount });
+  await (await Upload.begin("valuable/film", [first, last])).complete();
+  assert.equal(didSendBytes(), false);
+  await assertStored("valuable/film", first + last, 3);
+});
+
+function checksumOf(algorithm: ChecksumAlgorithm, text: string): string {
+  const running = createChecksum(algorithm);
+  running.update(Buffer.from(text));
+  return running.digest().toString("base64");
+}
+
+for (const algorithm of ["crc32", "crc32c", "crc64nvme"] as const)
+  test(`S3 parts: the ${algorithm} of the whole object comes from those of its parts, and a wrong one is refused`, async () => {
+    const headers = { "x-amz-checksum-algorithm": algorithm, "x-amz-checksum-type": "FULL_OBJECT" };
+    const upload = await Upload.begin(algorithm, [first, last], headers);
+    const field = `x-amz-checksum-${algorithm}`;
+    assert.equal(codeOf(await upload.complete({ [field]: checksumOf(algorithm, first) })), "BadDigest");
+    const { text } = await upload.complete({ [field]: checksumOf(algorithm, first + last) });
+    assert.deepEqual(elements(text, `Checksum${algorithm.toUpperCase()}`), [checksumOf(algorithm, first + last)]);
+    assert.equal(didSendBytes(), false);
+  });
+
+test("S3 parts: a checksum that only the completion names is computed from the bytes", async () => {
+  const upload = await Upload.begin("late-checksum", [first, last]);
+  assert.equal(codeOf(await upload.complete({ "x-amz-checksum-crc32": checksumOf("crc32", first) })), "BadDigest");
+  assert.equal(codeOf(await upload.complete({ "x-amz-checksum-crc32": checksumOf("crc32", first + last) })), undefined);
+  await assertStored("late-checksum", first + last);
+});
+
+for (const which of [0, 1])
+  test(`S3 parts: where holder ${which} has a damaged part, every replica is written from the good one`, async () => {
+    const before = await linkFolders();
+    const upload = await Upload.begin(`damaged-${which}`, [first, last]);
+    const { blob, holders } = await upload.part(1);
+    damage((await whereLies(dataDirOf(holders[which]!.node), blob.blobId)).path, 3_000_000);
+    assert.equal(codeOf(await upload.complete()), undefined);
+    await assertStored(upload.key, first + last);
+    assert.deepEqual(await linkFolders(), before);
+  });
+
+test("S3 parts: where a holder was down for a part, the object is written to as many nodes as usual", async () => {
+  const upload = await Upload.begin("interrupted", [first], {}, [door]);
+  const { holders } = await upload.part(1);
+  const down = cluster.ids.indexOf(holders.find(({ node }) => node !== cluster.ids[0])!.node);
+  cluster.takeDown(down);
+  await upload.put(2, { body: last });
+  cluster.bringBack(down);
+  await upload.complete();
+  await assertStored("interrupted", first + last);
+});
+
+test("S3 parts: where a holder fails its commit, another node pulls the object", async () => {
+  const upload = await Upload.begin("failed-commit", [first, last]);
+  const { holders } = await upload.part(1);
+  cluster.onCall = ({ type, to }) => {
+    if (type === "commit" && to === holders[0]?.node) throw new DepositoError("peer-unreachable", "it is gone");
+  };
+  assert.equal(codeOf(await upload.complete()), undefined);
+  await assertStored("failed-commit", first + last);
+});
+
+test("S3 parts: an abort that overtakes the completion leaves no object and no links", async () => {
+  const before = await linkFolders();
+  const upload = await Upload.begin("aborted", [first, last]);
+  let aborted: Promise<S3Response> | undefined;
+  cluster.onCall = async ({ type }) => {
+    if (type === "commit") await (aborted ??= door.ask("DELETE", upload.url));
+  };
+  assert.equal(codeOf(await upload.complete()), "NoSuchUpload");
+  assert.equal((await door.ask("HEAD", "/films/aborted")).status, 404);
+  assert.deepEqual(await linkFolders(), before);
+});
+
+test("S3 parts: below level 4 the object is a plain file, which the last release can read", async () => {
+  const older = await DepotCluster.start({ nodes: 1, clusterSecret, level: 3 });
+  const olderDoor = await S3Client.open(older, 0);
+  await olderDoor.ask("PUT", "/films");
+  await (await Upload.begin("plain", [first, last], {}, [olderDoor])).complete();
+  const { blob } = await older.record(0, "films/plain");
+  const { path, lengthBytes } = await whereLies(older.node(0).dataDir, blob.blobId);
+  assert.deepEqual([lengthBytes > blob.sizeBytes, existsSync(`${path}.links`)], [true, false]);
+});

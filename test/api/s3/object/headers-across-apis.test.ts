@@ -1,0 +1,205 @@
+import assert from "node:assert/strict";
+import type { IncomingMessage } from "node:http";
+import { test } from "node:test";
+import { gzipSync } from "node:zlib";
+import { parseFileName } from "../../../../node/catalog/model/names.ts";
+import { noPreconditions } from "../../../support/depot-cluster.ts";
+import { HttpClient } from "../support/http-client.ts";
+import { elements, uploadIdOf } from "../support/responses.ts";
+import { startS3Server } from "../support/start-server.ts";
+
+const { cluster, door: s3 } = await startS3Server();
+const api = await HttpClient.open(cluster, 0);
+await s3.ask("PUT", "/photos");
+
+/** What the HTTP API answers. */
+async function ask(method: string, path: string, fields: Readonly<Record<string, string>> = {}, body = "") {
+  return await api.ask(method, path, { headers: fields, body });
+}
+
+const said = {
+  "content-type": "text/html",
+  "content-language": "de",
+  "content-disposition": 'attachment; filename="Seite.html"',
+  "cache-control": "public, max-age=60",
+  expires: "Wed, 21 Oct 2099 07:28:00 GMT",
+};
+const alike = [...Object.keys(said), "repr-digest", "deposito-version", "deposito-replicas", "accept-ranges"];
+
+test("Door: a file says the same of itself by S3 and by the HTTP API", async () => {
+  await s3.ask("PUT", "/photos/page.html", { headers: said, body: "<p>" });
+  const [byS3, byHttp] = [await s3.ask("HEAD", "/photos/page.html"), await ask("HEAD", "/v1/files/photos/page.html")];
+  const told = (headers: IncomingMessage["headers"]) => Object.fromEntries(alike.map((name) => [name, headers[name]]));
+  assert.deepEqual(told(byHttp.headers), told(byS3.headers));
+  assert.deepEqual({ ...told(byHttp.headers), ...said }, told(byHttp.headers));
+  assert.match(byHttp.headers.vary ?? "", /Authorization/, "the same name is another file for another client");
+  const saved = await ask("HEAD", "/v1/files/photos/page.html?download");
+  assert.equal(saved.headers["content-disposition"], said["content-disposition"]);
+});
+
+test("Door: S3 tells caches that what they may keep is one client's, and for how long it goes on", async () => {
+  await s3.ask("PUT", "/photos/kept.html", { headers: said, body: "<p>" });
+  const got = await s3.ask("GET", "/photos/kept.html");
+  const known = await s3.ask("GET", "/photos/kept.html", { headers: { "if-none-match": String(got.headers.etag) } });
+  assert.equal(known.status, 304);
+  await s3.ask("PUT", "/photos/plain.html", { body: "<p>" });
+  const overridden = await s3.ask("GET", "/photos/plain.html?response-cache-control=public");
+  for (const { headers } of [got, known, overridden]) assert.match(headers.vary ?? "", /Authorization/);
+  assert.deepEqual([known.headers["cache-control"], known.headers.expires], [said["cache-control"], said.expires]);
+});
+
+test("Door: what was stored as gzip is called so to whoever can decode it, and others get the same bytes", async () => {
+  const gzipped = gzipSync("a page");
+  const headers = { "content-encoding": "gzip", "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
+  await s3.ask("PUT", "/photos/page.gz", { headers, body: gzipped as unknown as string });
+  for (const [accepted, coding] of [
+    [{}, "gzip"],
+    [{ "accept-encoding": "gzip, br" }, "gzip"],
+    [{ "accept-encoding": "identity" }, undefined],
+  ] as const) {
+    const got = await ask("GET", "/v1/files/photos/page.gz", accepted);
+    assert.deepEqual([got.headers["content-encoding"], got.bytes.equals(gzipped)], [coding, true]);
+    assert.equal(got.headers.vary, "Origin, Accept-Encoding");
+  }
+});
+
+test("Door: a page that is shared runs in an origin of its own, also where its link says what type it has", async () => {
+  await s3.ask("PUT", "/photos/cat.png", { headers: { "content-type": "image/png" }, body: "a cat" });
+  const policy = async (url: string) => String((await s3.ask("GET", url)).headers["content-security-policy"]);
+  const isSandboxed = /^sandbox (?!.*same-origin)/;
+  assert.match(await policy("/photos/page.html"), isSandboxed);
+  assert.match(await policy("/photos/cat.png?response-content-type=image%2Fsvg%2Bxml"), isSandboxed);
+  assert.match(await policy("/photos/cat.png?response-content-type=image%2Fpng%2Ctext%2Fhtml"), isSandboxed);
+  assert.equal(await policy("/photos/cat.png"), "undefined");
+});
+
+test("Door: other pages may embed a file by a link, and none with the stored login of a person", async () => {
+  const byLink = await s3.ask("GET", "/photos/cat.png");
+  assert.deepEqual(
+    [byLink.headers["cross-origin-resource-policy"], byLink.headers["x-content-type-options"]],
+    ["cross-origin", "nosniff"],
+  );
+  for (const path of ["/v1/files/photos/cat.png", "/v1/records", "/v1/files/missing"])
+    assert.equal((await ask("GET", path)).headers["cross-origin-resource-policy"], "same-origin", path);
+});
+
+/** A date as some programs write it. */
+const utc = (ms: number) => new Date(ms).toUTCString().replace("GMT", "UTC");
+
+test("Door: dates count in every condition, by either protocol, as clients write them", async () => {
+  const past = { "if-unmodified-since": utc(cluster.clock.wallMs() - 3_600_000) };
+  const path = "/photos/plan";
+  assert.equal((await s3.ask("PUT", path, { body: "newer" })).status, 200);
+  assert.equal((await s3.ask("GET", path, { headers: past })).status, 412);
+  assert.equal((await s3.ask("PUT", path, { headers: past, body: "other" })).status, 412);
+  assert.equal((await s3.ask("DELETE", path, { headers: past })).status, 412);
+  const copy = { "x-amz-copy-source": path, "x-amz-copy-source-if-unmodified-since": past["if-unmodified-since"] };
+  assert.equal((await s3.ask("PUT", "/photos/copy", { headers: copy })).status, 412);
+  assert.equal((await ask("DELETE", `/v1/files${path}`, past)).status, 412);
+  assert.equal((await s3.ask("GET", path)).text, "newer");
+  const now = { "if-unmodified-since": utc(cluster.clock.wallMs() + 1000) };
+  assert.equal((await s3.ask("PUT", path, { headers: now, body: "other" })).status, 200);
+});
+
+test("Door: a condition that is no date is refused, and protects nothing in silence", async () => {
+  const headers = { "if-unmodified-since": "yesterday" };
+  await s3.ask("PUT", "/photos/kept", { body: "kept" });
+  assert.equal((await s3.ask("DELETE", "/photos/kept", { headers })).status, 400);
+  assert.equal((await ask("DELETE", "/v1/files/photos/kept", headers)).status, 400);
+  assert.equal((await ask("GET", "/v1/files/photos/kept", headers)).status, 400);
+  assert.equal((await s3.ask("GET", "/photos/kept")).text, "kept");
+});
+
+test("Door: a name with control characters is the same by either protocol, and breaks no header field and no list", async () => {
+  await s3.ask("PUT", "/photos/odd/Icon%0D%0Ax:%20y", { body: "an icon" });
+  const got = await ask("GET", "/v1/files/photos/odd/Icon%0D%0Ax:%20y?download");
+  assert.deepEqual([got.status, got.bytes.toString(), got.headers["x"]], [200, "an icon", undefined]);
+  assert.match(got.headers["content-disposition"] ?? "", /^attachment; filename=.*Icon%0D%0Ax/);
+  const { records } = JSON.parse((await ask("GET", "/v1/records?prefix=photos/odd/")).bytes.toString()) as {
+    readonly records: readonly { readonly name: string }[];
+  };
+  assert.deepEqual(
+    records.map(({ name }) => name),
+    ["photos/odd/Icon\r\nx: y"],
+  );
+});
+
+test("API: a key that comes with other conditions is not taken for a repetition", async () => {
+  const json = { "content-type": "application/json" };
+  const changes = [
+    ["PUT", "/v1/files/photos/keyed", { "if-none-match": "*" }, "bytes"],
+    [
+      "PATCH",
+      "/v1/records/photos/keyed",
+      { ...json, "if-unmodified-since": "Wed, 21 Oct 2099 07:28:00 GMT" },
+      '{"replicas":1}',
+    ],
+    ["DELETE", "/v1/files/photos/keyed", { "if-match": "*" }, ""],
+  ] as const;
+  for (const [method, path, conditions, body] of changes) {
+    const fields = { "idempotency-key": `the key of ${method}` };
+    const first = await ask(method, path, { ...fields, ...conditions }, body);
+    const again = await ask(method, path, { ...fields, ...conditions }, body);
+    assert.deepEqual([again.status, again.bytes], [first.status, first.bytes], method);
+    for (const others of [{}, { "if-match": '"another"' }]) {
+      const other = await ask(method, path, { ...fields, ...(method === "PATCH" ? json : {}), ...others }, body);
+      assert.deepEqual([other.status, /Idempotency-Key/.test(other.bytes.toString())], [412, true], method);
+    }
+  }
+});
+
+test("API: a key that came with a rename which may replace a file is not for one which may not", async () => {
+  for (const name of ["first", "second"]) await ask("PUT", `/v1/files/photos/${name}`, {}, name);
+  const rename = (overwrite: boolean) => {
+    const fields = { "content-type": "application/json", "idempotency-key": "one rename" };
+    return ask("PATCH", "/v1/records/photos/first", fields, JSON.stringify({ name: "photos/second", overwrite }));
+  };
+  for (let times = 0; times < 2; times += 1) assert.equal((await rename(true)).status, 200);
+  assert.match((await rename(false)).bytes.toString(), /Idempotency-Key/);
+});
+
+test("Door: a type that S3 took with other letters than ASCII is given back as it came", async () => {
+  const type = Buffer.from('application/pdf; name="Müller.pdf"').toString("latin1");
+  await s3.ask("PUT", "/photos/letter", { headers: { "content-type": type }, body: "a letter" });
+  for (const { headers } of [await s3.ask("HEAD", "/photos/letter"), await ask("HEAD", "/v1/files/photos/letter")])
+    assert.equal(headers["content-type"], type);
+});
+
+test("S3: a header field that is too long to be kept is refused by its name, before any part is sent", async () => {
+  for (const field of ["Content-Type", "Content-Disposition"])
+    for (const [method, url] of [
+      ["PUT", "/photos/long"],
+      ["POST", "/photos/long?uploads"],
+    ] as const) {
+      const { status, text } = await s3.ask(method, url, {
+        headers: { [field.toLowerCase()]: `a/${"b".repeat(5000)}` },
+      });
+      assert.deepEqual([status, text.includes(field)], [400, true], `${method}: ${text}`);
+    }
+});
+
+test("S3: metadata that a former release kept under a name that no header field has does not keep the object from being read", async () => {
+  await s3.ask("PUT", "/photos/named", { body: "bytes" });
+  const metadata = { attributes: { metadata: { "my title": "lost", title: "kept" } } };
+  const name = parseFileName("photos/named");
+  await cluster.node(0).service.edit({ grant: cluster.grant, name, metadata, preconditions: noPreconditions });
+  const { status, headers } = await s3.ask("GET", "/photos/named");
+  assert.deepEqual([status, headers["x-amz-meta-title"], headers["x-amz-missing-meta"]], [200, "kept", "1"]);
+});
+
+test("Door: the tag that a browser was shown is a condition wherever a file is changed", async () => {
+  const shownTag = async () => {
+    await ask("PUT", "/v1/files/photos/shown", {}, "shown");
+    return String((await ask("HEAD", "/v1/files/photos/shown", { "sec-fetch-dest": "document" })).headers.etag);
+  };
+  const changes = [{ name: "photos/shown", remove: true, ifMatch: await shownTag() }];
+  const many = await ask("POST", "/v1/changes", { "content-type": "application/json" }, JSON.stringify({ changes }));
+  assert.match(many.text, /"removed"/);
+  assert.equal((await s3.ask("DELETE", "/photos/shown", { headers: { "if-match": await shownTag() } })).status, 204);
+});
+
+test("S3: an unfinished upload is listed with the class that it began with", async () => {
+  const begun = await s3.ask("POST", "/photos/classed?uploads", { headers: { "x-amz-storage-class": "REPLICAS_1" } });
+  for (const url of ["/photos?uploads&prefix=classed", `/photos/classed?uploadId=${uploadIdOf(begun)}`])
+    assert.deepEqual(elements((await s3.ask("GET", url)).text, "StorageClass"), ["REPLICAS_1"], url);
+});

@@ -1,0 +1,220 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  type FileMetadata,
+  type MetadataField,
+  metadataFields,
+  metadataHeaderNames,
+  metadataHeaders,
+  tusMetadataKeys,
+} from "../../../../client/base/file-metadata.ts";
+import { DepositoClient } from "../../../../client/index.ts";
+import type { FileRecordJson, RecordPage } from "../../../../client/wire.ts";
+import { signPolicy } from "../../../../node/api/s3/auth/signature-v4.ts";
+import { parseIsoTime } from "../../../../node/api/s3/object/lock.ts";
+import { levelOfCommand } from "../../../../node/catalog/commands/command-layouts.ts";
+import { parseFileName } from "../../../../node/catalog/model/names.ts";
+import { readFile } from "../../../../node/catalog/tables/read-rows.ts";
+import { backupOf, contentOf } from "../../../backup/support.ts";
+import { DepotCluster } from "../../../support/depot-cluster.ts";
+import { HttpClient } from "../support/http-client.ts";
+import { S3Client } from "../support/s3-client.ts";
+import { startS3Nodes } from "../support/start-server.ts";
+
+/** One value of each; what is added to the terms needs one here, and is held against every door. */
+const said: { readonly [Name in MetadataField]: NonNullable<FileMetadata[Name]> } = {
+  replicas: 1,
+  contentType: "text/x-said",
+  description: "o gato no telhado, 屋根の上",
+  sourceModifiedAt: "1969-12-31T23:59:59.001Z",
+  sourceMode: "0000",
+};
+const fields = Object.fromEntries(Object.entries(metadataHeaders(said)).map(([name, value]) => [name, String(value)]));
+
+let cluster = await startS3Nodes(2);
+let [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 1)];
+await s3.ask("PUT", "/said");
+
+type Step = () => Promise<{ readonly status: number; readonly text: string }>;
+
+async function does(...steps: readonly Step[]): Promise<void> {
+  for (const step of steps) {
+    const { status, text } = await step();
+    assert.ok(status >= 200 && status < 300, `${status} ${text}`);
+  }
+}
+
+const bring =
+  (name: string): Step =>
+  () =>
+    http.ask("PUT", `/v1/files/said/${name}`, { body: name });
+
+const inParts = (name: string, terms: Readonly<Record<string, unknown>>) => {
+  const metadata = Object.entries({ ...terms, name: `said/${name}` });
+  const headers = {
+    "tus-resumable": "1.0.0",
+    "upload-length": String(name.length),
+    "upload-metadata": metadata.map(([key, text]) => `${key} ${Buffer.from(`${text}`).toString("base64")}`).join(),
+    "content-type": "application/offset+octet-stream",
+  };
+  return http.ask("POST", "/v1/uploads", { headers, body: name });
+};
+
+const library = () =>
+  new DepositoClient({
+    endpoints: [`http://127.0.0.1:${http.port}`],
+    clientId: cluster.client,
+    secret: cluster.secret,
+  });
+
+/** How a file comes to have its terms, by its name. */
+const doors: Readonly<Record<string, (name: string) => Promise<void>>> = {
+  deposit: (name) => does(() => http.ask("PUT", `/v1/files/said/${name}`, { headers: fields, body: name })),
+  "same-bytes": (name) =>
+    does(bring(name), () => http.ask("PUT", `/v1/files/said/${name}`, { headers: fields, body: name })),
+  edit: (name) =>
+    does(bring(name), () => {
+      const headers = { "content-type": "application/json" };
+      return http.ask("PATCH", `/v1/records/said/${name}`, { headers, body: JSON.stringify(said) });
+    }),
+  "in-parts": (name) =>
+    does(() => inParts(name, Object.fromEntries(metadataFields.map((term) => [tusMetadataKeys[term], said[term]])))),
+  library: async (name) => void (await library().put(`said/${name}`, name, said)),
+  "library-in-parts": async (name) => {
+    const { size } = new Blob([name]);
+    await library().put(`said/${name}`, () => new Blob([name]).stream(), { ...said, size, inParts: true });
+  },
+  "library-many": async (name) => {
+    for await (const result of library().putMany([{ name: `said/${name}`, source: name, ...said }]))
+      assert.ok("outcome" in result);
+  },
+  copy: async (name) => {
+    await library().put("said/source", name, said);
+    await library().copy("said/source", `said/${name}`);
+  },
+  rename: async (name) => {
+    await library().put("said/moved", name, said);
+    await library().move("said/moved", `said/${name}`);
+  },
+  "s3-put": (name) => does(() => s3.ask("PUT", `/said/${name}`, { headers: fields, body: name })),
+  "s3-copy": (name) => {
+    // A copy has the usual count where its request says none.
+    const headers = { "x-amz-copy-source": "/said/copied", "deposito-replicas": String(said.replicas) };
+    return does(
+      () => s3.ask("PUT", "/said/copied", { headers: fields, body: name }),
+      () => s3.ask("PUT", `/said/${name}`, { headers }),
+    );
+  },
+  "s3-replace": (name) => {
+    const headers = { ...fields, "x-amz-copy-source": `/said/${name}`, "x-amz-metadata-directive": "REPLACE" };
+    return does(bring(name), () => s3.ask("PUT", `/said/${name}`, { headers }));
+  },
+  "s3-multipart": async (name) => {
+    const { text } = await s3.ask("POST", `/said/${name}?uploads`, { headers: fields });
+    const url = `/said/${name}?uploadId=${/<UploadId>(.*)<\/UploadId>/.exec(text)?.[1]}`;
+    const { headers } = await s3.ask("PUT", `${url}&partNumber=1`, { body: name });
+    const part = `<Part><PartNumber>1</PartNumber><ETag>${headers.etag}</ETag></Part>`;
+    const body = `<CompleteMultipartUpload>${part}</CompleteMultipartUpload>`;
+    await does(() => s3.ask("POST", url, { body }));
+  },
+  "s3-form": async (name) => {
+    const now = new Date(cluster.clock.wallMs());
+    const scope = { date: now.toISOString().slice(0, 10).replaceAll("-", ""), region: "us-east-1" };
+    const given = {
+      key: name,
+      "x-amz-credential": `${cluster.client}/${scope.date}/${scope.region}/s3/aws4_request`,
+      ...Object.fromEntries(metadataFields.map((term) => [metadataHeaderNames[term], String(said[term])])),
+    };
+    const conditions = Object.keys(given).map((field) => ["starts-with", `$${field}`, ""]);
+    const expiration = new Date(now.getTime() + 60_000).toISOString();
+    const policy = btoa(JSON.stringify({ expiration, conditions: [{ bucket: "said" }, ...conditions] }));
+    const form = new FormData();
+    const all = { ...given, policy, "x-amz-signature": signPolicy(cluster.secret, scope, policy), file: name };
+    for (const [field, value] of Object.entries(all)) form.append(field, value);
+    const sent = new Response(form);
+    const headers = { "content-type": sent.headers.get("content-type") ?? "" };
+    const body = await sent.text();
+    await does(() => s3.ask("POST", "/said", { headers, body }));
+  },
+};
+
+const termsIn = (record: Partial<FileRecordJson>) =>
+  Object.fromEntries(metadataFields.map((name) => [name, record[name]])) as typeof said;
+
+for (const [name, bringTo] of Object.entries(doors))
+  test(`Said of a file: ${name} passes on each term, and every answer has it`, async () => {
+    await bringTo(name);
+    const record = JSON.parse((await http.ask("GET", `/v1/records/said/${name}`)).text) as FileRecordJson;
+    assert.deepEqual(termsIn(record), said);
+    const { records } = JSON.parse((await http.ask("GET", `/v1/records?prefix=said/${name}`)).text) as RecordPage;
+    assert.deepEqual(records, [record]);
+    for (const { headers } of [await http.ask("HEAD", `/v1/files/said/${name}`), await s3.ask("HEAD", `/said/${name}`)])
+      assert.deepEqual({ ...headers, ...fields }, headers);
+  });
+
+test("Said of a file: a repeated deposit gets the first answer, and none that says something else", async () => {
+  const path = "/v1/files/said/again";
+  const ask = (more: Partial<typeof fields>) =>
+    http.ask("PUT", path, { headers: { ...fields, "idempotency-key": "first", ...more }, body: "again" });
+  const first = await ask({});
+  await does(() => http.ask("PUT", path, { body: "other bytes" }));
+  assert.deepEqual(termsIn(JSON.parse((await ask({})).text) as FileRecordJson), said);
+  for (const [field, value] of Object.entries(fields)) {
+    // Of a number or a time another one.
+    const other = /\dZ?$/.test(value) ? value.replace(/\d(?=Z?$)/, (digit) => String(Number(digit) + 1)) : `${value}x`;
+    assert.deepEqual([first.status, (await ask({ [field]: other })).status], [201, 412], field);
+  }
+});
+
+test("Said of a file: a text of several lines is refused with the cause", async () => {
+  const description = "two\nlines";
+  await assert.rejects(library().put("said/lines", "text", { description }), /description: must be one line of text/);
+  const answer = await inParts("lines", { [tusMetadataKeys.description]: description });
+  assert.deepEqual([answer.status, /Description must be one line of text/.test(answer.text)], [400, true]);
+});
+
+test("Said of a file: an empty description removes it, whether the same bytes come whole or in parts", async () => {
+  for (const inParts of [false, true]) {
+    await library().put("said/emptied", "same", { description: "a cat" });
+    const { description } = await library().put("said/emptied", "same", { description: "", inParts });
+    assert.equal(description, undefined, `in parts: ${inParts}`);
+  }
+});
+
+test("Said of a file: a day that there is not is refused, and not taken for one of the next month", async () => {
+  const headers = { [metadataHeaderNames.sourceModifiedAt]: "2026-02-30T12:00:00Z" };
+  assert.equal((await http.ask("PUT", "/v1/files/said/day", { headers, body: "a day" })).status, 400);
+  assert.equal(parseIsoTime("2096-02-30T12:00:00Z"), undefined, "the end of a lock");
+});
+
+test("Said of a file: a backup has it", async () => {
+  const { catalog } = await contentOf(await backupOf(cluster.node(0).replication.catalog));
+  for (const name of Object.keys(doors)) {
+    const file = readFile(catalog, cluster.client, parseFileName(`said/${name}`));
+    assert.ok(file, name);
+    assert.deepEqual(termsIn({ ...file.attributes, replicas: file.replicas, contentType: file.contentType }), said);
+  }
+});
+
+test("Said of a file: a group that does not know a term yet takes no bytes with it, and takes what S3 leaves out", async () => {
+  const [former, formerHttp, formerS3] = [cluster, http, s3];
+  cluster = await DepotCluster.start({ nodes: 1, clusterSecret: "another secret", level: 2 });
+  [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 0)];
+  try {
+    assert.equal((await inParts("parts", { [tusMetadataKeys.description]: "a cat" })).status, 503);
+    assert.equal((await http.ask("PUT", "/v1/files/whole", { headers: fields, body: "a cat" })).status, 503);
+    assert.deepEqual(await cluster.blobsOn(0), [], "no bytes were taken in vain");
+    const own = Object.entries(fields).filter(([name]) => name.includes("-source-"));
+    const headers = { ...Object.fromEntries(own), "idempotency-key": "own" };
+    for (const _ of ["first", "again"])
+      await does(() => http.ask("PUT", "/v1/files/own", { headers, body: "deposited without its own time" }));
+    await does(() => inParts("theirs", { description: "what a program\nkeeps there for itself" }));
+    await does(() => s3.ask("PUT", "/said"));
+    const replaced = { "x-amz-copy-source": "/said/old", "x-amz-metadata-directive": "REPLACE", expires: "never" };
+    await does(bring("old"), () => s3.ask("PUT", "/said/old", { headers: replaced }));
+    assert.equal((await s3.ask("HEAD", "/said/old")).headers.expires, "never");
+    assert.equal(Math.max(...cluster.node(0).replication.proposed.map(levelOfCommand)), 2);
+  } finally {
+    [cluster, http, s3] = [former, formerHttp, formerS3];
+  }
+});

@@ -1,0 +1,26 @@
+import assert from "node:assert/strict";
+import { EventEmitter } from "node:events";
+import { test } from "node:test";
+import type { ApiResponse } from "../../../../../node/api/exchange.ts";
+import { readSource } from "../../../../../node/api/transfer/copy-source.ts";
+import { freeTransient } from "../../../../../node/base/transient-buffers.ts";
+import type { Retrieval } from "../../../../../node/service/types.ts";
+
+test("S3: the memory of what is copied is given back piece by piece, and the source keeps its own", async () => {
+  const piece = Buffer.alloc(64 * 1024, 7);
+  const source = {
+    async *read() {
+      yield piece;
+      yield piece;
+    },
+  } as unknown as Retrieval;
+  const response = new EventEmitter() as unknown as ApiResponse;
+  const lengths: number[] = [];
+  for await (const copied of readSource(response, source, { start: 0, end: 2 * piece.length })) {
+    assert.ok(piece.equals(copied));
+    freeTransient([copied]);
+    lengths.push(copied.length);
+  }
+  assert.deepEqual(lengths, [0, 0]);
+  assert.equal(piece.length, 64 * 1024);
+});

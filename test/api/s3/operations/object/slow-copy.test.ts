@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:net";
+import { text } from "node:stream/consumers";
+import { test } from "node:test";
+import { DepositoError } from "../../../../../node/base/errors.ts";
+import { startS3Server } from "../../support/start-server.ts";
+
+/** A copy fails after it. */
+let whenSeen: Promise<unknown> = Promise.resolve();
+const copying = { headers: { "x-amz-copy-source": "photos/source" } };
+
+const { cluster, door } = await startS3Server();
+await door.ask("PUT", "/photos");
+await door.ask("PUT", "/photos/source", { body: "the source" });
+const { service } = cluster.node(0);
+const { deposit } = service;
+// After a second the answer to a copy has begun, though it is not made.
+service.deposit = async (request) => {
+  cluster.clock.advance(1000);
+  if (request.name === "photos/moved") return deposit(request);
+  await whenSeen;
+  throw new DepositoError("no-quorum", "the node was cut off");
+};
+
+test("S3: a copy that fails when its answer has begun is taken by no program for one that was made", async () => {
+  const copy = door.ask("PUT", "/photos/lost", copying);
+  await assert.rejects(copy, { code: "ECONNRESET" }, "its status was 200 already");
+});
+
+test("S3: a proxy that asks by HTTP/1.0 sees, too, that such an answer is not whole", async () => {
+  const fields = Object.entries(door.sign("PUT", "/photos/lost", copying)).map(([name, value]) => `${name}: ${value}`);
+  const socket = connect(door.port, "127.0.0.1");
+  whenSeen = once(socket, "readable");
+  socket.write(["PUT /photos/lost HTTP/1.0", ...fields, "", ""].join("\r\n"));
+  const [head = "", body = ""] = (await text(socket)).split("\r\n\r\n");
+  assert.match(head, /^HTTP\/1\.1 200 /);
+  assert.ok(body.length < Number(/^content-length: (\d+)$/im.exec(head)?.[1]), head);
+});
+
+test("S3: an answer that begins before its copy is made ends with what came of it", async () => {
+  const answer = await door.ask("PUT", "/photos/moved", copying);
+  assert.match(answer.text, /^<\?xml [^>]*>\s+<CopyObjectResult [^]*<\/CopyObjectResult> +$/);
+  assert.equal(answer.text.length, Number(answer.headers["content-length"]));
+});
+
+test("S3: so does the deletion of many objects, however long their names are", async () => {
+  const { service } = cluster.node(0);
+  const { changeBatch } = service;
+  service.changeBatch = async (...asked) => {
+    cluster.clock.advance(1000);
+    return await changeBatch(...asked);
+  };
+  const keys = Array.from({ length: 200 }, (_, at) => `${at}${"&amp;".repeat(900)}`);
+  const body = `<Delete>${keys.map((key) => `<Object><Key>${key}</Key></Object>`).join("")}</Delete>`;
+  const answer = await door.ask("POST", "/photos?delete", { body });
+  service.changeBatch = changeBatch;
+  assert.match(answer.text, /^<\?xml [^>]*>\s+<DeleteResult [^]*<\/DeleteResult> +$/);
+  assert.equal(answer.text.match(/<Deleted>/g)?.length, keys.length);
+});

@@ -1,0 +1,56 @@
+/**
+ * Runs the public test suite of S3, `ceph/s3-tests`, against a cluster of its own:
+ *
+ *   node test/api/s3/public-suite.ts FOLDER            the tests that must pass, as `public-suite.txt` names them
+ *   node test/api/s3/public-suite.ts FOLDER --update   all of them; those that pass are written there
+ *
+ * FOLDER is a checkout of the suite, whose Python packages are installed.
+ */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { Cluster } from "../../support/cluster.ts";
+import { freePorts } from "../../support/free-ports.ts";
+
+const [folder, option] = process.argv.slice(2);
+if (folder === undefined) throw new Error("say where ceph/s3-tests is: node test/api/s3/public-suite.ts FOLDER");
+const isUpdate = option === "--update";
+const list = new URL("public-suite.txt", import.meta.url);
+const files = ["s3tests/functional/test_s3.py", "s3tests/functional/test_headers.py"];
+const users = ["s3 main", "s3 alt", "s3 tenant", "iam", "iam root", "iam alt root"];
+
+/** The suite's own format: a section for each user that it acts as. */
+async function configurationFor(cluster: Cluster, port: number): Promise<string> {
+  const lines = ["[DEFAULT]", "host = 127.0.0.1", `port = ${port}`, "is_secure = False"];
+  for (const user of users) {
+    const { clientId, secret } = (await cluster.registerClient()).credentials;
+    lines.push(`[${user}]`, "api_name =", "email = a@example.org", "tenant = t");
+    lines.push(`user_id = ${clientId}`, `display_name = ${clientId}`);
+    lines.push(`access_key = ${clientId}`, `secret_key = ${secret}`);
+  }
+  return `${lines.join("\n")}\n`;
+}
+
+const ports = await freePorts(3);
+const cluster = await Cluster.create({
+  shape: (nodes) => nodes.map((node, at) => ({ ...node, s3: { host: "127.0.0.1", port: ports[at] ?? 0 } })),
+});
+try {
+  await cluster.start();
+  const configuration = join(cluster.folder, "s3tests.conf");
+  writeFileSync(configuration, await configurationFor(cluster, ports[0] ?? 0));
+  const wanted = isUpdate ? files : readFileSync(list, "utf8").trim().split("\n");
+  const python = spawn("python3", ["-m", "pytest", "-q", "--tb=native", isUpdate ? "-rp" : "-rf", ...wanted], {
+    cwd: folder,
+    env: { ...process.env, S3TEST_CONF: configuration },
+    stdio: ["ignore", isUpdate ? "pipe" : "inherit", "inherit"],
+  });
+  const said = python.stdout === null ? "" : await text(python.stdout);
+  if (python.exitCode === null) await once(python, "exit");
+  if (isUpdate) writeFileSync(list, `${[...said.matchAll(/^PASSED (\S+)$/gm)].map(([, id]) => id).join("\n")}\n`);
+  else process.exitCode = python.exitCode ?? 1;
+} finally {
+  await cluster.close();
+}

@@ -1,0 +1,315 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type IncomingMessage, type RequestOptions, request } from "node:http";
+import { text } from "node:stream/consumers";
+import { test } from "node:test";
+import type { PublicFolderJson, PublicFolders, Publishing } from "../../../../client/publish-wire.ts";
+import { HttpClient } from "../support/http-client.ts";
+import { S3Client } from "../support/s3-client.ts";
+import { startS3Server } from "../support/start-server.ts";
+
+const { cluster, door } = await startS3Server();
+
+/** Without a signature. */
+async function read(
+  path: string,
+  { method = "GET", headers = {}, port = door.port }: Pick<RequestOptions, "method" | "headers" | "port"> = {},
+) {
+  const sent = request({ host: "127.0.0.1", port, path, method, headers, agent: false }).end();
+  const [answer] = (await once(sent, "response")) as [IncomingMessage];
+  return { status: answer.statusCode, headers: answer.headers, text: await text(answer) };
+}
+async function statuses(...paths: readonly string[]): Promise<readonly (number | undefined)[]> {
+  return await Promise.all(paths.map(async (path) => (await read(path)).status));
+}
+async function put(path: string, body = "", headers: Readonly<Record<string, string>> = {}): Promise<number> {
+  return (await door.ask("PUT", path, { body, headers })).status;
+}
+const everyoneMay = (action: string, resource: string) =>
+  JSON.stringify({
+    Version: "2012-10-17",
+    Statement: [{ Effect: "Allow", Principal: "*", Action: action, Resource: `arn:aws:s3:::${resource}` }],
+  });
+
+test("Published: what is not public looks to everyone like what is not there", async () => {
+  assert.deepEqual([await put("/private"), await put("/private/cat.jpg", "cat")], [200, 200]);
+  const [hidden, missing, nowhere] = await Promise.all(
+    ["/private/cat.jpg", "/private/dog.jpg", "/none/cat.jpg"].map((path) => read(path)),
+  );
+  const said = (answer: Awaited<ReturnType<typeof read>>) => [
+    answer.status,
+    /<Message>.*<\/Message>/.exec(answer.text)?.[0],
+  ];
+  assert.equal(hidden?.status, 403);
+  assert.ok(hidden && missing && nowhere);
+  assert.deepEqual([said(missing), said(nowhere)], [said(hidden), said(hidden)]);
+  assert.deepEqual(await statuses("/private", "/private?list-type=2", "/none", "/"), [403, 403, 403, 403]);
+});
+
+test("Published: a bucket policy lets everyone read, with ranges and conditions, and no more than it says", async () => {
+  const meta = {
+    "content-type": "image/jpeg",
+    "cache-control": "max-age=60",
+    "x-amz-meta-owner": "ann",
+    "x-amz-tagging": "a=b",
+  };
+  assert.deepEqual([await put("/policed"), await put("/policed/cat.jpg", "a cat", meta)], [200, 200]);
+  const policy = everyoneMay("s3:GetObject", "policed/*");
+  assert.equal(await put("/policed?policy", policy), 204);
+  assert.equal((await door.ask("GET", "/policed?policy")).text, policy);
+  const { status, headers, text: body } = await read("/policed/cat.jpg");
+  assert.deepEqual(
+    [status, body, headers["content-type"], headers["cache-control"]],
+    [200, "a cat", "image/jpeg", "max-age=60"],
+  );
+  const told = Object.keys(headers).filter((name) => /^(?:x-amz-(?!request-id)|deposito-)/.test(name));
+  assert.deepEqual(told, [], "metadata, tags and counts are for the client");
+  const part = await read("/policed/cat.jpg", { headers: { range: "bytes=2-4" } });
+  assert.deepEqual([part.status, part.text], [206, "cat"]);
+  const tag = String(headers.etag);
+  assert.equal((await read("/policed/cat.jpg", { headers: { "if-none-match": tag } })).status, 304);
+  assert.equal((await read("/policed/cat.jpg", { method: "HEAD" })).status, 200);
+  assert.deepEqual(
+    await statuses(
+      "/policed/dog.jpg",
+      "/policed/cat.jpg?acl",
+      "/policed/cat.jpg?response-content-type=text/html",
+      "/policed?list-type=2",
+    ),
+    [404, 403, 400, 403],
+  );
+  for (const method of ["PUT", "DELETE"])
+    assert.equal((await read("/policed/cat.jpg", { method })).status, 403, method);
+  assert.equal((await door.ask("DELETE", "/policed?policy")).status, 204);
+  assert.deepEqual(await statuses("/policed/cat.jpg"), [403]);
+});
+
+test("Published: a page runs in an origin of its own, unless the host is that of its bucket alone", async () => {
+  assert.deepEqual(
+    [await put("/paged"), await put("/paged/a.html", "<p>", { "content-type": "text/html" })],
+    [200, 200],
+  );
+  await put("/paged?policy", everyoneMay("s3:GetObject", "paged/*"));
+  assert.match(
+    (await read("/paged/a.html")).headers["content-security-policy"]?.toString() ?? "",
+    /^sandbox (?!.*allow-same-origin)/,
+  );
+  const own = await read("/a.html", { headers: { host: "paged.s3.test" } });
+  assert.deepEqual([own.status, own.headers["content-security-policy"]], [200, undefined]);
+});
+
+test("Published: a picture that a browser keeps can be read by a page of another origin later", async () => {
+  const kept = { "x-amz-acl": "public-read", "cache-control": "public, max-age=31536000, immutable" };
+  assert.deepEqual([await put("/media"), await put("/media/a.png", "png", kept)], [200, 200]);
+  const origin = "https://social.example";
+  const shown = await read("/media/a.png");
+  assert.match(shown.headers.vary ?? "", /Origin/, "or the answer to an element of a page is given to its script");
+  const asked = await read("/media/a.png", { headers: { origin } });
+  assert.equal(asked.headers["access-control-allow-origin"], "*");
+});
+
+test("Published: a cache gives nothing that everyone got to a client, whose bucket may have the same name, nor the reverse", async () => {
+  assert.deepEqual([await put("/cached"), await put("/cached/a.txt", "a")], [200, 200]);
+  await put("/cached?policy", everyoneMay("s3:GetObject", "cached/*"));
+  await put("/cached?acl", "", { "x-amz-acl": "public-read" });
+  const shown = await read("/cached/a.txt");
+  const answers = [
+    shown,
+    await read("/cached/a.txt", { method: "HEAD" }),
+    await read("/cached/a.txt", { headers: { "if-none-match": String(shown.headers.etag) } }),
+    await read("/cached/missing.txt"),
+    await read("/cached?list-type=2"),
+    await door.ask("GET", "/cached/a.txt"),
+  ];
+  assert.deepEqual(
+    answers.map(({ status, headers }) => [status, /Authorization/.test(headers.vary ?? "")]),
+    [200, 200, 304, 404, 200, 200].map((status) => [status, true]),
+  );
+});
+
+test("Published: an ACL makes one object public, and lets everyone list a bucket", async () => {
+  const isPublic = { "x-amz-acl": "public-read" };
+  assert.deepEqual(
+    [await put("/shown"), await put("/shown/one", "1", isPublic), await put("/shown/two", "2")],
+    [200, 200, 200],
+  );
+  assert.deepEqual(await statuses("/shown/one", "/shown/two", "/shown/three", "/shown"), [200, 403, 403, 403]);
+  assert.match((await door.ask("GET", "/shown/one?acl")).text, /AllUsers<\/URI><\/Grantee><Permission>READ</);
+  assert.doesNotMatch((await door.ask("GET", "/shown/two?acl")).text, /AllUsers/);
+  assert.equal(await put("/shown/copy", "", { "x-amz-copy-source": "/shown/one" }), 200);
+  assert.deepEqual([await put("/shown/two?acl", "", isPublic), await put("/shown/one", "new")], [200, 200]);
+  assert.deepEqual(
+    await statuses("/shown/one", "/shown/two", "/shown/copy"),
+    [403, 200, 403],
+    "a new object is private, and so is a copy",
+  );
+  assert.equal(await put("/shown?acl", "", isPublic), 200);
+  const list = await read("/shown?list-type=2");
+  assert.deepEqual([list.status, /<Key>copy<.*<Key>one<.*<Key>two</.test(list.text)], [200, true]);
+  assert.deepEqual(await statuses("/shown/one", "/shown/none"), [403, 404], "a listed name is no secret");
+  assert.doesNotMatch((await read("/shown")).text, new RegExp(cluster.client), "it does not say whose the files are");
+  assert.equal(await put("/shown?acl", "", { "x-amz-acl": "private" }), 200);
+  assert.deepEqual(await statuses("/shown?list-type=2", "/shown/two"), [403, 200]);
+});
+
+test("Published: blocks of public access refuse what would be public, and shut what is", async () => {
+  const isPublic = { "x-amz-acl": "public-read" };
+  await put("/blocked");
+  await put("/blocked/one", "1", isPublic);
+  await put("/blocked?policy", everyoneMay("s3:GetObject", "blocked/two"));
+  await put("/blocked/two", "2");
+  assert.deepEqual(await statuses("/blocked/one", "/blocked/two"), [200, 200]);
+  const block = (...names: readonly string[]) =>
+    `<PublicAccessBlockConfiguration>${names.map((name) => `<${name}>true</${name}>`).join("")}</PublicAccessBlockConfiguration>`;
+  await put("/blocked?publicAccessBlock", block("IgnorePublicAcls"));
+  assert.deepEqual(await statuses("/blocked/one", "/blocked/two"), [403, 200]);
+  await put("/blocked?publicAccessBlock", block("RestrictPublicBuckets", "BlockPublicAcls", "BlockPublicPolicy"));
+  assert.deepEqual(await statuses("/blocked/one", "/blocked/two"), [200, 403]);
+  assert.deepEqual(
+    [
+      await put("/blocked/new", "3", isPublic),
+      await put("/blocked?acl", "", isPublic),
+      await put("/blocked?policy", everyoneMay("s3:GetObject", "blocked/*")),
+    ],
+    [403, 403, 403],
+  );
+});
+
+test("Published: what is blocked stays so for a key that may not publish, and when a file with the name of the bucket is deleted", async () => {
+  const { service } = cluster.node(0);
+  const block =
+    "<PublicAccessBlockConfiguration><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>";
+  await put("/shut");
+  await put("/shut/one", "1");
+  await put("/shut?policy", everyoneMay("s3:GetObject", "shut/*"));
+  assert.deepEqual([await put("/shut?publicAccessBlock", block), await statuses("/shut/one")], [200, [403]]);
+  const terms = { label: undefined, can: "write", folder: "shut/", endsAt: undefined } as const;
+  const made = await service.addKey(cluster.grant, terms);
+  const as = { clientId: made.key.keyId, secret: made.secret };
+  assert.equal((await door.ask("DELETE", "/shut?publicAccessBlock", { as })).status, 403);
+  const api = await HttpClient.open(cluster, 0);
+  assert.equal((await api.ask("PUT", "/v1/files/shut/", { as })).status, 201);
+  assert.equal((await api.ask("DELETE", "/v1/files/shut/", { as })).status, 204);
+  assert.deepEqual(await statuses("/shut/one"), [403]);
+  assert.match((await door.ask("GET", "/shut?publicAccessBlock")).text, /<RestrictPublicBuckets>true</);
+  assert.equal((await door.ask("DELETE", "/shut?publicAccessBlock")).status, 204);
+  assert.deepEqual(await statuses("/shut/one"), [200]);
+});
+
+test("Published: a website shows its index page for folders, and its error page for what is missing", async () => {
+  await put("/site");
+  for (const page of ["index.html", "docs/index.html", "404.html"]) await put(`/site/${page}`, page);
+  const website =
+    "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument><ErrorDocument><Key>404.html</Key></ErrorDocument></WebsiteConfiguration>";
+  assert.equal(await put("/site?website", website), 200);
+  assert.match((await door.ask("GET", "/site?website")).text, /<Suffix>index.html<.*<Key>404.html</);
+  assert.deepEqual(await statuses("/site/"), [403], "it is no more public than before");
+  await put("/site?policy", everyoneMay("s3:GetObject", "site/*"));
+  const shown = await Promise.all(["/site/", "/site/docs/", "/site/docs/?v=2", "/site/none"].map((path) => read(path)));
+  assert.deepEqual(
+    shown.map((answer) => [answer.status, answer.text]),
+    [
+      [200, "index.html"],
+      [200, "docs/index.html"],
+      [200, "docs/index.html"],
+      [404, "404.html"],
+    ],
+  );
+  const moved = await Promise.all(["/site/docs", "/site"].map((path) => read(path)));
+  assert.deepEqual(
+    moved.map((answer) => [answer.status, answer.headers.location]),
+    [
+      [302, "./docs/"],
+      [302, "./site/"],
+    ],
+  );
+  const redirecting =
+    "<WebsiteConfiguration><RedirectAllRequestsTo><HostName>a.example</HostName></RedirectAllRequestsTo></WebsiteConfiguration>";
+  assert.equal(await put("/site?website", redirecting), 501);
+});
+
+test("Published: only one client has a public name, and a deleted bucket leaves it to others", async () => {
+  const { client, secret } = await cluster.node(0).service.registerClient("another");
+  const other = { clientId: client.clientId, secret };
+  await put("/wanted");
+  assert.equal(await put("/wanted?acl", "", { "x-amz-acl": "public-read" }), 200);
+  await door.ask("PUT", "/wanted", { as: other });
+  const publish = async () =>
+    (await door.ask("PUT", "/wanted?policy", { as: other, body: everyoneMay("s3:GetObject", "wanted/*") })).status;
+  assert.equal(await publish(), 409);
+  assert.equal((await door.ask("DELETE", "/wanted")).status, 204);
+  assert.equal(await publish(), 204);
+});
+
+test("Published: a key that may not do all makes nothing public, but may say of a file what is so", async () => {
+  const { service } = cluster.node(0);
+  const terms = { label: undefined, can: "write", folder: "shared/", endsAt: undefined } as const;
+  await put("/shared");
+  const made = await service.addKey(cluster.grant, terms);
+  const as = { clientId: made.key.keyId, secret: made.secret };
+  const headers = { "x-amz-acl": "public-read" };
+  const upload = async () => (await door.ask("PUT", "/shared/cat.jpg", { as, body: "cat", headers })).status;
+  const body = everyoneMay("s3:GetObject", "shared/*");
+  assert.deepEqual([await upload(), (await door.ask("PUT", "/shared?policy", { as, body })).status], [403, 403]);
+  assert.deepEqual([await put("/shared?policy", body), await upload()], [204, 200]);
+  assert.deepEqual(await statuses("/shared/cat.jpg"), [200]);
+});
+
+test("Published: the HTTP API publishes a folder under a name, and S3 shows the same", async () => {
+  const api = await HttpClient.open(cluster, 0);
+  await put("/albums");
+  await put("/albums/2026/cat.jpg", "cat");
+  const publish = async (folder: string, terms: Publishing) => {
+    const headers = { "content-type": "application/json" };
+    const { status, text: json } = await api.ask("PUT", `/v1/public-folders/${folder}`, {
+      headers,
+      body: JSON.stringify(terms),
+    });
+    return { status, json: JSON.parse(json) as PublicFolderJson };
+  };
+  assert.equal((await publish("albums/2026/", {})).status, 400, "it needs a name");
+  assert.equal((await publish("albums/2026/", { name: "cats", list: true })).status, 200);
+  assert.deepEqual(await statuses("/cats/cat.jpg", "/cats/dog.jpg", "/albums/2026/cat.jpg"), [200, 404, 403]);
+  assert.match((await read("/cats?list-type=2")).text, /<Name>cats<.*<Key>cat.jpg</);
+  assert.equal((await publish("albums/", { name: "cats" })).status, 409);
+  assert.equal((await publish("albums/", {})).status, 200);
+  assert.match(
+    (await door.ask("GET", "/albums?policy")).text,
+    /"s3:GetObject","Resource":\["arn:aws:s3:::albums\/\*"\]/,
+  );
+  const foldersNow = async () =>
+    (JSON.parse((await api.ask("GET", "/v1/public-folders")).text) as PublicFolders).folders;
+  const own = (await foldersNow()).filter(({ folder }) => folder.startsWith("albums/"));
+  assert.deepEqual(
+    own.map(({ name, files, list }) => [name, files, list]),
+    [
+      ["albums", "all", false],
+      ["cats", "all", true],
+    ],
+  );
+  await publish("albums/", { list: true, indexPage: "index.html" });
+  const listing = /"Action":\["s3:GetBucketLocation","s3:ListBucket"\],"Resource":"arn:aws:s3:::albums"/;
+  assert.match((await door.ask("GET", "/albums?policy")).text, listing, "mc anonymous wants both");
+  await door.ask("DELETE", "/albums?policy");
+  const [closed] = (await foldersNow()).filter(({ folder }) => folder === "albums/");
+  assert.deepEqual([closed?.files, closed?.list, closed?.indexPage], ["none", false, "index.html"]);
+  await publish("albums/", {});
+  const child = await api.ask("DELETE", "/v1/public-folders/albums/2026/");
+  assert.equal(child.status, 403);
+  assert.match(child.text, /public because albums\/ is/);
+  assert.deepEqual(await statuses("/cats/cat.jpg", "/albums/2026/cat.jpg"), [200, 200]);
+  assert.equal((await api.ask("DELETE", "/v1/public-folders/albums/")).status, 204);
+  assert.deepEqual(await statuses("/cats/cat.jpg", "/albums/2026/cat.jpg"), [403, 403]);
+});
+
+test("Published: one address may ask so often in a minute, and its signed requests go on", async () => {
+  const limited = await S3Client.open(cluster, 0, { publicReadsPerMinute: 2 });
+  const { port } = limited;
+  const answers = [await read("/none", { port }), await read("/none", { port }), await read("/none", { port })];
+  assert.deepEqual(
+    answers.map(({ status }) => status),
+    [403, 403, 503],
+  );
+  assert.match(String(answers[2]?.headers["retry-after"]), /^\d+$/);
+  assert.equal((await limited.ask("GET", "/")).status, 200);
+});

@@ -1,0 +1,286 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import { DepositoError } from "../../../../node/base/errors.ts";
+import { hiddenName } from "../../../../node/catalog/model/names.ts";
+import { codeOf, uploadIdOf } from "../support/responses.ts";
+import { S3Client } from "../support/s3-client.ts";
+import { startS3Nodes } from "../support/start-server.ts";
+
+const cluster = await startS3Nodes(3);
+const doors = [await S3Client.open(cluster, 0), await S3Client.open(cluster, 1)] as const;
+await doors[0].ask("PUT", "/photos");
+
+async function ask(at: 0 | 1, ...asked: Parameters<S3Client["ask"]>) {
+  const answer = await doors[at].ask(...asked);
+  assert.equal(answer.status, 200, answer.text);
+  return answer;
+}
+
+/** The next attempt of a call, as an SDK marks it. */
+function retried<T extends { readonly headers: Readonly<Record<string, string>> }>(asked: T): T {
+  return { ...asked, headers: { ...asked.headers, "amz-sdk-request": "ttl=20261220T101500Z; attempt=2; max=3" } };
+}
+
+for (const [size, bytes] of [
+  ["small", "first"],
+  ["large", "first ".repeat(20_000)],
+] as const)
+  test(`S3: a ${size} object that an SDK sends again after a lost response does not undo what came in between`, async () => {
+    const headers = { "amz-sdk-invocation-id": randomUUID(), "x-amz-checksum-algorithm": "CRC32" };
+    const first = await ask(0, "PUT", `/photos/${size}`, { headers, body: bytes });
+    await ask(0, "PUT", `/photos/${size}`, { body: "newer" });
+    const again = await ask(1, "PUT", `/photos/${size}`, retried({ headers, body: bytes }));
+    for (const field of ["etag", "x-amz-checksum-crc32"]) assert.equal(again.headers[field], first.headers[field]);
+    assert.equal((await ask(1, "GET", `/photos/${size}`)).text, "newer");
+  });
+
+test("S3: a copy that an SDK asks for again does not undo what came in between", async () => {
+  await ask(0, "PUT", "/photos/source", { body: "source" });
+  const headers = { "amz-sdk-invocation-id": randomUUID(), "x-amz-copy-source": "/photos/source" };
+  await ask(0, "PUT", "/photos/copy", { headers });
+  await ask(0, "PUT", "/photos/copy", { body: "newer" });
+  await ask(1, "PUT", "/photos/copy", retried({ headers }));
+  assert.equal((await ask(1, "GET", "/photos/copy")).text, "newer");
+});
+
+test("S3: a deletion that an SDK asks for again does not delete what came in between", async () => {
+  const asked = { headers: { "amz-sdk-invocation-id": randomUUID() } };
+  await ask(0, "PUT", "/photos/gone", { body: "first" });
+  assert.equal((await doors[0].ask("DELETE", "/photos/gone", asked)).status, 204);
+  await ask(0, "PUT", "/photos/gone", { body: "newer" });
+  assert.equal((await doors[1].ask("DELETE", "/photos/gone", retried(asked))).status, 204);
+  assert.equal((await ask(1, "GET", "/photos/gone")).text, "newer");
+});
+
+test("S3: a copy that an SDK asks for again is the one that was made, whatever its source has become", async () => {
+  await ask(0, "PUT", "/photos/changing", { body: "source" });
+  const headers = { "amz-sdk-invocation-id": randomUUID(), "x-amz-copy-source": "/photos/changing" };
+  await ask(0, "PUT", "/photos/early-copy", { headers });
+  await ask(0, "PUT", "/photos/changing", { body: "other bytes" });
+  await ask(1, "PUT", "/photos/early-copy", retried({ headers }));
+  assert.equal((await ask(1, "GET", "/photos/early-copy")).text, "source");
+});
+
+test("S3: an object that was taken away, and its bucket with it, was deposited all the same", async () => {
+  await cluster.deposit(0, "queue/first", Buffer.from("first"));
+  const asked = { headers: { "amz-sdk-invocation-id": randomUUID() }, body: "job" };
+  const first = await ask(0, "PUT", "/queue/job", asked);
+  for (const key of ["first", "job"]) assert.equal((await doors[0].ask("DELETE", `/queue/${key}`)).status, 204);
+  assert.equal((await ask(1, "PUT", "/queue/job", retried(asked))).headers.etag, first.headers.etag);
+  assert.equal((await doors[1].ask("PUT", "/queue/job", { body: "job" })).status, 404, "there is no such bucket");
+});
+
+test("S3: the deletion of a bucket's last object may be asked for again", async () => {
+  const body = "<Delete><Object><Key>last</Key></Object></Delete>";
+  for (const [method, url, status] of [
+    ["DELETE", "/unmarked/last", 204],
+    ["POST", "/unmarked?delete", 200],
+  ] as const) {
+    await cluster.deposit(0, "unmarked/last", Buffer.from("last"));
+    const asked = { headers: { "amz-sdk-invocation-id": randomUUID() }, ...(method === "POST" ? { body } : {}) };
+    for (const [at, each] of [asked, retried(asked)].entries())
+      assert.equal((await doors[at]?.ask(method, url, each))?.status, status, method);
+    const anew = await doors[1].ask(method, url, method === "POST" ? { body } : {});
+    assert.equal(anew?.status, 404, "there is no such bucket");
+  }
+});
+
+for (const condition of [{}, { "if-none-match": "*" }] as readonly Record<string, string>[])
+  test(`S3: an upload whose completion broke off behind its deposit is completed once (${JSON.stringify(condition)})`, async (t) => {
+    const url = `/photos/parts${Object.keys(condition).length}`;
+    const id = uploadIdOf(await ask(0, "POST", `${url}?uploads`));
+    const part = await ask(0, "PUT", `${url}?partNumber=1&uploadId=${id}`, { body: "part" });
+    const named = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;
+    const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
+    const complete = (at: 0 | 1) => doors[at].ask("POST", `${url}?uploadId=${id}`, { headers: condition, body });
+    const removal = t.mock.method(cluster.node(0).service, "remove", () =>
+      Promise.reject(new DepositoError("no-quorum", "the node was cut off")),
+    );
+    assert.equal((await complete(0))?.status, 503);
+    removal.mock.restore();
+    await ask(0, "PUT", url, { body: "newer" });
+    for (let attempt = 1; attempt <= 2; attempt++) assert.equal((await complete(1))?.status, 200);
+    assert.equal((await ask(1, "GET", url)).text, "newer");
+    assert.doesNotMatch((await ask(1, "GET", "/photos?uploads")).text, /<UploadId>./);
+  });
+
+test("S3: an upload that was refused over another object may be completed once that has gone", async () => {
+  const id = uploadIdOf(await ask(0, "POST", "/photos/refused?uploads"));
+  const part = await ask(0, "PUT", `/photos/refused?partNumber=1&uploadId=${id}`, { body: "part" });
+  const named = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;
+  const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
+  const complete = () =>
+    doors[0].ask("POST", `/photos/refused?uploadId=${id}`, { headers: { "if-none-match": "*" }, body });
+  await ask(0, "PUT", "/photos/refused", { body: "other" });
+  assert.equal((await complete())?.status, 412);
+  await doors[0].ask("DELETE", "/photos/refused");
+  assert.equal((await complete())?.status, 200);
+  assert.equal((await ask(1, "GET", "/photos/refused")).text, "part");
+});
+
+// Forked processes draw the same ids: the AWS SDK for C++ copies the state of its generator.
+
+/** Bytes that are named in no header field, as SDKs send them through TLS. */
+const unsigned = { "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
+const sizes = [10, 100_000];
+
+for (const attempt of [{}, { "amz-sdk-request": "attempt=1" }] as readonly Record<string, string>[])
+  for (const sent of [{}, unsigned] as readonly Record<string, string>[])
+    test(`S3: a write counts that another process made with the same invocation id (${JSON.stringify({ ...attempt, ...sent })})`, async () => {
+      const headers = { "amz-sdk-invocation-id": randomUUID(), ...attempt, ...sent };
+      for (const size of sizes)
+        for (const body of ["a", "b", "a"].map((letter) => letter.repeat(size))) {
+          await ask(0, "PUT", "/photos/state", { headers, body });
+          assert.equal((await ask(1, "GET", "/photos/state")).text, body);
+        }
+    });
+
+for (const sizeBytes of sizes)
+  test(`S3: other bytes count though they come as a later attempt (${sizeBytes} bytes)`, async () => {
+    for (const sent of [{}, unsigned] as readonly Record<string, string>[]) {
+      const headers = { "amz-sdk-invocation-id": randomUUID(), ...sent };
+      await ask(0, "PUT", "/photos/later", { headers, body: "a".repeat(sizeBytes) });
+      const body = "b".repeat(sizeBytes);
+      await ask(1, "PUT", "/photos/later", retried({ headers, body }));
+      assert.equal((await ask(0, "GET", "/photos/later")).text, body);
+    }
+  });
+
+for (const sizeBytes of sizes)
+  test(`S3: an upload whose bytes are not signed is known again by them (${sizeBytes} bytes)`, async () => {
+    const headers = { "amz-sdk-invocation-id": randomUUID(), ...unsigned, "if-none-match": "*" };
+    const asked = { headers, body: "a".repeat(sizeBytes) };
+    const first = await ask(0, "PUT", `/photos/unsigned-${sizeBytes}`, asked);
+    const again = await ask(1, "PUT", `/photos/unsigned-${sizeBytes}`, retried(asked));
+    assert.equal(again.headers.etag, first.headers.etag);
+    await ask(0, "PUT", `/photos/unsigned-${sizeBytes}`, { body: "newer" });
+    await ask(1, "PUT", `/photos/unsigned-${sizeBytes}`, retried(asked));
+    assert.equal((await ask(0, "GET", `/photos/unsigned-${sizeBytes}`)).text, "newer");
+    const other = retried({ headers, body: "b".repeat(sizeBytes) });
+    assert.equal((await doors[1].ask("PUT", `/photos/unsigned-${sizeBytes}`, other)).status, 412);
+  });
+
+test("S3: deletions, copies and tags count that another process made with the same invocation id", async () => {
+  const headers = { "amz-sdk-invocation-id": randomUUID(), "amz-sdk-request": "attempt=1" };
+  const body = "<Delete><Object><Key>lock</Key></Object></Delete>";
+  for (const [method, url, asked] of [
+    ["DELETE", "/photos/lock", { headers }],
+    ["POST", "/photos?delete", { headers, body }],
+  ] as const)
+    for (const content of ["first", "second", "third"]) {
+      await ask(0, "PUT", "/photos/lock", { body: content });
+      await doors[1].ask(method, url, asked);
+      assert.equal((await doors[0].ask("GET", "/photos/lock")).status, 404, `${method} of the ${content}`);
+    }
+  for (const content of ["first", "second"]) {
+    await ask(0, "PUT", "/photos/original", { body: content });
+    await ask(1, "PUT", "/photos/copied", { headers: { ...headers, "x-amz-copy-source": "/photos/original" } });
+    assert.equal((await ask(0, "GET", "/photos/copied")).text, content);
+  }
+  for (const value of ["1", "2", "1"]) {
+    const tags = `<Tagging><TagSet><Tag><Key>at</Key><Value>${value}</Value></Tag></TagSet></Tagging>`;
+    await ask(0, "PUT", "/photos/original?tagging", { headers, body: tags });
+    assert.match((await ask(1, "GET", "/photos/original?tagging")).text, new RegExp(`<Value>${value}</Value>`));
+  }
+});
+
+test("S3: each of seventy equal deletions counts, though all have one invocation id", async () => {
+  const asked = { headers: { "amz-sdk-invocation-id": "of a program that never changes it" } };
+  for (let at = 0; at < 70; at++) {
+    await ask(0, "PUT", "/photos/same", { body: String(at) });
+    await doors[0].ask("DELETE", "/photos/same", asked);
+    assert.equal((await doors[1].ask("GET", "/photos/same")).status, 404, String(at));
+  }
+});
+
+test("S3: a completion that names other parts than the one before is no repetition of it", async () => {
+  const url = "/photos/other-parts";
+  const id = uploadIdOf(await ask(0, "POST", `${url}?uploads`));
+  const put = (number: number) => ask(0, "PUT", `${url}?partNumber=${number}&uploadId=${id}`, { body: `${number}` });
+  const tags = [(await put(1)).headers.etag, (await put(2)).headers.etag];
+  const complete = (number: number) => {
+    const named = `<Part><PartNumber>${number}</PartNumber><ETag>${tags[number - 1]}</ETag></Part>`;
+    const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
+    return doors[0].ask("POST", `${url}?uploadId=${id}`, { body });
+  };
+  assert.deepEqual([(await complete(1))?.status, (await complete(1))?.status], [200, 200]);
+  const other = await complete(2);
+  assert.deepEqual([other.status, codeOf(other)], [404, "NoSuchUpload"]);
+});
+
+test("S3: a part that arrives after its upload was aborted leaves nothing, even if its node is cut off then", async (t) => {
+  const id = uploadIdOf(await ask(0, "POST", "/photos/aborted?uploads"));
+  const [arrived, goesOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  cluster.onCall = async ({ type }) => {
+    if (type !== "store") return;
+    arrived.resolve();
+    await goesOn.promise;
+  };
+  const sent = doors[0].ask("PUT", `/photos/aborted?partNumber=1&uploadId=${id}`, { body: "late" });
+  await arrived.promise;
+  assert.equal((await doors[1].ask("DELETE", `/photos/aborted?uploadId=${id}`)).status, 204);
+  const cutOff = () => Promise.reject(new DepositoError("no-quorum", "the node was cut off"));
+  const removal = t.mock.method(cluster.node(0).service, "remove", cutOff);
+  goesOn.resolve();
+  const answer = await sent;
+  removal.mock.restore();
+  cluster.onCall = () => undefined;
+  assert.deepEqual([answer.status, codeOf(answer)], [404, "NoSuchUpload"]);
+  const prefix = hiddenName(`s3/parts/${id}/`);
+  const all = { grant: cluster.grant, prefix, delimiter: undefined, after: undefined, limit: 10, withHidden: true };
+  assert.deepEqual((await cluster.node(1).service.list(all)).records, []);
+});
+
+test("S3: what an SDK asks again to be said of a version does not undo what was said in between", async () => {
+  await ask(0, "PUT", "/locked", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
+  const made = await ask(0, "PUT", "/locked/file", { body: "held" });
+  const version = `/locked/file?versionId=${String(made.headers["x-amz-version-id"])}`;
+  const hold = (status: string) => `<LegalHold><Status>${status}</Status></LegalHold>`;
+  const tags = (value: string) => `<Tagging><TagSet><Tag><Key>is</Key><Value>${value}</Value></Tag></TagSet></Tagging>`;
+  for (const [path, first, newer, told] of [
+    [`${version}&legal-hold`, hold("OFF"), hold("ON"), "<Status>ON<"],
+    [`${version}&tagging`, tags("old"), tags("new"), "<Value>new<"],
+  ] as const) {
+    const asked = { headers: { "amz-sdk-invocation-id": randomUUID() }, body: first };
+    await ask(0, "PUT", path, asked);
+    await ask(0, "PUT", path, { body: newer });
+    await ask(1, "PUT", path, retried(asked));
+    assert.ok((await ask(1, "GET", path)).text.includes(told), path);
+  }
+});
+
+test("S3: what an SDK asks again to be set of a bucket does not undo what was set in between", async () => {
+  const versioning = (status: string) =>
+    `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
+  const days = (count: number) =>
+    `<LifecycleConfiguration><Rule><Filter/><Status>Enabled</Status><Expiration><Days>${count}</Days></Expiration></Rule></LifecycleConfiguration>`;
+  const acl = (canned: string) => ({ headers: { "x-amz-acl": canned } });
+  await ask(0, "PUT", "/settled");
+  await ask(0, "PUT", "/settled?versioning", { body: versioning("Enabled") });
+  for (const [query, first, newer] of [
+    ["versioning", { body: versioning("Suspended") }, { body: versioning("Enabled") }],
+    ["lifecycle", { body: days(1) }, { body: days(30) }],
+    ["acl", acl("public-read"), acl("private")],
+  ] as const) {
+    const url = `/settled?${query}`;
+    const asked = {
+      ...first,
+      headers: { "amz-sdk-invocation-id": randomUUID(), ...("headers" in first && first.headers) },
+    };
+    await ask(0, "PUT", url, asked);
+    await ask(0, "PUT", url, newer);
+    const told = (await ask(1, "GET", url)).text;
+    await ask(1, "PUT", url, retried(asked));
+    assert.equal((await ask(1, "GET", url)).text, told, query);
+  }
+});
+
+test("S3: a deletion of a bucket that an SDK asks for again leaves the one that was made in between", async () => {
+  const asked = { headers: { "amz-sdk-invocation-id": randomUUID() } };
+  await ask(0, "PUT", "/again");
+  assert.equal((await doors[0].ask("DELETE", "/again", asked)).status, 204);
+  await ask(0, "PUT", "/again");
+  assert.equal((await doors[1].ask("DELETE", "/again", retried(asked))).status, 204);
+  await ask(1, "HEAD", "/again");
+});

@@ -1,0 +1,69 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { codeOf, elements, uploadIdOf } from "../support/responses.ts";
+import { startS3Server } from "../support/start-server.ts";
+
+const { door } = await startS3Server();
+await door.ask("PUT", "/photos");
+const etag = String((await door.ask("PUT", "/photos/cat", { body: "a cat" })).headers.etag);
+const [past, future] = ["Sun, 06 Nov 1994 08:49:37 GMT", "Fri, 01 Jan 2100 00:00:00 GMT"];
+
+test("S3: each 412 names the condition that failed", async () => {
+  const source = { "x-amz-copy-source": "/photos/cat" };
+  const cases = [
+    ["GET", "cat", { "if-match": '"other"' }, "If-Match"],
+    ["PUT", "cat", { "if-match": '"other"' }, "If-Match"],
+    ["PUT", "cat", { "if-none-match": "*" }, "If-None-Match"],
+    ["PUT", "cat", { "if-match": etag, "if-none-match": "*" }, "If-None-Match"],
+    ["PUT", "cat", { "if-unmodified-since": past }, "If-Unmodified-Since"],
+    ["DELETE", "cat", { "if-match": '"other"' }, "If-Match"],
+    ["DELETE", "cat", { "if-unmodified-since": past }, "If-Unmodified-Since"],
+    ...[
+      ["If-Match", '"other"'],
+      ["If-None-Match", etag],
+      ["If-Unmodified-Since", past],
+      ["If-Modified-Since", future],
+    ].map(([name = "", value = ""]) => {
+      const field = `x-amz-copy-source-${name}`;
+      return ["PUT", "copy", { ...source, [field.toLowerCase()]: value }, field] as const;
+    }),
+  ] as const;
+  for (const [method, key, headers, condition] of cases) {
+    const { status, text } = await door.ask(method, `/photos/${key}`, { headers });
+    assert.deepEqual([status, elements(text, "Condition")], [412, [condition]], `${method} ${condition}`);
+  }
+});
+
+test("S3: the 412 of a multipart upload names the condition with which it began", async () => {
+  const uploadId = uploadIdOf(await door.ask("POST", "/photos/new?uploads", { headers: { "if-none-match": "*" } }));
+  const part = await door.ask("PUT", `/photos/new?partNumber=1&uploadId=${uploadId}`, { body: "part" });
+  await door.ask("PUT", "/photos/new", { body: "faster" });
+  const body = `<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part></CompleteMultipartUpload>`;
+  const { text } = await door.ask("POST", `/photos/new?uploadId=${uploadId}`, { body });
+  assert.deepEqual(elements(text, "Condition"), ["If-None-Match"]);
+});
+
+test("S3: a call of STS is refused in the format of STS, with the next step", async () => {
+  const form = { "content-type": "application/x-www-form-urlencoded; charset=utf-8" };
+  const query = "Action=GetCallerIdentity&Version=2011-06-15";
+  for (const answer of [
+    await door.ask("POST", "/", { headers: form, body: query }),
+    await door.send("POST", "/", { headers: form, body: "Action=AssumeRoleWithWebIdentity" }),
+    await door.send("POST", `/?${query}`),
+    await door.ask("GET", `/?${query}`),
+  ]) {
+    assert.deepEqual([answer.status, codeOf(answer)], [400, "InvalidAction"]);
+    assert.match(answer.text, /<ErrorResponse xmlns="https:\/\/sts.amazonaws.com\/doc\/2011-06-15\/"><Error><Type>/);
+    assert.match(answer.text, /<Message>STS is not supported.*deposito key add/);
+  }
+  assert.equal(codeOf(await door.ask("POST", "/")), "MethodNotAllowed");
+  const ofBucket = await door.send("GET", `/?${query}`, { headers: { host: "photos.s3.test" } });
+  assert.equal(codeOf(ofBucket), "AccessDenied");
+});
+
+test("GetObject: a range beside a part number, and a key to decrypt with, are refused and not ignored", async () => {
+  const ranged = await door.ask("GET", "/photos/cat?partNumber=1", { headers: { range: "bytes=0-0" } });
+  assert.deepEqual([ranged.status, codeOf(ranged)], [400, "InvalidRequest"]);
+  const headers = { "x-amz-server-side-encryption-customer-algorithm": "AES256" };
+  for (const method of ["GET", "HEAD"]) assert.equal((await door.ask(method, "/photos/cat", { headers })).status, 400);
+});

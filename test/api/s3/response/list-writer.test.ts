@@ -1,0 +1,66 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { etagOf } from "../../../../node/api/s3/object/info.ts";
+import { lastModified } from "../../../../node/api/s3/operations/object/list-objects.ts";
+import { parseEncodingType } from "../../../../node/api/s3/request/pagination.ts";
+import { writeObjectList } from "../../../../node/api/s3/response/list-writer.ts";
+import { parseXml } from "../../../../node/api/s3/xml/reader.ts";
+import { documentShape, group, list, text } from "../../../../node/api/s3/xml/shape.ts";
+import { fileKey } from "../../../../node/catalog/tables/keys.ts";
+import { listedFile } from "../../../../node/catalog/tables/listed-file.ts";
+import { encodeFile } from "../../../../node/catalog/tables/row-codec.ts";
+import { anyFile } from "../../../catalog/support/arbitraries.ts";
+
+/** Times have a date, and tags no more than hexadecimal digits. */
+const anyObject = anyFile.map((file) => {
+  const [updatedAt = 0, modifiedAt] = [file.updatedAt, file.modifiedAt].map((at) => at && at % 8.64e15);
+  const { s3Tag, ...attributes } = file.attributes ?? {};
+  const tag = s3Tag === undefined ? {} : { s3Tag: Buffer.from(s3Tag).toString("hex") };
+  return { ...file, updatedAt, modifiedAt, attributes: { ...attributes, ...tag } };
+});
+const how = {
+  root: "List",
+  before: {},
+  after: {},
+  extraFields: {},
+  withMetadata: false,
+  keyOffset: 0,
+  defaultReplicas: 3,
+} as const;
+const columns = ["Key", "LastModified", "ETag", "ChecksumAlgorithm", "Size"];
+const contents = group(Object.fromEntries([...columns, "ChecksumType", "StorageClass"].map((name) => [name, text()])));
+const listShape = documentShape("List", { Contents: list(contents, 8) });
+
+test("S3: a list tells of each object what an answer to its reader says", () => {
+  fc.assert(
+    fc.property(fc.array(anyObject, { maxLength: 8 }), fc.boolean(), (files, areRows) => {
+      const rowOf = (file: (typeof files)[number]) =>
+        listedFile(file.clientId, { key: fileKey(file.clientId, file.name), value: encodeFile(file) });
+      const objects = areRows ? files.map(rowOf) : files;
+      const document = writeObjectList({ ...how, objects, escaping: parseEncodingType(new Map()).escaping }).toString();
+      assert.deepEqual(
+        (parseXml(document.replace(/&#x(?!d;)[0-9a-f]+;/g, "\ufffd"), listShape).Contents ?? []).map((object) =>
+          columns.map((name) => object[name]),
+        ),
+        files.map((file) => [
+          file.name.replace(/[\0-\x08\x0b\x0c\x0e-\x1f\ufffe\uffff]/g, "\ufffd"),
+          lastModified(file),
+          `"${etagOf(file)}"`,
+          file.attributes?.checksum?.algorithm.toUpperCase(),
+          String(file.blob.sizeBytes),
+        ]),
+      );
+    }),
+  );
+});
+
+test("S3: names in a list are escaped as in the rest of the document", () => {
+  const { encode, escaping } = parseEncodingType(new Map([["encoding-type", "url"]]));
+  fc.assert(
+    fc.property(anyObject, (file) => {
+      const document = writeObjectList({ ...how, objects: [file], escaping }).toString();
+      assert.ok(document.includes(`<Key>${encode(file.name)}</Key>`));
+    }),
+  );
+});

@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createAdmissionControl } from "../../../node/api/options.ts";
+import { systemClock } from "../../../node/base/clock.ts";
+import { FairSharePool } from "../../../node/base/flow/fair-share-pool.ts";
+import { S3Client } from "./support/s3-client.ts";
+import { startS3Nodes } from "./support/start-server.ts";
+
+const cluster = await startS3Nodes();
+
+test("S3: what is under way at the other door of the node takes places here, too, and a health check needs none", async () => {
+  const places = createAdmissionControl({ clock: systemClock, limits: { requestsInFlight: 2 } });
+  const s3 = await S3Client.open(cluster, 0, {}, places);
+  for (const [owners, owner] of [
+    [places.addresses, "127.0.0.1"],
+    [places.clients, cluster.client],
+  ] as const) {
+    assert.ok(owners.tryAcquire(owner));
+    assert.equal((await s3.ask("GET", "/")).status, 503);
+    assert.equal((await fetch(`http://127.0.0.1:${s3.port}/minio/health/live`)).status, 200);
+    owners.release(owner);
+    assert.equal((await s3.ask("GET", "/")).status, 200);
+  }
+});
+
+/** Notes how much is taken at a time. */
+class NotedPlaces extends FairSharePool {
+  readonly taken: number[] = [];
+
+  override tryAcquire(owner: string, count = 1): boolean {
+    this.taken.push(count);
+    return super.tryAcquire(owner, count);
+  }
+}
+
+test("S3: each long document takes its part of the memory that all share, whatever it is for", async () => {
+  const memory = new NotedPlaces(64 << 20);
+  const shares = createAdmissionControl({ clock: systemClock, limits: { requestsInFlight: 8 } }, memory);
+  const s3 = await S3Client.open(cluster, 0, {}, shares);
+  const padding = " ".repeat(100_000);
+  await s3.ask("PUT", "/photos");
+  for (const [method, subresource, root] of [
+    ["PUT", "cors", "CORSConfiguration"],
+    ["PUT", "acl", "AccessControlPolicy"],
+    ["PUT", "tagging", "Tagging"],
+    ["POST", "delete", "Delete"],
+  ] as const) {
+    const body = `<${root}>${padding}</${root}>`;
+    await s3.ask(method, `/photos?${subresource}`, { body });
+    assert.deepEqual(memory.taken.splice(0), [4 * body.length], subresource);
+  }
+});

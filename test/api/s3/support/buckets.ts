@@ -1,0 +1,73 @@
+/** Requests and documents for the tests of buckets. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type IncomingMessage, request } from "node:http";
+import type { Right } from "../../../../node/catalog/tables/access-keys.ts";
+import { DepotCluster } from "../../../support/depot-cluster.ts";
+import { HttpClient } from "./http-client.ts";
+import { elements } from "./responses.ts";
+import { type RequestContext, S3Client } from "./s3-client.ts";
+
+export const publicRead = { "x-amz-acl": "public-read" };
+
+export const documents = {
+  tagging: "<Tagging><TagSet><Tag><Key>team</Key><Value>red</Value></Tag></TagSet></Tagging>",
+  cors: "<CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod><AllowedOrigin>https://a.example</AllowedOrigin></CORSRule></CORSConfiguration>",
+  publicAccessBlock:
+    "<PublicAccessBlockConfiguration><IgnorePublicAcls>true</IgnorePublicAcls></PublicAccessBlockConfiguration>",
+  ownershipControls:
+    "<OwnershipControls><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule></OwnershipControls>",
+  lifecycle: lifecycle("<Expiration><Days>3</Days></Expiration>"),
+  website: "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument></WebsiteConfiguration>",
+} as const;
+
+export function lifecycle(action: string): string {
+  const rule = `<ID>one</ID><Status>Enabled</Status><Filter><Prefix>logs/</Prefix></Filter>${action}`;
+  return `<LifecycleConfiguration><Rule>${rule}</Rule></LifecycleConfiguration>`;
+}
+
+export function versioning(status: "Enabled" | "Suspended"): string {
+  return `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
+}
+
+/** A cluster with both APIs at its first node. */
+export async function openBuckets(level?: number, nodes = 1) {
+  const cluster = await DepotCluster.start({ nodes, clusterSecret: "the secret", ...(level && { level }) });
+  const [door, api] = [await S3Client.open(cluster, 0), await HttpClient.open(cluster, 0)];
+  const { service, replication } = cluster.node(0);
+  const status = async (method: string, path: string, asked?: RequestContext) =>
+    (await door.ask(method, path, asked)).status;
+  return {
+    cluster,
+    service,
+    replication,
+    door,
+    api,
+    status,
+    /** A request that must succeed. */
+    async must(method: string, path: string, asked?: RequestContext) {
+      const answer = await door.ask(method, path, asked);
+      assert.ok(answer.status < 300, `${method} ${path}: ${answer.status} ${answer.text}`);
+      return answer;
+    },
+    async anonymous(path: string) {
+      const sent = request({ host: "127.0.0.1", port: door.port, path, agent: false }).end();
+      const [answer] = (await once(sent, "response")) as [IncomingMessage];
+      return answer.resume().statusCode;
+    },
+    async key(can: Right, folder = "") {
+      const { key, secret } = await service.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
+      return { clientId: key.keyId, secret };
+    },
+    listed: async () => elements((await door.ask("GET", "/")).text, "Name"),
+    /** Those of `documents` that the bucket has. */
+    async settings(bucket: string) {
+      const found: string[] = [];
+      for (const name of Object.keys(documents))
+        if ((await status("GET", `/${bucket}?${name}`)) === 200) found.push(name);
+      return found;
+    },
+  };
+}
+
+export type Buckets = Awaited<ReturnType<typeof openBuckets>>;

@@ -1,0 +1,82 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
+import { buffer } from "node:stream/consumers";
+import { createApi } from "../../../../node/api/http/api.ts";
+import { defaultApiLimits } from "../../../../node/api/options.ts";
+import { silentLogger } from "../../../../node/base/telemetry/logger.ts";
+import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
+import { RequestLatencies } from "../../../../node/service/cluster/request-latencies.ts";
+import type { DepotCluster } from "../../../support/depot-cluster.ts";
+import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
+
+export const operatorToken = "the token of an operator, for tests";
+
+export interface HttpAsked {
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string;
+  /** Whose request it is; left out: the cluster's client. */
+  readonly as?: { readonly clientId: string; readonly secret: string };
+}
+
+export interface HttpAnswer {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly bytes: Buffer;
+  readonly text: string;
+}
+
+/** The HTTP API of one node beside its S3 door, and a client of it. */
+export class HttpClient {
+  readonly #cluster: DepotCluster;
+  readonly port: number;
+
+  private constructor(cluster: DepotCluster, port: number) {
+    this.#cluster = cluster;
+    this.port = port;
+  }
+
+  /** Closed after the test, suite or file that called this. */
+  static async open(cluster: DepotCluster, at: number): Promise<HttpClient> {
+    const { id, service, replication } = cluster.node(at);
+    const { clock } = cluster;
+    const unused = () => assert.fail("it is not asked for");
+    const { server } = createApi({
+      service,
+      replication,
+      clock,
+      self: id,
+      tally: new RequestLatencies(clock),
+      traffic: { after: unused },
+      backup: unused,
+      consolePage: async () => undefined,
+      config: {
+        adminToken: operatorToken,
+        registration: "open",
+        limits: { maxFileBytes: 2 ** 40, uploadIdleMs: 30_000 },
+      },
+      metrics: createMetrics(),
+      logger: silentLogger,
+      onFatal: unused,
+      limits: defaultApiLimits,
+    });
+    return new HttpClient(cluster, await listenOnFreePort(server));
+  }
+
+  /** The answer before its body, for one that does not end by itself. */
+  async begin(method: string, path: string, { headers, body = "", as }: HttpAsked = {}): Promise<IncomingMessage> {
+    const { port } = this;
+    const { clientId, secret } = as ?? { clientId: this.#cluster.client, secret: this.#cluster.secret };
+    const fields = { authorization: `Basic ${btoa(`${clientId}:${secret}`)}`, ...headers };
+    const sent = request({ host: "127.0.0.1", port, method, path, headers: fields, agent: false });
+    sent.end(Buffer.from(body)); // with text, the header fields would be sent as UTF-8, too
+    const [answer] = (await once(sent, "response")) as [IncomingMessage];
+    return answer;
+  }
+
+  async ask(method: string, path: string, asked: HttpAsked = {}): Promise<HttpAnswer> {
+    const answer = await this.begin(method, path, asked);
+    const bytes = await buffer(answer);
+    return { status: answer.statusCode ?? 0, headers: answer.headers, bytes, text: bytes.toString() };
+  }
+}

@@ -1,0 +1,135 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type IncomingHttpHeaders, type IncomingMessage, request, type Server } from "node:http";
+import { text } from "node:stream/consumers";
+import { after } from "node:test";
+import type { AuditLog } from "../../../../node/api/observability/audit-log.ts";
+import { HttpMetrics } from "../../../../node/api/observability/http-metrics.ts";
+import { type AdmissionControl, type ApiLimits, defaultApiLimits } from "../../../../node/api/options.ts";
+import { createS3Server } from "../../../../node/api/s3/server.ts";
+import { systemRandom } from "../../../../node/base/random-source.ts";
+import { silentLogger } from "../../../../node/base/telemetry/logger.ts";
+import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
+import { RequestLatencies } from "../../../../node/service/cluster/request-latencies.ts";
+import type { DepotCluster } from "../../../support/depot-cluster.ts";
+import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
+import { signRequest } from "./sign-request.ts";
+
+export interface S3Response {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly text: string;
+}
+
+export interface RequestContext {
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string | Buffer;
+  /** Whose request it is; left out: the cluster's client. */
+  readonly as?: { readonly clientId: string; readonly secret: string };
+}
+
+/** The S3 door of one node, and a client that signs what it asks there. */
+export class S3Client {
+  readonly #cluster: DepotCluster;
+  readonly #server: Server;
+  readonly fatal: unknown[] = [];
+  readonly tally: RequestLatencies;
+  readonly metrics = createMetrics();
+  port = 0;
+
+  private constructor(
+    cluster: DepotCluster,
+    at: number,
+    limits: Partial<ApiLimits>,
+    admission?: AdmissionControl,
+    audit?: AuditLog,
+    trustedProxies: readonly string[] = [],
+  ) {
+    const { id, service, replication } = cluster.node(at);
+    const unused = () => {
+      throw new Error("S3 has no use for it");
+    };
+    const { clock } = cluster;
+    this.#cluster = cluster;
+    this.tally = new RequestLatencies(clock);
+    this.#server = createS3Server({
+      service,
+      clock,
+      random: systemRandom,
+      self: id,
+      replication,
+      tally: this.tally,
+      traffic: { after: unused },
+      backup: unused,
+      config: {
+        adminToken: "",
+        trustedProxies,
+        registration: "open",
+        limits: { maxFileBytes: 2 ** 40, uploadIdleMs: 30_000 },
+      },
+      metrics: createMetrics(),
+      httpMetrics: new HttpMetrics(this.metrics),
+      logger: silentLogger,
+      onFatal: (error) => this.fatal.push(error),
+      limits: { ...defaultApiLimits, ...limits },
+      admission,
+      audit,
+      settings: { domains: ["s3.test"], storageClasses: { ONEZONE_IA: 1 } },
+      defaultReplicas: 2,
+    });
+  }
+
+  /** Closed after the test, suite or file that called this. */
+  static async open(
+    cluster: DepotCluster,
+    at: number,
+    limits: Partial<ApiLimits> = {},
+    shares?: AdmissionControl,
+    audit?: AuditLog,
+  ): Promise<S3Client> {
+    return await S3Client.#listen(new S3Client(cluster, at, limits, shares, audit));
+  }
+
+  /** The same for a node that takes this client for a trusted proxy. */
+  static async openAsProxy(cluster: DepotCluster, at: number): Promise<S3Client> {
+    return await S3Client.#listen(new S3Client(cluster, at, {}, undefined, undefined, ["loopback"]));
+  }
+
+  static async #listen(client: S3Client): Promise<S3Client> {
+    client.port = await listenOnFreePort(client.#server);
+    after(() => assert.deepEqual(client.fatal, []));
+    return client;
+  }
+
+  /** `url` is sent as it is. */
+  async ask(method: string, url: string, asked: RequestContext = {}): Promise<S3Response> {
+    return await this.send(method, url, { ...asked, headers: this.sign(method, url, asked) });
+  }
+
+  /** The same without adding a signature. */
+  async send(
+    method: string,
+    url: string,
+    { headers = {}, ...asked }: Omit<RequestContext, "as"> = {},
+  ): Promise<S3Response> {
+    const { port } = this;
+    const sent = request({ host: "127.0.0.1", port, method, path: url, headers, agent: false });
+    sent.end(Buffer.from(asked.body ?? "")); // with text, the header fields would be sent as UTF-8, too
+    const [answer] = (await once(sent, "response")) as [IncomingMessage];
+    return { status: answer.statusCode ?? 0, headers: answer.headers, text: await text(answer) };
+  }
+
+  /** The header fields of a request, with its signature. */
+  sign(method: string, url: string, { as, ...asked }: RequestContext = {}): Readonly<Record<string, string>> {
+    const { clientId, secret } = as ?? { clientId: this.#cluster.client, secret: this.#cluster.secret };
+    return signRequest({
+      ...asked,
+      method,
+      url,
+      port: this.port,
+      clientId,
+      secret,
+      nowMs: this.#cluster.clock.wallMs(),
+    });
+  }
+}

@@ -1,0 +1,20 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startApi } from "../support/running-api.ts";
+
+test("API: of many large bodies that come at once each gets through, and none is taken for silent", async () => {
+  const api = await startApi({ uploadIdleMs: 5000 });
+  const body = Buffer.alloc(300_000, "large");
+  const statuses = await Promise.all(
+    Array.from({ length: 64 }, async (_, at) => {
+      const answer = await fetch(`http://127.0.0.1:${api.port}/v1/files/large/${at}`, {
+        method: "PUT",
+        headers: { authorization: api.client.basic },
+        body,
+      });
+      await answer.text();
+      return answer.status;
+    }),
+  );
+  assert.deepEqual(new Set(statuses), new Set([201]));
+});

@@ -1,0 +1,176 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { describe, test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
+import { UploadBody } from "../../../node/api/transfer/upload-body.ts";
+import type { Clock } from "../../../node/base/clock.ts";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
+import { head, RawConnection } from "../support/raw-http.ts";
+
+/** A clock whose timers fire only when told to. */
+class ManualClock implements Clock {
+  readonly armed = new Set<() => void>();
+  nowMs = 0;
+  monotonicMs(): number {
+    return this.nowMs;
+  }
+  wallMs(): number {
+    return 0;
+  }
+  after(_delayMs: number, task: () => void): () => void {
+    this.armed.add(task);
+    return () => this.armed.delete(task);
+  }
+  defer(task: () => void): void {
+    setImmediate(task);
+  }
+}
+
+describe("an upload's body", async () => {
+  const server = createServer();
+  const port = await listenOnFreePort(server);
+
+  /** A request whose body is under way, as the server sees it. */
+  async function receive(...lines: readonly string[]) {
+    return receiveUpTo(1e9, ...lines);
+  }
+
+  async function receiveUpTo(maxBytes: number, ...lines: readonly string[]) {
+    const connection = await RawConnection.open(port);
+    const arrived = once(server, "request");
+    connection.write(head("PUT / HTTP/1.1", "Host: x", ...lines));
+    const [request, response] = (await arrived) as [IncomingMessage, ServerResponse];
+    const clock = new ManualClock();
+    const tooLarge = () => new DepositoError("file-too-large", "too large");
+    const body = new UploadBody({ request, response, limit: { maxBytes, tooLarge }, idleMs: 100, clock });
+    return { connection, request, clock, body };
+  }
+
+  test("what has arrived in full is one chunk, and no more is waited for", async () => {
+    for (const maxBytes of [6, 5]) {
+      const { connection, request, clock, body } = await receiveUpTo(maxBytes, "Content-Length: 6");
+      connection.write("abc");
+      connection.write("def");
+      while (!request.complete) await delay(1);
+      const chunks = body[Symbol.asyncIterator]();
+      const first = chunks.next();
+      assert.equal(clock.armed.size, 0);
+      if (maxBytes === 6) {
+        assert.equal(String((await first).value), "abcdef");
+        assert.equal((await chunks.next()).done, true);
+      } else await assert.rejects(first, { code: "file-too-large" });
+      assert.equal(body.receivedBytes, 6);
+      connection.socket.destroy();
+    }
+  });
+
+  test("a body of several chunks that were there before the first read is whole", async () => {
+    const { connection, request, body } = await receive("Content-Length: 6");
+    connection.write("abc");
+    while (request.readableLength < 3) await delay(1);
+    connection.write("def");
+    while (!request.complete) await delay(1);
+    const chunks = await Array.fromAsync(body);
+    assert.equal(Buffer.concat(chunks).toString(), "abcdef");
+  });
+
+  test("a client that sent everything and went away before the first read is not waited for", async () => {
+    const { connection, request, clock, body } = await receive("Content-Length: 6");
+    connection.write("abcdef");
+    while (!request.complete) await delay(1);
+    connection.socket.destroy();
+    while (!request.closed) await delay(1);
+    const first = body[Symbol.asyncIterator]().next();
+    assert.equal(clock.armed.size, 0);
+    await assert.rejects(first, { code: "upload-aborted" });
+  });
+
+  test("a reader that gives up while it waits does not stop others from reading the rest", async () => {
+    const { connection, request, body } = await receive("Content-Length: 6");
+    const chunks = body[Symbol.asyncIterator]();
+    const first = chunks.next();
+    const closed = chunks.return?.();
+    const rest: string[] = [];
+    request.on("data", (chunk) => rest.push(String(chunk)));
+    connection.write("abc");
+    await Promise.all([first, closed]);
+    connection.write("def");
+    await once(request, "end");
+    assert.deepEqual(rest, ["abc", "def"]);
+  });
+
+  test("what came before a client went away is handed on first", async () => {
+    const { connection, request, body } = await receive("Content-Length: 6");
+    const chunks = body[Symbol.asyncIterator]();
+    const first = chunks.next();
+    connection.write("abc");
+    assert.equal(String((await first).value), "abc");
+    connection.write("de");
+    while (request.readableLength < 2) await delay(1);
+    connection.socket.destroy();
+    while (!request.closed) await delay(1);
+    assert.equal(String((await chunks.next()).value), "de");
+    await assert.rejects(chunks.next(), { code: "upload-aborted" });
+  });
+
+  test("the client's silence counts only while a chunk is awaited: a slow disk is not the client's fault", async () => {
+    const { connection, clock, body } = await receive("Content-Length: 6");
+    const chunks = body[Symbol.asyncIterator]();
+    assert.equal(clock.armed.size, 0);
+    const first = chunks.next();
+    connection.write("abc");
+    assert.equal(String((await first).value), "abc");
+    assert.equal(clock.armed.size, 0, "the reader is busy now");
+    const second = chunks.next();
+    assert.equal(clock.armed.size, 1);
+    for (const fire of clock.armed) fire();
+    await assert.rejects(second, { code: "upload-timeout" });
+  });
+
+  test("how long the client was awaited is told without the time that the reader took", async () => {
+    const { connection, clock, body } = await receive("Content-Length: 6");
+    const chunks = body[Symbol.asyncIterator]();
+    const first = chunks.next();
+    clock.nowMs += 70;
+    connection.write("abc");
+    await first;
+    clock.nowMs += 1000;
+    const second = chunks.next();
+    clock.nowMs += 5;
+    connection.write("def");
+    await second;
+    assert.equal(body.clientWaitMs, 75);
+  });
+
+  test("a reader that does not read stops the socket: only a bounded part is taken into memory", async () => {
+    const { connection, request, body } = await receive("Content-Length: 100000000");
+    const chunks = body[Symbol.asyncIterator]();
+    const sending = Buffer.alloc(1024 * 1024);
+    for (let megabyte = 0; megabyte < 64; megabyte++) connection.write(sending);
+    await chunks.next();
+    // What was on its way still comes: then the socket rests, too.
+    while (request.readableLength === 0) await delay(1);
+    const taken = request.socket.bytesRead;
+    await delay(50);
+    assert.equal(request.socket.bytesRead, taken, "nothing is read while the reader rests");
+    assert.ok(taken < 2.5 * 64 * 1024, `${taken} bytes: one piece was taken, and one waits`);
+    while (body.receivedBytes < 32 * 1024 * 1024) await chunks.next();
+    connection.socket.destroy();
+    await assert.rejects(
+      async () => {
+        while ((await chunks.next()).done !== true);
+      },
+      { code: "upload-aborted" },
+    );
+  });
+
+  test("nothing is read, and no 100 Continue sent, before the first chunk is asked for", async () => {
+    const { connection, request, body } = await receive("Content-Length: 3");
+    connection.write("abc");
+    await delay(20);
+    assert.equal(request.readableFlowing, null);
+    assert.equal(body.receivedBytes, 0);
+  });
+});

@@ -1,0 +1,66 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { backupId } from "../../node/backup/format.ts";
+import { restoredCatalogWrites } from "../../node/backup/restore-catalog.ts";
+import { hasCode } from "../../node/base/errors.ts";
+import type { BackupId } from "../../node/base/ids.ts";
+import { newClientId } from "../../node/base/ids.ts";
+import { applyEntries, readMeta } from "../../node/catalog/apply/apply.ts";
+import { readMembers } from "../../node/catalog/tables/read-rows.ts";
+import { commandEntry, groupOf, registerClient } from "../consensus/support/node-disk.ts";
+import { MapCatalog } from "../support/map-catalog.ts";
+import { backupOf, catalogWith, contentOf, rowsOf } from "./support.ts";
+
+/** A backup, and what a node has of it that was restored from it. */
+async function restored(): Promise<{ readonly id: BackupId; readonly copy: () => Promise<MapCatalog> }> {
+  const { header, catalog } = await contentOf(await backupOf(catalogWith(5).catalog));
+  const copy = async () => {
+    const own = new MapCatalog();
+    own.write(await rowsOf(catalog));
+    return own;
+  };
+  return { id: backupId(header), copy };
+}
+
+describe("the first catalog of a restored group", () => {
+  test("goes on far behind what the former group reached, and elsewhere in each group that begins with one backup", async () => {
+    const { id, copy } = await restored();
+    const catalog = await copy();
+    const before = readMeta(catalog).applied.index;
+    const starts = [groupOf("n1", "n2"), groupOf("n1", "n2")].map((founding) => {
+      const [, meta] = restoredCatalogWrites(catalog, id, founding);
+      const view = new MapCatalog();
+      view.write(meta === undefined ? [] : [meta]);
+      return readMeta(view).applied.index;
+    });
+    assert.ok(starts.every((start) => start > before + 2 ** 38));
+    assert.notEqual(starts[0], starts[1]);
+  });
+
+  test("takes commands like any other, and members begin another membership in it", async () => {
+    const { id, copy } = await restored();
+    const catalog = await copy();
+    const founding = groupOf("n1", "n2");
+    catalog.write(restoredCatalogWrites(catalog, id, founding));
+    const meta = readMeta(catalog);
+    assert.ok(readMembers(catalog).every(({ life, state }) => state === "lost" || life === meta.applied.index));
+    const entry = commandEntry(meta.applied.index + 1, registerClient(newClientId()));
+    const { results } = applyEntries(catalog, meta, [entry]);
+    assert.deepEqual(
+      results.map(({ outcome }) => outcome.type),
+      ["done"],
+    );
+  });
+
+  test("is written once, by a node that was killed behind it too; on what another group began there is none", async () => {
+    const { id, copy } = await restored();
+    const catalog = await copy();
+    const founding = groupOf("n1", "n2");
+    catalog.write(restoredCatalogWrites(catalog, id, founding));
+    assert.deepEqual(restoredCatalogWrites(catalog, id, founding), []);
+    assert.throws(
+      () => restoredCatalogWrites(catalog, id, groupOf("n1", "n2")),
+      (error) => hasCode(error, "backup-damaged") && /restore the node again/.test(error.message),
+    );
+  });
+});

@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import fs, { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { hasCode } from "../../../node/base/errors.ts";
+import { createLogger } from "../../../node/base/telemetry/logger.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+
+test("Logger: without a level, or with an empty one, it says what a node does", () => {
+  for (const level of [undefined, ""]) assert.equal(createLogger({}, level).level, "info");
+  assert.equal(createLogger({}, "DEBUG").level, "debug");
+});
+
+test("Logger: a level that there is not is a mistake in the configuration", () => {
+  const isClear = (error: unknown) =>
+    hasCode(error, "config-invalid") && /DEPOSITO_LOG_LEVEL.*info/.test(error.message);
+  assert.throws(() => createLogger({}, "verbose"), isClear);
+});
+
+test("Logger: what happens hundreds of times at once is said a few times, and then how often; errors are all said", () => {
+  const folder = mkdtempSync(join(tmpdir(), "deposito-logger-"));
+  const file = openSync(join(folder, "log"), "w+");
+  const clock = new ManualClock();
+  try {
+    const logger = createLogger({}, undefined, file, clock);
+    for (let time = 0; time < 600; time++) {
+      logger.warn({ err: new Error("gone") }, "broken off");
+      if (time < 20) logger.error("failed");
+    }
+    logger.info("something else");
+    clock.advance(1000);
+    logger.warn("broken off");
+    const lines = readFileSync(join(folder, "log"), "utf8").trim().split("\n");
+    const said = lines.map((line) => JSON.parse(line) as { readonly msg: string; readonly more?: number });
+    const count = (message: string) => said.filter(({ msg }) => msg === message).length;
+    assert.deepEqual(["broken off", "failed", "something else"].map(count), [12, 20, 1]);
+    assert.deepEqual(
+      said.flatMap(({ more }) => more ?? []),
+      [590],
+    );
+  } finally {
+    closeSync(file);
+    rmSync(folder, { recursive: true });
+  }
+});
+
+test("Logger: on a full disk lines are left out, and end nothing; they come again once there is room", (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "deposito-logger-"));
+  const file = openSync(join(folder, "log"), "w+");
+  try {
+    const logger = createLogger({}, undefined, file);
+    const write = t.mock.method(fs, "writeSync", () => {
+      throw Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
+    });
+    for (const level of ["info", "error", "fatal"] as const) logger[level]("no room");
+    write.mock.restore();
+    logger.info("room");
+    assert.equal((JSON.parse(readFileSync(join(folder, "log"), "utf8")) as { readonly msg: string }).msg, "room");
+  } finally {
+    closeSync(file);
+    rmSync(folder, { recursive: true });
+  }
+});

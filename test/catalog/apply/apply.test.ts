@@ -1,0 +1,273 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { hasCode } from "../../../node/base/errors.ts";
+import { type CommandId, logIndex, term } from "../../../node/base/ids.ts";
+import { applyEntries, foundingWrites, isRecentCommand, readMeta } from "../../../node/catalog/apply/apply.ts";
+import { encodeFields } from "../../../node/catalog/codec/fields.ts";
+import { commandWindowEntries } from "../../../node/catalog/model/limits.ts";
+import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
+import type { Command, Match, Outcome, Preconditions } from "../../../node/catalog/model/types.ts";
+import { keyText } from "../../../node/catalog/tables/keys.ts";
+import { readMembers } from "../../../node/catalog/tables/read-rows.ts";
+import { encodeConfiguration } from "../../../node/raft/configuration.ts";
+import type { Entry } from "../../../node/raft/types.ts";
+import {
+  ann,
+  count,
+  deposit,
+  edit,
+  fence,
+  founderLife,
+  founding,
+  holdersText,
+  id,
+  made,
+  n1,
+  n2,
+  n3,
+  noPreconditions,
+  onlyOne,
+  refusal,
+  remove,
+  report,
+  sha,
+  TestCatalog,
+} from "../support/fixture.ts";
+import { checkCatalog } from "../support/invariant-checker.ts";
+
+const retried = id<CommandId>(42);
+const createOnly: Preconditions = { ...noPreconditions, ifNoneMatch: { type: "any" } satisfies Match };
+
+test("Founding: every seed writes the same catalog, whatever the order of the roster", () => {
+  const [straight, turned] = [founding([n1, n2, n3], [n2]), founding([n1, n2, n3], [n2])];
+  const { writes, meta } = foundingWrites(straight);
+  assert.deepEqual(foundingWrites({ ...turned, members: turned.members.toReversed() }).writes, writes);
+  assert.deepEqual(meta.applied, { index: 1, term: 1 });
+  assert.deepEqual(meta.configuration, { voters: [n1, n3], outgoing: [], learners: [n2], learnersNext: [] });
+});
+
+test("Founding: the founded catalog reads back its meta row and members, and its digest is right", () => {
+  const catalog = new TestCatalog(founding([n1, n2, n3]), []);
+  assert.deepEqual(readMeta(catalog), catalog.meta);
+  const standing = { state: "member", away: false, life: 1, collectionFence: 0 };
+  assert.deepEqual(
+    readMembers(catalog),
+    founding([n1, n2, n3]).members.map((facts) => ({ ...facts, ...standing })),
+  );
+  checkCatalog(catalog);
+});
+
+test("Meta: a catalog without it is damaged, and so is one whose meta row was cut", () => {
+  const damaged = (error: unknown): boolean => hasCode(error, "catalog-damaged");
+  assert.throws(() => readMeta({ get: () => undefined }), damaged);
+  assert.throws(() => readMeta({ get: () => Buffer.of(0x90) }), damaged);
+});
+
+test("Meta: a catalog of a newer format is not called damaged, whatever else it has", () => {
+  const newer = (error: unknown) => hasCode(error, "data-directory-foreign") && /newer deposito/.test(error.message);
+  const { format } = new TestCatalog().meta;
+  for (const more of [[], [1, 2]]) {
+    const row = encodeFields(["what", "this", "build", "does", "not", "know", format + 1, ...more]);
+    assert.throws(() => readMeta({ get: () => row }), newer);
+  }
+});
+
+test("Apply: what is returned is everything: each key once, the meta row among them, the view left alone", () => {
+  const catalog = new TestCatalog();
+  const before = new Map(catalog.rows);
+  const first = catalog.entry(deposit("x", 1, [n1, n2]));
+  const second = { ...catalog.entry(deposit("y", 2, [n1, n2])), index: logIndex(first.index + 1) };
+  const { writes, meta } = applyEntries(catalog, catalog.meta, [first, second]);
+  assert.deepEqual(catalog.rows, before);
+  assert.equal(new Set(writes.map(({ key }) => keyText(key))).size, writes.length);
+  catalog.write(writes);
+  assert.deepEqual(readMeta(catalog), meta);
+  assert.equal(meta.applied.index, second.index);
+});
+
+test("Apply: a later entry of a batch sees what an earlier one did", () => {
+  const catalog = new TestCatalog();
+  const first = catalog.entry(deposit("x", 1, [n1], { preconditions: createOnly }));
+  const second = {
+    ...catalog.entry(deposit("y", 2, [n1], { preconditions: createOnly })),
+    index: logIndex(first.index + 1),
+  };
+  const { results } = catalog.applyEntries([first, second]);
+  assert.deepEqual(
+    results.map(({ index, outcome }) => [index, outcome.type]),
+    [
+      [first.index, "deposited"],
+      [second.index, "refused"],
+    ],
+  );
+});
+
+test("Apply: no-ops move the position and nothing else", () => {
+  const catalog = new TestCatalog();
+  const { digest, totals } = catalog.meta;
+  const noop: Entry = { index: catalog.next, term: term(3), kind: "noop", data: new Uint8Array() };
+  const { writes, results } = catalog.applyEntries([noop]);
+  assert.equal(writes.length, 1);
+  assert.deepEqual(results, []);
+  assert.deepEqual([catalog.meta.digest, catalog.meta.totals], [digest, totals]);
+  assert.deepEqual(catalog.meta.applied, { index: noop.index, term: 3 });
+});
+
+test("Apply: a configuration entry becomes the catalog's configuration", () => {
+  const catalog = new TestCatalog();
+  const configuration = { voters: [n1, n2], outgoing: [n1, n2, n3], learners: [], learnersNext: [n3] };
+  const data = encodeConfiguration(configuration);
+  catalog.applyEntries([{ index: catalog.next, term: term(1), kind: "configuration", data }]);
+  assert.deepEqual(readMeta(catalog).configuration, configuration);
+});
+
+test("Apply: a gap, a term that falls and a command that does not decode are bugs", () => {
+  const catalog = new TestCatalog();
+  const good = catalog.entry(deposit("x", 1, [n1]));
+  const bad: readonly Entry[] = [
+    { ...good, index: logIndex(good.index + 1) },
+    { ...good, index: logIndex(good.index - 1) },
+    { ...good, term: term(0) },
+    { ...good, data: good.data.slice(1) },
+  ];
+  for (const entry of bad) assert.throws(() => catalog.applyEntries([entry]), { name: "InvariantError" });
+  assert.equal(onlyOne(catalog.applyEntries([good]).results).outcome.type, "deposited");
+});
+
+test("Tasks: missing and doomed replicas are told as they are at the end of the batch", () => {
+  const catalog = new TestCatalog();
+  const commands = [
+    deposit("x", 1, [n1], { replicas: count(3) }), // n2 and n3 are missing
+    made(n2, 1, 9), // n2 is present: no work
+    deposit("y", 2, [n3], { replicas: count(1) }), // blob 1 is doomed everywhere
+    report(n3, 1, "dropped"), // n3 has done that already
+  ];
+  const first = catalog.next;
+  const entries = commands.map((command, i) => ({ ...catalog.entry(command), index: logIndex(first + i) }));
+  const { tasks } = catalog.applyEntries(entries);
+  const byNode = tasks.toSorted((a, b) => (a.node < b.node ? -1 : 1));
+  assert.deepEqual(
+    byNode.map(({ node, blob, state }) => [node, blob.blobId, state]),
+    [
+      [n1, id(1), "doomed"],
+      [n2, id(1), "doomed"],
+    ],
+  );
+});
+
+test("Exactly once: a duplicate answers nothing and changes nothing but the position", () => {
+  const catalog = new TestCatalog();
+  const basis = catalog.meta.applied.index;
+  const command = deposit("x", 1, [n1, n2], { preconditions: createOnly });
+  const [first] = catalog.applyEntries([catalog.entry(command, retried, basis)]).results;
+  catalog.apply(edit({ replicas: count(1) }));
+  const { digest, totals } = catalog.meta;
+  const again = catalog.applyEntries([catalog.entry(command, retried, basis)]).results;
+  assert.equal(first?.outcome.type, "deposited");
+  assert.deepEqual(again, []);
+  assert.deepEqual([catalog.meta.digest, catalog.meta.totals], [digest, totals]);
+  assert.equal(holdersText(catalog.file()), "n1");
+});
+
+test("Exactly once: a duplicate in the same batch counts once", () => {
+  const catalog = new TestCatalog();
+  const entry = catalog.entry(deposit("x", 1, [n1, n2], { preconditions: createOnly }), retried);
+  const { results, meta } = catalog.applyEntries([entry, { ...entry, index: logIndex(entry.index + 1) }]);
+  assert.equal(onlyOne(results).outcome.type, "deposited");
+  assert.equal(meta.totals.files, 1);
+});
+
+test("Exactly once: a removal that is retried after the file came back removes nothing", () => {
+  const catalog = new TestCatalog();
+  catalog.deposited(deposit("x", 1, [n1, n2]));
+  const removal = catalog.entry(remove(), retried);
+  catalog.applyEntries([removal]);
+  catalog.deposited(deposit("y", 2, [n1, n2]));
+  assert.deepEqual(catalog.applyEntries([{ ...removal, index: catalog.next }]).results, []);
+  assert.ok(catalog.file());
+});
+
+test("Exactly once: a refused command is known too, so a retry does nothing even when it would go through by now", () => {
+  const catalog = new TestCatalog();
+  const removal = catalog.entry(remove(), retried);
+  catalog.applyEntries([removal]);
+  catalog.deposited(deposit("x", 1, [n1, n2]));
+  assert.deepEqual(catalog.applyEntries([{ ...removal, index: catalog.next }]).results, []);
+  assert.ok(catalog.file());
+});
+
+test("Exactly once: a command is known once it was decided, and no other is", () => {
+  const catalog = new TestCatalog();
+  assert.equal(isRecentCommand(catalog, retried), false);
+  catalog.applyEntries([catalog.entry(deposit("x", 1, [n1, n2]), retried)]);
+  assert.equal(isRecentCommand(catalog, retried), true);
+  assert.equal(isRecentCommand(catalog, id<CommandId>(43)), false);
+});
+
+test("Window: a duplicate is known up to a window after its basis, and is expired once it is forgotten", () => {
+  const catalog = new TestCatalog();
+  const basis = catalog.meta.applied.index;
+  const command = deposit("x", 1, [n1, n2], { preconditions: createOnly });
+  const again = () => catalog.applyEntries([catalog.entry(command, retried, basis)]).results;
+  assert.equal(onlyOne(again()).outcome.type, "deposited");
+  assert.equal(catalog.file()?.version, basis + 1, "the worst case: applied right after its basis");
+  catalog.noops(basis + commandWindowEntries - 1 - catalog.meta.applied.index);
+  assert.deepEqual(again(), []);
+  // It goes with the first command of the block that takes its slot.
+  catalog.noops(64);
+  catalog.applyEntries([catalog.entry(edit({ replicas: count(1) }), id<CommandId>(43))]);
+  assert.equal(isRecentCommand(catalog, retried), false);
+  assert.equal(refusal(onlyOne(again()).outcome), "expired");
+  assert.ok(isRecentCommand(catalog, id<CommandId>(43)));
+  assert.equal(catalog.meta.totals.files, 1);
+  checkCatalog(catalog);
+});
+
+test("Window: a first attempt that comes too late is expired, leaves no trace, and can be proposed anew", () => {
+  const catalog = new TestCatalog();
+  const basis = catalog.meta.applied.index;
+  catalog.noops(commandWindowEntries);
+  const late = catalog.applyEntries([catalog.entry(deposit("x", 1, [n1, n2]), retried, basis)]);
+  assert.equal(refusal(onlyOne(late.results).outcome), "expired");
+  assert.equal(late.writes.length, 1, "only the meta row");
+  assert.equal(catalog.deposited(deposit("x", 1, [n1, n2])).how, "created");
+});
+
+test("Window: a group that remembers fewer entries expires commands sooner", () => {
+  const catalog = new TestCatalog();
+  const entry = catalog.entry(deposit("x", 1, [n1, n2]), retried, catalog.meta.applied.index);
+  const late = { ...entry, index: logIndex(entry.index + 2) };
+  const before = [0, 1].map(
+    (at): Entry => ({ index: logIndex(entry.index + at), term: term(1), kind: "noop", data: new Uint8Array() }),
+  );
+  const outcomeIn = (windowEntries: number): string =>
+    onlyOne(applyEntries(catalog, catalog.meta, [...before, late], windowEntries).results).outcome.type;
+  assert.deepEqual([outcomeIn(3), outcomeIn(2)], ["deposited", "refused"]);
+});
+
+test("Window: a basis that is not before its entry is expired", () => {
+  const catalog = new TestCatalog();
+  const entry = catalog.entry(deposit("x", 1, [n1, n2]), retried, catalog.next);
+  assert.equal(refusal(onlyOne(catalog.applyEntries([entry]).results).outcome), "expired");
+});
+
+test("Apply: a quota, a rule, a secret and a node that change between two deposits of one apply count for the second", () => {
+  const plain = (serial: number) => deposit("xxx", serial, [n1, n2], { name: `new/${serial}` });
+  const changes: readonly Command[] = [
+    { type: "edit-client", clientId: ann, quotaBytes: 2 },
+    { type: "set-rules", clientId: ann, folder: "new/", replicas: count(1) },
+    { type: "rotate-secret", clientId: ann, secretHash: sha("another"), at: 5 },
+    { type: "drain-member", node: n2, life: founderLife, cancel: false },
+    fence(n1, 3000),
+  ];
+  const told = (outcome: Outcome) => (outcome.type === "deposited" ? holdersText(outcome.record) : outcome.type);
+  const after = changes.map((change) => {
+    const catalog = new TestCatalog();
+    const provenBy = secretFingerprint(catalog.client()?.secretHash ?? sha(""));
+    const entries = [plain(1), change, { ...plain(2), provenBy }].map((command, at) => {
+      return { ...catalog.entry(command), index: logIndex(catalog.next + at) };
+    });
+    return told(catalog.applyEntries(entries).results.at(-1)?.outcome ?? { type: "done" });
+  });
+  assert.deepEqual(after, ["refused", "n1", "refused", "n1 n2 n3?", "refused"]);
+});

@@ -1,0 +1,198 @@
+/** The rules of level 3, by which a cluster is decided until its level is raised. Those of today are in `history.test.ts`. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  noncurrentName,
+  noncurrentPrefixOf,
+  noncurrentPrefixOfName,
+  originalName,
+  parseFileName,
+} from "../../../../node/catalog/model/names.ts";
+import { originOf } from "../../../../node/catalog/model/record-updates.ts";
+import type { Command, FileRecord } from "../../../../node/catalog/model/types.ts";
+import { fileRange } from "../../../../node/catalog/tables/keys.ts";
+import { fileOfRow } from "../../../../node/catalog/tables/read-rows.ts";
+import { expiryRange } from "../../../../node/catalog/tables/version-keys.ts";
+import {
+  ann,
+  atLevel3,
+  count,
+  deposit,
+  edit,
+  holdersText,
+  made,
+  n1,
+  n2,
+  n3,
+  refusal,
+  remove,
+  report,
+  sha,
+  type TestCatalog,
+} from "../../support/fixture.ts";
+import { checkCatalog } from "../../support/invariant-checker.ts";
+
+/** A client whose folder `kept/` keeps former versions. */
+function keeping(): TestCatalog {
+  const catalog = atLevel3();
+  catalog.apply({ type: "set-rules", clientId: ann, folder: "kept/", keepFormerMs: 7 });
+  return catalog;
+}
+
+/** Former versions as text, the newest of each name first: `kept/a x replaced`. */
+function formerIn(catalog: TestCatalog, contents: readonly string[], prefix = ""): readonly string[] {
+  return formerFiles(catalog, noncurrentPrefixOf(prefix)).map(({ name, blob, ended }) => {
+    return `${originalName(name)} ${contents.find((content) => sha(content) === blob.sha256)} ${ended?.how}`;
+  });
+}
+function formerFiles(catalog: TestCatalog, prefix: string): readonly FileRecord[] {
+  return catalog.range(fileRange(ann, prefix, undefined)).map(fileOfRow);
+}
+
+test("Former versions: what is replaced or removed stays, with its replicas, where a rule says so", () => {
+  const catalog = keeping();
+  for (const folder of ["kept/", "b/"]) {
+    const name = `${folder}a`;
+    catalog.deposited(deposit("one", folder === "b/" ? 1 : 2, [n1, n2], { name }));
+    catalog.deposited(deposit("two", folder === "b/" ? 3 : 4, [n1, n3], { name }));
+    catalog.apply(remove({ name }));
+  }
+  assert.deepEqual(formerIn(catalog, ["one", "two"]), ["kept/a two removed", "kept/a one replaced"]);
+  assert.deepEqual([catalog.holder(n2, 2), catalog.holder(n2, 1)], ["present", "doomed"]);
+  assert.deepEqual([catalog.client()?.files, catalog.client()?.noncurrent], [0, { files: 2, bytes: 6 }]);
+  checkCatalog(catalog);
+});
+
+test("Former versions: those of a name stand together, the newest first, and in the order of the names", () => {
+  const names = ["a", "a/b", "a\u0001", "ab"].map(parseFileName);
+  const stored = names.flatMap((name) => [9, 3].map((version) => noncurrentName(name, version as never)));
+  const bytes = (name: string) => Buffer.from(name);
+  assert.deepEqual(
+    stored.toSorted((one, other) => Buffer.compare(bytes(one), bytes(other))),
+    [...stored.slice(0, 2), ...stored.slice(4, 6), ...stored.slice(2, 4), ...stored.slice(6)],
+  );
+  const own = noncurrentPrefixOfName(names[0] as (typeof names)[0]);
+  assert.deepEqual(
+    stored.filter((name) => name.startsWith(own)),
+    stored.slice(0, 2),
+  );
+});
+
+test("Former versions: the file that a moved one replaces stays, and the moved one leaves none", () => {
+  const catalog = keeping();
+  catalog.deposited(deposit("one", 1, [n1], { name: "kept/a" }));
+  catalog.deposited(deposit("two", 2, [n1], { name: "kept/b" }));
+  catalog.apply(edit({ name: "kept/a", newName: parseFileName("kept/b") }));
+  assert.deepEqual(formerIn(catalog, ["one", "two"]), ["kept/b two replaced"]);
+  checkCatalog(catalog);
+});
+
+test("Former versions: the same bytes again, and another count, make none", () => {
+  const catalog = keeping();
+  const name = "kept/a";
+  const { record } = catalog.deposited(deposit("one", 1, [n1, n2], { name }));
+  catalog.deposited(deposit("one", 2, [n1, n2], { name }));
+  catalog.deposited(deposit("one", 3, [n1, n2], { name, renews: record.blob.blobId }));
+  catalog.apply(edit({ name, replicas: count(1) }));
+  assert.deepEqual(formerIn(catalog, ["one"]), []);
+  const now = catalog.file(name);
+  assert.ok(now && now.version > record.version);
+  assert.deepEqual(originOf(now), { version: record.version, at: record.updatedAt }, "they are still known by it");
+});
+
+test("Former versions: one comes back as the file, in the place of what stands there", () => {
+  const catalog = keeping();
+  const name = parseFileName("kept/a");
+  const { record } = catalog.deposited(deposit("one", 1, [n1, n2], { name }));
+  catalog.deposited(deposit("two", 2, [n1, n2], { name }));
+  const former = noncurrentName(name, record.version);
+  const back: Command = { ...(edit({ newName: name }) as Extract<Command, { type: "edit" }>), name: former };
+  assert.equal(catalog.apply(back).type, "edited");
+  const now = catalog.file(name);
+  assert.ok(now);
+  assert.deepEqual([now.blob, now.ended, now.version > record.version], [record.blob, undefined, true]);
+  assert.deepEqual(formerIn(catalog, ["one", "two"]), ["kept/a two replaced"]);
+  assert.equal(now.updatedAt, 5000, "readers who had the other bytes ask again");
+  assert.deepEqual(now.earlier, [{ from: 1001, to: 1002, how: "replaced" }]);
+  checkCatalog(catalog);
+});
+
+test("Former versions: what is removed for good, or had no replica left, stays in none", () => {
+  const catalog = keeping();
+  catalog.deposited(deposit("one", 1, [n1], { name: "kept/a" }));
+  catalog.apply(remove({ name: "kept/a", isPermanent: true }));
+  catalog.deposited(deposit("two", 2, [n1], { name: "kept/b", replicas: count(1) }));
+  catalog.apply(report(n1, 2, "lost"));
+  catalog.deposited(deposit("three", 3, [n2], { name: "kept/b" }));
+  assert.deepEqual(formerIn(catalog, []), []);
+  checkCatalog(catalog);
+});
+
+test("Former versions: they are repaired like files, and end when their names are removed", () => {
+  const catalog = keeping();
+  const name = "kept/a";
+  catalog.deposited(deposit("one", 1, [n1, n2], { name }));
+  catalog.apply(remove({ name }));
+  catalog.apply(report(n1, 1, "lost"));
+  catalog.apply(made(n1, 1, 9));
+  const [former] = formerFiles(catalog, noncurrentPrefixOf(name));
+  assert.ok(former);
+  assert.equal(holdersText(former), "n1 n2");
+  assert.equal(catalog.range(expiryRange(ann)).length, 1);
+  catalog.apply({ ...(remove() as Extract<Command, { type: "remove" }>), name: former.name });
+  assert.deepEqual([formerFiles(catalog, noncurrentPrefixOf("")), catalog.range(expiryRange(ann))], [[], []]);
+  assert.deepEqual([catalog.holder(n1, 1), catalog.client()?.noncurrent], ["doomed", undefined]);
+  checkCatalog(catalog);
+});
+
+test("Former versions: a file without any replica takes the place of no other", () => {
+  const catalog = keeping();
+  const name = parseFileName("kept/a");
+  const { record } = catalog.deposited(deposit("one", 1, [n1], { name }));
+  const standing = catalog.deposited(deposit("two", 2, [n2], { name })).record;
+  catalog.deposited(deposit("three", 3, [n1], { name: "b" }));
+  for (const blob of [1, 3]) catalog.apply(report(n1, blob, "lost"));
+  const back = edit({ newName: name }) as Extract<Command, { type: "edit" }>;
+  for (const lost of [noncurrentName(name, record.version), parseFileName("b")])
+    assert.equal(refusal(catalog.apply({ ...back, name: lost })), "precondition-failed");
+  assert.deepEqual(catalog.file(name), standing);
+});
+
+test("Former versions: one comes back only as far as the client's quota has room for it", () => {
+  const catalog = keeping();
+  const name = "kept/a";
+  catalog.apply({ type: "edit-client", clientId: ann, quotaBytes: 10 });
+  const { record } = catalog.deposited(deposit("12345678", 1, [n1, n2], { name }));
+  catalog.apply(remove({ name }));
+  catalog.deposited(deposit("12345", 2, [n1, n2], { name: "kept/b" }));
+  const former = noncurrentName(parseFileName(name), record.version);
+  const back: Command = {
+    ...(edit({ newName: parseFileName(name) }) as Extract<Command, { type: "edit" }>),
+    name: former,
+  };
+  assert.equal(refusal(catalog.apply(back)), "not-enough-space");
+  catalog.apply(remove({ name: "kept/b" }));
+  assert.equal(catalog.apply(back).type, "edited");
+  checkCatalog(catalog);
+});
+
+test("Former versions: one that comes back is public only if the file that it replaces is", () => {
+  const catalog = keeping();
+  const name = "kept/a";
+  const isPublicAgain = () => {
+    const [former] = formerFiles(catalog, noncurrentPrefixOf(name)).filter(
+      ({ attributes }) => attributes?.isPublic === true,
+    );
+    assert.ok(former !== undefined);
+    const back = edit({ newName: parseFileName(name) }) as Extract<Command, { type: "edit" }>;
+    catalog.apply({ ...back, name: former.name });
+    return catalog.file(name)?.attributes?.isPublic === true;
+  };
+  catalog.deposited(deposit("one", 1, [n1, n2], { name, attributes: { isPublic: true } }));
+  catalog.deposited(deposit("two", 2, [n1, n2], { name, attributes: { isPublic: true } }));
+  assert.equal(isPublicAgain(), true);
+  catalog.deposited(deposit("three", 3, [n1, n2], { name }));
+  assert.equal(isPublicAgain(), false);
+  catalog.apply(remove({ name }));
+  assert.equal(isPublicAgain(), false);
+});

@@ -1,0 +1,316 @@
+/** The rules of level 3, by which a cluster is decided until its level is raised. Those of today are in `history.test.ts`. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { BlobId } from "../../../../node/base/ids.ts";
+import { rulesOf } from "../../../../node/catalog/folders/read-folders.ts";
+import { type FileName, noncurrentPrefixOf, parseFileName } from "../../../../node/catalog/model/names.ts";
+import type { Command, FileRecord, Outcome } from "../../../../node/catalog/model/types.ts";
+import { fileRange } from "../../../../node/catalog/tables/keys.ts";
+import { fileOfRow } from "../../../../node/catalog/tables/read-rows.ts";
+import { foreverMs, type RulesChange, type S3Versions } from "../../../../node/catalog/tables/rules.ts";
+import { historyRetentionMs } from "../../../../node/catalog/versions/history-entries.ts";
+import { ann, atLevel3, deposit, edit, id, n1, n2, refusal, remove, type TestCatalog } from "../../support/fixture.ts";
+import { checkCatalog } from "../../support/invariant-checker.ts";
+
+const name = parseFileName("photos/a");
+
+function bucketWith(s3Versions: S3Versions | null, catalog = atLevel3()): TestCatalog {
+  catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", keepFormerMs: 1e12, s3Versions });
+  return catalog;
+}
+function put(catalog: TestCatalog, content: string, blob: number, fields = {}): Outcome {
+  return catalog.apply(deposit(content, blob, [n1, n2], { name, isNewVersion: true, ...fields }));
+}
+function formers(catalog: TestCatalog): readonly FileRecord[] {
+  return catalog.range(fileRange(ann, noncurrentPrefixOf(name), undefined)).map(fileOfRow);
+}
+/** The former versions as S3 names them, the newest first. */
+function shown(catalog: TestCatalog): readonly (string | undefined)[] {
+  return formers(catalog).map(({ s3Version, blob }) => (s3Version === "own" ? blob.blobId : s3Version));
+}
+/** The same of a former version. */
+function onFormer(command: Command, { name: former }: FileRecord): Command {
+  return { ...command, name: former } as Command;
+}
+function former(catalog: TestCatalog, at = 0): FileRecord {
+  const record = formers(catalog)[at];
+  assert.ok(record);
+  return record;
+}
+
+test("S3's versions: each deposit is one, also of the same bytes, and what was there before is the null version", () => {
+  const catalog = bucketWith(null);
+  put(catalog, "zero", 1);
+  put(catalog, "one", 2);
+  bucketWith("enabled", catalog);
+  for (const blob of [3, 4]) put(catalog, "two", blob);
+  assert.deepEqual(shown(catalog), [id(3), "null", undefined], "what was replaced before is only deposito's own undo");
+  assert.equal(catalog.file(name)?.s3Version, "own");
+  checkCatalog(catalog);
+});
+
+test("S3's versions: switched off again, the next content takes the place of the null version, which can be had back all the same", () => {
+  const catalog = bucketWith("enabled");
+  put(catalog, "one", 1);
+  bucketWith("suspended", catalog);
+  for (const [at, content] of ["two", "three"].entries()) put(catalog, content, 2 + at);
+  assert.deepEqual(shown(catalog), ["over", id(1)]);
+  assert.equal(catalog.file(name)?.s3Version, undefined);
+  catalog.apply(remove({ name }));
+  assert.deepEqual(shown(catalog), ["over", "over", id(1)]);
+  catalog.apply(onFormer(edit({ newName: name }), former(catalog, 1)));
+  assert.deepEqual([catalog.file(name)?.blob.blobId, catalog.file(name)?.s3Version], [id(2), undefined]);
+  assert.deepEqual(shown(catalog), ["over", id(1)]);
+  checkCatalog(catalog);
+});
+
+test("S3's versions: the null version from before is over as soon as another content without an id comes, however it comes", () => {
+  const elsewhere = parseFileName("elsewhere");
+  const arrivals: readonly ((catalog: TestCatalog) => unknown)[] = [
+    (catalog) => put(catalog, "two", 3),
+    (catalog) => put(catalog, "one", 3),
+    (catalog) => catalog.apply(edit({ name: elsewhere, newName: name })),
+  ];
+  for (const arrive of arrivals) {
+    const catalog = bucketWith(null);
+    catalog.apply(deposit("moves", 9, [n1, n2], { name: elsewhere }));
+    put(catalog, "zero", 1);
+    bucketWith("enabled", catalog);
+    put(catalog, "one", 2);
+    bucketWith("suspended", catalog);
+    assert.deepEqual(shown(catalog), ["null"]);
+    arrive(catalog);
+    assert.deepEqual(shown(catalog), [id(2), "over"]);
+    catalog.apply(remove({ name, isPermanent: true }));
+    assert.deepEqual(shown(catalog), [id(2), "over"]);
+    checkCatalog(catalog);
+  }
+});
+
+test("S3's versions: a key that only adds ends none, and of two without an id only the later one stays a version", () => {
+  const catalog = bucketWith(null);
+  put(catalog, "zero", 1);
+  bucketWith("enabled", catalog);
+  catalog.apply(remove({ name }));
+  bucketWith("suspended", catalog);
+  put(catalog, "one", 2, { sparesFormer: true });
+  assert.deepEqual(shown(catalog), ["null"]);
+  bucketWith("enabled", catalog);
+  put(catalog, "two", 3);
+  assert.deepEqual(shown(catalog), ["null", "over"]);
+  assert.equal(former(catalog).blob.blobId, id(2));
+  checkCatalog(catalog);
+});
+
+/** The null version, and one with an id that has followed it, in a bucket whose versions are switched off again. */
+function behindNull(fields = {}): TestCatalog {
+  const catalog = bucketWith(null);
+  put(catalog, "zero", 1, fields);
+  bucketWith("enabled", catalog);
+  put(catalog, "one", 2);
+  return bucketWith("suspended", catalog);
+}
+
+test("S3's versions: a removal while they are off takes the place of the null version, unless that is locked or to be spared", () => {
+  const after = (catalog: TestCatalog, fields = {}) => {
+    assert.equal(catalog.apply(remove({ name, ...fields })).type, "done");
+    checkCatalog(catalog);
+    return shown(catalog);
+  };
+  assert.deepEqual(after(behindNull()), [id(2), "over"]);
+  assert.deepEqual(after(behindNull({ attributes: { isHeld: true } })), [id(2), "null"]);
+  assert.deepEqual(after(behindNull(), { sparesFormer: true }), [id(2), "null"]);
+  assert.deepEqual(after(behindNull(), { isForGood: true }), ["null"]);
+  assert.deepEqual(after(bucketWith("enabled", behindNull())), [id(2), "null"]);
+});
+
+test("S3's versions: where the file is removed already, only a deletion by S3 without conditions ends the null version", () => {
+  const catalog = bucketWith("enabled", behindNull());
+  catalog.apply(remove({ name }));
+  bucketWith("suspended", catalog);
+  const again = (fields: object) => catalog.apply(remove({ name, ...fields }));
+  const preconditions = { ifMatch: { type: "any" }, ifNoneMatch: undefined };
+  for (const fields of [{}, { needsNoFile: true, preconditions }])
+    assert.equal(refusal(again(fields)), "file-not-found");
+  assert.deepEqual(shown(catalog), [id(2), "null"]);
+  assert.equal(again({ needsNoFile: true }).type, "done");
+  assert.deepEqual(shown(catalog), [id(2), "over"]);
+  assert.equal(refusal(again({ needsNoFile: true })), "file-not-found");
+  checkCatalog(catalog);
+});
+
+test("S3's versions: they stay for ever, and what S3 does not show as long as the folders around say", () => {
+  const catalog = atLevel3();
+  const rules = (folder: string, change: RulesChange) =>
+    catalog.apply({ type: "set-rules", clientId: ann, folder, ...change });
+  const keeps = () =>
+    formers(catalog).map((file) => historyRetentionMs(rulesOf(catalog, { clientId: ann, name }), file));
+  rules("", { keepFormerMs: 7 });
+  for (const blob of [1, 2]) put(catalog, `content ${blob}`, blob);
+  rules("photos/", { s3Versions: "enabled" });
+  for (const blob of [3, 4]) put(catalog, `content ${blob}`, blob);
+  rules("photos/", { s3Versions: "suspended" });
+  for (const blob of [5, 6]) put(catalog, `content ${blob}`, blob);
+  assert.deepEqual(shown(catalog), ["over", id(4), id(3), "over", undefined]);
+  assert.deepEqual(keeps(), [7, foreverMs, foreverMs, 7, 7]);
+  rules("photos/", { keepFormerMs: 9 });
+  assert.deepEqual(keeps(), [9, 9, 9, 9, 9], "unless the bucket says it");
+  rules("", { keepFormerMs: null });
+  rules("photos/", { keepFormerMs: null });
+  put(catalog, "content 7", 7);
+  assert.deepEqual(keeps(), [0, foreverMs, foreverMs, 0, 0], "nothing keeps what ends now");
+});
+
+test("S3's versions: one with an id stays when the same bytes come after they were switched off again", () => {
+  const catalog = bucketWith("enabled");
+  put(catalog, "one", 1, { attributes: { description: "first" } });
+  bucketWith("suspended", catalog);
+  put(catalog, "one", 2, { attributes: { description: "second" } });
+  assert.deepEqual(shown(catalog), [id(1)]);
+  assert.deepEqual(former(catalog).attributes, { description: "first" });
+  assert.deepEqual([catalog.file(name)?.blob.blobId, catalog.file(name)?.s3Version], [id(2), undefined]);
+  put(catalog, "one", 3);
+  assert.deepEqual(shown(catalog), [id(1)]);
+  checkCatalog(catalog);
+});
+
+test("S3's versions: they stay when the rules that the folder had besides are removed", () => {
+  const catalog = bucketWith("enabled");
+  put(catalog, "one", 1);
+  catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", replicas: null, keepFormerMs: null });
+  put(catalog, "two", 2);
+  assert.deepEqual(shown(catalog), [id(1)]);
+  assert.equal(rulesOf(catalog, { clientId: ann, name }).keepFormerMs, foreverMs);
+});
+
+test("S3's versions: one that comes back in the place of another, which goes for good, is the same one", () => {
+  const catalog = bucketWith("enabled");
+  put(catalog, "one", 1);
+  put(catalog, "two", 2);
+  const back = (replaces: number) =>
+    catalog.apply(onFormer(edit({ newName: name, replaces: id<BlobId>(replaces) }), former(catalog)));
+  assert.equal(refusal(back(7)), "precondition-failed", "another version stands there");
+  assert.equal(back(2).type, "edited");
+  const now = catalog.file(name);
+  assert.deepEqual([now?.blob.blobId, now?.s3Version, shown(catalog)], [id(1), "own", []]);
+  assert.equal(
+    refusal(catalog.apply(remove({ name, blobId: id<BlobId>(2), isPermanent: true }))),
+    "precondition-failed",
+  );
+  checkCatalog(catalog);
+});
+
+test("S3's versions: one can be deleted though the larger one behind it is above the quota", () => {
+  const catalog = bucketWith("enabled");
+  put(catalog, "the larger one", 1);
+  put(catalog, "two", 2);
+  catalog.apply({ type: "edit-client", clientId: ann, quotaBytes: 5 });
+  const back = (fields: object) => catalog.apply(onFormer(edit({ newName: name, ...fields }), former(catalog)));
+  assert.equal(refusal(back({})), "not-enough-space");
+  assert.equal(back({ replaces: id<BlobId>(2) }).type, "edited");
+});
+
+test("S3's versions: a delete marker between two goes alone", () => {
+  const catalog = bucketWith("enabled");
+  put(catalog, "one", 1);
+  catalog.apply(remove({ name }));
+  assert.equal(former(catalog).ended?.how, "removed");
+  assert.equal(catalog.apply(onFormer(edit({ countsAs: "replaced" }), former(catalog))).type, "edited");
+  assert.equal(former(catalog).ended?.how, "replaced");
+  checkCatalog(catalog);
+});
+
+test("S3's versions: the one before a delete marker is not the file again where another one came and ended meanwhile", () => {
+  const catalog = bucketWith("enabled");
+  put(catalog, "one", 1);
+  catalog.apply(remove({ name }));
+  const seen = catalog.meta.applied.index;
+  put(catalog, "two", 2);
+  catalog.apply(remove({ name }));
+  const back = (fields: object) =>
+    catalog.apply(onFormer(edit({ newName: name, noOverwrite: true, ...fields }), former(catalog, 1)));
+  assert.equal(refusal(back({ seen })), "precondition-failed");
+  assert.equal(back({ seen: catalog.meta.applied.index }).type, "edited");
+  checkCatalog(catalog);
+});
+
+test("S3's versions: a file has a name among them only where it lies", () => {
+  const catalog = bucketWith("enabled");
+  put(catalog, "one", 1);
+  catalog.apply(edit({ name, newName: parseFileName("elsewhere") }));
+  assert.equal(catalog.file("elsewhere")?.s3Version, undefined);
+  catalog.apply(edit({ name: "elsewhere", newName: name }));
+  assert.equal(catalog.file(name)?.s3Version, "own");
+});
+
+const until = 100_000;
+const [governance, compliance] = (["governance", "compliance"] as const).map((mode) => ({ mode, until }));
+
+test("Locks: a locked version outlives every command, with and without rules", () => {
+  for (const attributes of [{ retention: compliance }, { isHeld: true }]) {
+    const catalog = bucketWith("enabled");
+    put(catalog, "one", 1, { attributes });
+    const isRefused = (command: Command) => assert.equal(refusal(catalog.apply(command)), "forbidden", command.type);
+    isRefused(remove({ name, isPermanent: true, bypassesGovernance: true }));
+    isRefused(edit({ name, newName: parseFileName("elsewhere") }));
+    catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", keepFormerMs: null, s3Versions: null });
+    put(catalog, "one", 2);
+    assert.deepEqual(shown(catalog), [id(1)], "the same bytes do not take its lock away");
+    isRefused(onFormer(remove({ isPermanent: true, bypassesGovernance: true }), former(catalog)));
+    isRefused(onFormer(remove(), former(catalog)));
+    assert.equal(catalog.apply(onFormer(edit({ newName: name }), former(catalog))).type, "edited");
+    put(catalog, "three", 3);
+    catalog.apply(remove({ name }));
+    assert.deepEqual(shown(catalog), [id(1)]);
+    checkCatalog(catalog);
+  }
+});
+
+test("Locks: what comes back may not end a locked version in its place", () => {
+  const catalog = bucketWith("enabled");
+  put(catalog, "one", 1);
+  put(catalog, "two", 2, { attributes: { retention: governance } });
+  const back = (fields: object) =>
+    catalog.apply(onFormer(edit({ newName: name, replaces: id<BlobId>(2), ...fields }), former(catalog)));
+  assert.equal(refusal(back({})), "forbidden");
+  assert.equal(back({ mayShorten: true }).type, "edited");
+});
+
+test("Locks: a former version that is ended in spite of its retention is gone, and under no other name", () => {
+  const catalog = bucketWith("enabled");
+  put(catalog, "one", 1, { attributes: { retention: governance } });
+  put(catalog, "two", 2);
+  assert.equal(catalog.apply(onFormer(remove({ bypassesGovernance: true }), former(catalog))).type, "done");
+  assert.deepEqual(formers(catalog), []);
+  checkCatalog(catalog);
+});
+
+test("Locks: a retention can always be made longer; shorter only in governance, by who may", () => {
+  const change = (mode: "governance" | "compliance", after: object, fields = {}) => {
+    const catalog = bucketWith("enabled");
+    put(catalog, "one", 1, { attributes: { retention: { mode, until } } });
+    const retention = { mode, until, ...after };
+    return catalog.apply(edit({ name, attributes: { retention }, ...fields })).type;
+  };
+  assert.equal(change("compliance", { until: until + 1 }), "edited");
+  assert.equal(change("governance", { mode: "compliance" }), "refused");
+  assert.equal(change("governance", { mode: "compliance" }, { mayShorten: true }), "edited");
+  assert.equal(change("compliance", { mode: "governance", until: until + 1 }, { mayShorten: true }), "refused");
+  for (const less of [{ until: until - 1 }, { until: 0 }]) {
+    assert.equal(change("compliance", less, { mayShorten: true }), "refused");
+    assert.equal(change("governance", less), "refused");
+    assert.equal(change("governance", less, { mayShorten: true }), "edited");
+  }
+  assert.equal(change("compliance", { until: 0 }, { at: until }), "edited", "it is over");
+});
+
+test("Locks: a folder's usual retention is that of each new file that says nothing else", () => {
+  const catalog = bucketWith("enabled");
+  const retention = { mode: "compliance", forMs: 5000 } as const;
+  catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", hasLocks: true, retention });
+  put(catalog, "one", 1, { at: 1000 });
+  assert.deepEqual(catalog.file(name)?.attributes, { retention: { mode: "compliance", until: 6000 } });
+  const other = parseFileName("photos/b") as FileName;
+  catalog.apply(deposit("two", 2, [n1], { name: other, attributes: { retention: governance } }));
+  assert.deepEqual(catalog.file(other)?.attributes, { retention: governance });
+});

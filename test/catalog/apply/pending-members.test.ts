@@ -1,0 +1,102 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { type CommandId, logIndex, type NodeId } from "../../../node/base/ids.ts";
+import { pendingMembers } from "../../../node/catalog/apply/pending-members.ts";
+import { encodeFields } from "../../../node/catalog/codec/fields.ts";
+import { uuidToBytes } from "../../../node/catalog/codec/uuid-bytes.ts";
+import { mayChangeMembers } from "../../../node/catalog/commands/proposal-codec.ts";
+import { isRecentCommand } from "../../../node/catalog/journal/recent-commands.ts";
+import { currentLevel } from "../../../node/catalog/model/level.ts";
+import { readCluster, readMembers } from "../../../node/catalog/tables/read-rows.ts";
+import type { Entry } from "../../../node/raft/types.ts";
+import { examples } from "../../support/long-form.ts";
+import { ann, bob, founding, id, register, TestCatalog } from "../support/fixture.ts";
+import { commandOf, walkMembers } from "../support/random-commands.ts";
+import { changeMembers, isMemberStep, mixedWalk } from "../support/random-members.ts";
+
+/** Keeps what it applies, and how the group stood after each step. */
+class RecordedCatalog extends TestCatalog {
+  readonly log: Entry[] = [];
+  override applyEntries(entries: readonly Entry[]) {
+    this.log.push(...entries);
+    return super.applyEntries(entries);
+  }
+  group() {
+    const { applied, configuration } = this.meta;
+    return { applied: applied.index, ...readCluster(this), configuration };
+  }
+}
+
+test("Foreseen members: wherever a catalog stands in its log, those that the rest adds are known as if it were applied", () => {
+  let foreseen = 0;
+  fc.assert(
+    fc.property(mixedWalk({ withLoss: false }), (walk) => {
+      const catalog = new RecordedCatalog(founding(walkMembers), []);
+      for (const client of [ann, bob]) catalog.apply(register(client));
+      const stands = [catalog.group()];
+      for (const [i, step] of walk.entries()) {
+        if (isMemberStep(step)) changeMembers(catalog, step, 1000 + i);
+        else catalog.apply(commandOf(catalog, step, 1000 + i));
+        stands.push(catalog.group());
+      }
+      const lives = (members: ReturnType<typeof readMembers>) =>
+        members.map(({ id, incarnation, life }) => [id, incarnation, life]);
+      for (const from of stands) {
+        const rest = catalog.log.filter(
+          ({ index, kind, data }) =>
+            index > from.applied && (kind === "configuration" || (kind === "command" && mayChangeMembers(data))),
+        );
+        const added = readMembers(catalog).filter(({ life }) => from.members.every((member) => member.life !== life));
+        assert.deepEqual(lives(pendingMembers(from, rest, () => false)), lives(added));
+        foreseen += added.length;
+      }
+    }),
+    { numRuns: examples(12, 100) },
+  );
+  assert.ok(foreseen > 0, "no walk added a member");
+});
+
+test("Foreseen members: a node that may not be removed, since all others are drained, keeps no node from being added", () => {
+  const catalog = new RecordedCatalog(founding(walkMembers), []);
+  const before = catalog.group();
+  const [last, ...others] = before.members;
+  assert.ok(last);
+  for (const { id: node, life } of others) catalog.apply({ type: "drain-member", node, life, cancel: false });
+  assert.equal(catalog.apply({ type: "remove-member", node: last.id, acceptLoss: false }).type, "refused");
+  const { id: _, life: __, state: ___, away: ____, collectionFence: _____, ...facts } = last;
+  const member = { ...facts, id: "n9" as NodeId };
+  assert.equal(catalog.apply({ type: "add-member", member }).type, "done");
+  const deciding = catalog.log.filter(({ data }) => mayChangeMembers(data));
+  assert.deepEqual(
+    pendingMembers(before, deciding, () => false).map(({ id }) => id),
+    ["n9"],
+  );
+});
+
+test("Foreseen members: a node that is too old for its group comes as far as the raise of the level, whatever follows it in the log", () => {
+  const catalog = new RecordedCatalog(founding(walkMembers), []);
+  const raise = catalog.entry({ type: "raise-level", level: currentLevel + 1 });
+  const unknownType = 0x7f;
+  const data = encodeFields([uuidToBytes(id<CommandId>(99)), raise.index, unknownType]);
+  const newer: Entry = { ...raise, index: logIndex(raise.index + 1), data };
+  const deciding = [raise, newer].filter((entry) => mayChangeMembers(entry.data));
+  assert.deepEqual(
+    pendingMembers(catalog.group(), deciding, () => false),
+    [],
+  );
+});
+
+test("Foreseen members: a repeated command counts once, also where its first copy is applied already", () => {
+  const catalog = new RecordedCatalog(founding(walkMembers), []);
+  const facts = { ...(readMembers(catalog)[0] as ReturnType<typeof readMembers>[number]), id: "n9" as NodeId };
+  const add = catalog.entry({ type: "add-member", member: facts });
+  const before = catalog.group();
+  const again = (entry: Entry): Entry => ({ ...entry, index: logIndex(entry.index + 1) });
+  assert.equal(pendingMembers(before, [add, again(add)], () => false).length, 1);
+  catalog.applyEntries([add]);
+  const forgotten = { ...catalog.group(), members: before.members };
+  const isKnown = (id: CommandId) => isRecentCommand(catalog, id);
+  assert.deepEqual(pendingMembers(forgotten, [again(add)], isKnown), []);
+  assert.equal(pendingMembers(forgotten, [again(add)], () => false).length, 1, "but for its id it would count");
+});

@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { type LogIndex, logIndex } from "../../../node/base/ids.ts";
+import { encodeStoredResponse, readStoredResponse } from "../../../node/catalog/journal/stored-responses.ts";
+import { commandWindowEntries } from "../../../node/catalog/model/limits.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { Command, Outcome } from "../../../node/catalog/model/types.ts";
+import { isJournalKey } from "../../../node/catalog/tables/keys.ts";
+import { encodeFile } from "../../../node/catalog/tables/row-codec.ts";
+import { anyFile } from "../support/arbitraries.ts";
+import { ann, atLevel3, count, deposit, edit, ifMatch, n1, n2, remove, TestCatalog } from "../support/fixture.ts";
+
+const file = { clientId: ann, name: parseFileName("a") };
+
+test("Answers: each command that asks for it can be answered again, whatever has become of its file since", () => {
+  const catalog = new TestCatalog();
+  const storesResponse = true;
+  const commands: readonly Command[] = [
+    deposit("x", undefined, [], { storesResponse }),
+    deposit("x", 1, [n1, n2], { storesResponse }),
+    deposit("x", 2, [n1, n2], { storesResponse }),
+    deposit("x", undefined, [], { replicas: count(1), storesResponse }),
+    deposit("y", 3, [n1], { storesResponse, preconditions: ifMatch('"z"') }),
+    edit({ contentType: "text/plain", storesResponse }),
+    remove({ storesResponse }),
+    remove({ storesResponse }),
+    deposit("z", 4, [n1]),
+  ];
+  const answers = commands.map((command): [LogIndex, Outcome] => {
+    const index = catalog.next;
+    return [index, catalog.apply(command)];
+  });
+  const [last] = answers.pop() ?? [];
+  const types = answers.map(([, { type }]) => type);
+  assert.deepEqual(types, [
+    "bytes-needed",
+    "deposited",
+    "deposited",
+    "deposited",
+    "refused",
+    "edited",
+    "done",
+    "refused",
+  ]);
+  for (const [index, outcome] of answers) {
+    assert.deepEqual(readStoredResponse(catalog, index, file), outcome.type === "bytes-needed" ? undefined : outcome);
+  }
+  assert.equal(readStoredResponse(catalog, last ?? logIndex(0), file), undefined, "it was not asked for");
+});
+
+test("Answers: up to level 3 one takes the place of that which is as old as commands are remembered", () => {
+  const catalog = atLevel3();
+  const keep = () => {
+    const index = catalog.next;
+    catalog.apply(remove({ storesResponse: true }));
+    return index;
+  };
+  const first = keep();
+  catalog.noops(commandWindowEntries - 2);
+  keep();
+  assert.equal(readStoredResponse(catalog, first, file)?.type, "refused");
+  keep();
+  assert.equal(readStoredResponse(catalog, first, file), undefined);
+  assert.equal(catalog.range({ from: Buffer.of(0x58), before: Buffer.of(0x59) }).length, 2);
+});
+
+test("Answers: each takes some hundred bytes, however long the tables of its file are", () => {
+  const partSizes = Array.from({ length: 10_000 }, (_, at) => at + 1);
+  const metadata = Object.fromEntries(partSizes.slice(0, 100).map((name) => [name, "x".repeat(4000)]));
+  const [record] = fc.sample(anyFile, { numRuns: 1, seed: 1 });
+  assert.ok(record !== undefined);
+  const attributes = { s3Tag: "a tag", partSizes, metadata, tags: metadata };
+  const value = encodeStoredResponse(
+    logIndex(1),
+    { type: "edited", record: { ...record, contentType: "a/b", attributes } },
+    encodeFile,
+  );
+  assert.ok(value.length < 1000, `${value.length} bytes`);
+});
+
+test("Answers: every record is read back with what is told of it", () => {
+  fc.assert(
+    fc.property(anyFile, (record) => {
+      const value = encodeStoredResponse(logIndex(1), { type: "edited", record }, encodeFile);
+      const get = (key: Uint8Array) => (isJournalKey(key) ? undefined : value);
+      const { s3Tag, checksum } = record.attributes ?? {};
+      const answer = readStoredResponse({ get }, logIndex(1), record);
+      assert.ok(answer?.type === "edited");
+      const { attributes, ...others } = answer.record;
+      assert.deepEqual([attributes?.s3Tag, attributes?.checksum], [s3Tag || undefined, checksum]);
+      assert.deepEqual({ ...others, attributes: record.attributes }, { attributes: undefined, ...record });
+    }),
+  );
+});

@@ -1,0 +1,94 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { hasCode } from "../../../node/base/errors.ts";
+import type { NodeId } from "../../../node/base/ids.ts";
+import { levelOfCommand } from "../../../node/catalog/commands/command-layouts.ts";
+import { currentLevel, firstLevel } from "../../../node/catalog/model/level.ts";
+import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
+import { encodeLevel } from "../../../node/catalog/tables/row-codec.ts";
+import { releasedFounding } from "../../support/released-founding.ts";
+import {
+  ann,
+  count,
+  deposit,
+  founderLife,
+  founding,
+  holdersText,
+  leave,
+  nodes,
+  reassign,
+  TestCatalog,
+} from "../support/fixture.ts";
+import { checkCatalog } from "../support/invariant-checker.ts";
+
+const [n1, n2, n3] = nodes(3) as [NodeId, NodeId, NodeId];
+const raise = (level: number) => ({ type: "raise-level", level }) as const;
+const released = () => new TestCatalog(founding(nodes(3)), [ann], releasedFounding);
+
+test("Level: a new group begins with the current one, and released data has the first until it is raised", () => {
+  assert.equal(readLevel(new TestCatalog()), currentLevel);
+  const catalog = released();
+  assert.equal(readLevel(catalog), firstLevel);
+  catalog.apply(raise(currentLevel));
+  assert.equal(readLevel(catalog), currentLevel);
+  checkCatalog(catalog);
+});
+
+test("Level: it never goes down, and said twice it changes nothing", () => {
+  const catalog = new TestCatalog();
+  const { digest } = catalog.meta;
+  const { writes } = catalog.applyEntries([catalog.entry(raise(firstLevel))]);
+  assert.equal(writes.length, 2, "the command is remembered, and where the catalog stands");
+  assert.notDeepEqual(catalog.meta.digest, digest);
+  assert.equal(readLevel(catalog), currentLevel);
+});
+
+test("Level: an entry is decided by the level where it stands in the log", () => {
+  const catalog = released();
+  for (const name of ["before", "after"])
+    catalog.deposited(deposit(name, name.length, [n1, n2, n3], { replicas: count(3), name }));
+  catalog.apply({ type: "note-away", node: n1, life: founderLife, away: true });
+  catalog.apply(leave(n3));
+  catalog.apply(reassign("before".length, [], "before"));
+  catalog.apply(raise(currentLevel));
+  catalog.apply(reassign("after".length, [], "after"));
+  assert.equal(holdersText(catalog.file("before")), "n1 n2");
+  assert.equal(holdersText(catalog.file("after")), "n1 n2 n3");
+});
+
+test("Level: a file keeps its last row while no node can be named instead, from level 2 on", () => {
+  const catalog = released();
+  for (const name of ["before", "after"])
+    catalog.deposited(deposit(name, name.length, [n3], { replicas: count(1), name }));
+  for (const node of [n1, n2]) catalog.apply({ type: "note-away", node, life: founderLife, away: true });
+  catalog.apply(leave(n3, true));
+  catalog.apply(reassign("before".length, [n1], "before"));
+  catalog.apply(raise(currentLevel));
+  catalog.apply(reassign("after".length, [n1], "after"));
+  assert.equal(holdersText(catalog.file("before")), "");
+  assert.equal(holdersText(catalog.file("after")), "n3");
+  catalog.apply({ type: "note-away", node: n1, life: founderLife, away: false });
+  catalog.apply(reassign("after".length, [n1], "after"));
+  assert.equal(holdersText(catalog.file("after")), "n1?");
+  checkCatalog(catalog);
+});
+
+test("Level: a catalog of a level that this build does not know is not read", () => {
+  const isNewer = (error: unknown) => hasCode(error, "data-directory-foreign") && /newer deposito/.test(error.message);
+  assert.throws(() => readLevel({ get: () => encodeLevel(currentLevel + 1) }), isNewer);
+});
+
+test("Level: a node that is too old for its group ends where the log goes beyond it, and has decided nothing from there on", () => {
+  const catalog = new TestCatalog();
+  const { meta } = catalog;
+  const isNewer = (error: unknown) => hasCode(error, "data-directory-foreign") && /newer deposito/.test(error.message);
+  assert.throws(() => catalog.apply(raise(currentLevel + 1)), isNewer);
+  assert.equal(catalog.meta, meta);
+});
+
+test("Level: a checksum of a newer kind needs the level that brings it", () => {
+  const levelWith = (fields: Parameters<typeof deposit>[3]) => levelOfCommand(deposit("a", 1, [n1], fields));
+  const summed = (algorithm: "sha256" | "md5") =>
+    levelWith({ attributes: { checksum: { algorithm, value: "c3Vt", of: "bytes" } } });
+  assert.deepEqual([levelWith({}), levelWith({ attributes: {} }), summed("sha256"), summed("md5")], [1, 2, 2, 3]);
+});

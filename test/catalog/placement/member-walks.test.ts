@@ -1,0 +1,159 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import type { BlobId, NodeId } from "../../../node/base/ids.ts";
+import type { Command, FileRecord, Replica } from "../../../node/catalog/model/types.ts";
+import { countPresent } from "../../../node/catalog/placement/holders.ts";
+import { placementMembers, storingMembers } from "../../../node/catalog/placement/members.ts";
+import { readFile, readMembers } from "../../../node/catalog/tables/read-rows.ts";
+import { examples } from "../../support/long-form.ts";
+import { nextPosition } from "../../support/report-positions.ts";
+import { ann, bob, founding, TestCatalog } from "../support/fixture.ts";
+import { allFiles, allReplicas, checkCatalog } from "../support/invariant-checker.ts";
+import { commandOf, walkMembers } from "../support/random-commands.ts";
+import { changeMembers, isMemberStep, mixedWalk, rowsOf, settle } from "../support/random-members.ts";
+
+/** Nodes that are to be emptied, and those that nothing is asked of while they are away. */
+function closedNodes(catalog: TestCatalog): readonly NodeId[] {
+  const members = readMembers(catalog);
+  const open = placementMembers(members);
+  return members.filter((member) => !open.includes(member)).map((member) => member.id);
+}
+
+function mayHaveMade(catalog: TestCatalog, node: NodeId): boolean {
+  return readMembers(catalog).some(
+    ({ id, away, state }) => id === node && (state === "draining" || (state === "member" && away)),
+  );
+}
+
+function rowText({ node, blob }: Replica): string {
+  return `${node} ${blob.blobId}`;
+}
+
+test("Members: while nodes come, go, fall silent and are emptied, rows and records agree, and no such node gets a new row", () => {
+  const seen = new Set<string>();
+  fc.assert(
+    fc.property(mixedWalk({ withLoss: true }), (walk) => {
+      const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
+      let isUnsettled = false;
+      for (const [i, step] of walk.entries()) {
+        const closed = closedNodes(catalog);
+        const before = allReplicas(catalog).map(rowText);
+        const isNext = isMemberStep(step);
+        const command = isNext ? undefined : commandOf(catalog, step, 1000 + i);
+        if (isNext) seen.add(`${step.type} ${changeMembers(catalog, step, 1000 + i)}`);
+        if (command !== undefined) catalog.apply(command);
+        if (isNext && (step.type === "back" || step.type === "cancel")) isUnsettled = true;
+        if (isNext && step.type === "settle") isUnsettled = false;
+        checkCatalog(catalog, isUnsettled);
+        // Without a row a node that has the bytes would delete them unasked.
+        for (const { name, holders } of allFiles(catalog)) assert.ok(holders.length > 0, `${name} has no row`);
+        const stillClosed = closedNodes(catalog).filter((node) => closed.includes(node));
+        // A node that is away, or drained, may just have made a copy for a door; it is not asked for one.
+        const isTold = (row: Replica) => mayHaveMade(catalog, row.node) && row.state !== "missing";
+        for (const row of allReplicas(catalog).filter(({ node }) => stillClosed.includes(node)))
+          assert.ok(before.includes(rowText(row)) || isTold(row), `a new row on ${row.node}`);
+      }
+    }),
+    { numRuns: examples(50, 150) },
+  );
+  for (const what of ["add done", "add refused", "remove done", "remove refused", "lose done", "forget done"])
+    assert.ok(seen.has(what), `no walk met: ${what}`);
+  for (const what of ["away done", "back done", "drain done", "drain refused", "cancel done", "move begun"])
+    assert.ok(seen.has(what), `no walk met: ${what}`);
+});
+
+/** The blobs that a command says are damaged or gone. */
+function lostBy(command: Command | undefined): readonly BlobId[] {
+  if (command?.type !== "report-replicas") return [];
+  return command.reports.flatMap(({ type, blobId }) => (type === "lost" ? blobId : []));
+}
+
+test("Members: verified replicas never fall below the smaller of old and new count, but for those that are really lost", () => {
+  let dropped = 0;
+  fc.assert(
+    fc.property(mixedWalk({ withLoss: true }), (walk) => {
+      const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
+      for (const [i, step] of walk.entries()) {
+        const before = allFiles(catalog);
+        const command = isMemberStep(step) ? undefined : commandOf(catalog, step, 1000 + i);
+        if (command !== undefined) catalog.apply(command);
+        else if (isMemberStep(step) && step.type !== "lose") changeMembers(catalog, step, 1000 + i);
+        const members = readMembers(catalog);
+        // Who is removed is not waited for where there are not as many other nodes.
+        const isLeaving = members.some(({ state }) => state === "leaving");
+        const most = isLeaving ? Math.max(1, storingMembers(members).length) : Number.POSITIVE_INFINITY;
+        for (const former of before) {
+          const file = readFile(catalog, former.clientId, former.name);
+          if (file === undefined || file.blob.blobId !== former.blob.blobId) continue;
+          const enough = Math.min(former.replicas, file.replicas, most);
+          const lost = lostBy(command).includes(file.blob.blobId) ? 1 : 0;
+          const [was, is] = [countPresent(former.holders), countPresent(file.holders)];
+          assert.ok(is >= Math.min(was, enough + lost) - lost, `${is} of ${was} are left, ${enough} are wanted`);
+          if (is < was - lost) dropped++;
+        }
+      }
+    }),
+    { numRuns: examples(20, 300) },
+  );
+  assert.ok(dropped > 0, "no walk dropped a replica");
+});
+
+/** Nodes do what they are asked to, the leader looks again, until nothing is left to be done. */
+function workToTheEnd(catalog: TestCatalog): void {
+  for (let round = 0; round < 4; round++) {
+    settle(catalog, []);
+    for (const { id: node, life, away, state } of readMembers(catalog)) {
+      if (away || state === "lost") continue;
+      const missing = rowsOf(catalog, node).filter((row) => row.state === "missing");
+      const made = missing.filter(({ clientId, name }) => hasSource(catalog, readFile(catalog, clientId, name)));
+      const reports = made.map(({ blob }) => ({ type: "made", blobId: blob.blobId, staged: 1e6 as never }) as const);
+      catalog.apply({ type: "report-replicas", node, life, position: nextPosition(), reports });
+    }
+  }
+}
+
+function hasSource(catalog: TestCatalog, file: FileRecord | undefined): boolean {
+  const there = readMembers(catalog).filter(({ away, state }) => !away && state !== "lost");
+  return (
+    file?.holders.some(({ node, state }) => state === "present" && there.some((each) => each.id === node)) ?? false
+  );
+}
+
+test("Members: whatever happened, in the end every file has the replicas it wants, and nodes that are to be emptied are empty", () => {
+  const seen = { whole: 0, emptied: 0, few: 0 };
+  fc.assert(
+    fc.property(mixedWalk({ withLoss: true }), (walk) => {
+      const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
+      for (const [i, step] of walk.entries()) {
+        if (isMemberStep(step)) changeMembers(catalog, step, 1000 + i);
+        else catalog.apply(commandOf(catalog, step, 1000 + i));
+      }
+      workToTheEnd(catalog);
+      checkCatalog(catalog);
+      const members = readMembers(catalog);
+      const placement = placementMembers(members).map((member) => member.id);
+      for (const file of allFiles(catalog)) {
+        if (!hasSource(catalog, file)) continue;
+        const present = file.holders.filter(({ node, state }) => state === "present" && placement.includes(node));
+        assert.equal(present.length, Math.min(file.replicas, placement.length));
+        if (present.length < file.replicas) seen.few++;
+        else assert.equal(file.holders.length, present.length, "nothing is left beside");
+        seen.whole++;
+      }
+      const emptied = members.filter(({ state }) => state === "leaving" || state === "lost");
+      for (const { id: node } of emptied) {
+        const left = rowsOf(catalog, node).filter(({ clientId, name }) => {
+          const file = readFile(catalog, clientId, name);
+          // What a silent node has, or is to have, no other takes: until it is back, the leaving one keeps its own.
+          const waits = (file?.replicas ?? 0) > placement.length && storingMembers(members).length > placement.length;
+          return file === undefined || (hasSource(catalog, file) && !waits);
+        });
+        if (placement.length > 0) assert.deepEqual(left, []);
+        seen.emptied++;
+      }
+    }),
+    { numRuns: examples(25, 200) },
+  );
+  for (const [what, times] of Object.entries(seen)) assert.ok(times > 0, `no walk met: ${what}`);
+});

@@ -1,0 +1,564 @@
+/** Values for property tests of the catalog. */
+import fc from "fast-check";
+import {
+  type BlobId,
+  type ClientId,
+  type CommandId,
+  type Incarnation,
+  logIndex,
+  type NodeId,
+  parseNodeId,
+  parseReplicaCount,
+  type ReplicaCount,
+  type Sha256,
+  type Staged,
+  staged,
+  version,
+} from "../../../node/base/ids.ts";
+import { fileCommandTypes, namesChangedBy } from "../../../node/catalog/commands/command-layouts.ts";
+import { type BucketSettings, ownerships, publicBlocks } from "../../../node/catalog/folders/folder.ts";
+import { type FileAttributes, retentionModes } from "../../../node/catalog/model/attributes.ts";
+import { type FileName, parseFileName } from "../../../node/catalog/model/names.ts";
+import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
+import type {
+  ClientRecord,
+  ClientSettings,
+  Command,
+  FileCommand,
+  FileRecord,
+  Holder,
+  Match,
+  MemberRecord,
+  MemberState,
+  Preconditions,
+  Proposal,
+  Reassignment,
+  ReplicaLane,
+  ReplicaMove,
+  ReplicaReport,
+  TaskRow,
+} from "../../../node/catalog/model/types.ts";
+import { rights } from "../../../node/catalog/tables/access-keys.ts";
+import type { PublicName } from "../../../node/catalog/tables/publications.ts";
+import type { FolderRules, Rules, S3Versions } from "../../../node/catalog/tables/rules.ts";
+import { entryTypes } from "../../../node/catalog/versions/history-entries.ts";
+
+/** `fc.record` with plain objects only, as the decoders make them. */
+function record<T>(fields: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> {
+  return fc.record(fields, { noNullPrototype: true }) as fc.Arbitrary<T>;
+}
+
+const uuid = fc.uuid({ version: 4 });
+export const anyClientId = uuid as fc.Arbitrary<string> as fc.Arbitrary<ClientId>;
+export const anyBlobId = uuid as fc.Arbitrary<string> as fc.Arbitrary<BlobId>;
+const anyCommandId = uuid as fc.Arbitrary<string> as fc.Arbitrary<CommandId>;
+const anyIncarnation = uuid as fc.Arbitrary<string> as fc.Arbitrary<Incarnation>;
+export const anySha256 = fc
+  .uint8Array({ minLength: 32, maxLength: 32 })
+  .map((bytes) => Buffer.from(bytes).toString("hex") as Sha256);
+
+/** Names of all planes, long ones too. */
+export const anyName: fc.Arbitrary<FileName> = fc
+  .string({ unit: "binary", minLength: 1, maxLength: 40 })
+  .map((text) => text.replaceAll(/^\u0001|\0/g, "~"))
+  .map((text) => text.replaceAll(/(^|\/)(?=\/|$)/gu, "$1_").replaceAll(/(^|\/)(\.{1,2})(?=\/|$)/gu, "$1$2_"))
+  .map(parseFileName);
+
+export const anyNode: fc.Arbitrary<NodeId> = fc.stringMatching(/^[a-z0-9][a-z0-9-]{0,31}$/).map((text) => {
+  const node = parseNodeId(text);
+  if (node === undefined) throw new Error(`no node id: ${text}`);
+  return node;
+});
+
+const anyWhole = fc.maxSafeNat();
+const anyLife = anyWhole.map(logIndex);
+const anyStaged: fc.Arbitrary<Staged> = anyWhole.map(staged);
+const anyCount: fc.Arbitrary<ReplicaCount> = fc.integer({ min: 1, max: 2 ** 40 }).map((value) => {
+  const count = parseReplicaCount(value);
+  if (count === undefined) throw new Error(`no count: ${value}`);
+  return count;
+});
+const anyText = fc.string({ unit: "binary", maxLength: 80 });
+function optional<T>(arbitrary: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {
+  return fc.option(arbitrary, { nil: undefined });
+}
+
+const anyPublicName = fc.stringMatching(/^[a-z0-9]{3,63}$/).map((text) => text as PublicName);
+
+const orNull = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: null });
+
+/** `fields`, and any of `extras`, which are left out where they are not there. */
+function withOptional<T, E>(
+  fields: { [K in keyof T]: fc.Arbitrary<T[K]> },
+  extras: { [K in keyof E]-?: fc.Arbitrary<Exclude<E[K], undefined>> },
+): fc.Arbitrary<T & E> {
+  const requiredKeys = Object.keys(fields) as never[];
+  return fc.record({ ...fields, ...extras }, { requiredKeys, noNullPrototype: true }) as fc.Arbitrary<T & E>;
+}
+
+const anySealed = fc.uint8Array({ maxLength: 100 }).map((bytes) => Buffer.from(bytes));
+export const anyClient: fc.Arbitrary<ClientRecord> = withOptional<
+  Omit<ClientRecord, keyof ClientSettings>,
+  ClientSettings
+>(
+  {
+    clientId: anyClientId,
+    secretHash: anySha256,
+    label: optional(anyText),
+    files: anyWhole,
+    bytes: anyWhole,
+    replicaBytes: anyWhole,
+    createdAt: anyWhole,
+  },
+  {
+    isDisabled: fc.constant(true),
+    quotaBytes: anyWhole,
+    sealedSecret: anySealed,
+    usedAt: anyWhole,
+    hasRules: fc.constant(true),
+    evictedUpTo: anyWhole,
+    versionBytes: anyWhole,
+    folders: record({ count: anyWhole, changedBy: anyWhole.map(logIndex) }),
+    noncurrent: record({ files: anyWhole, bytes: anyWhole }),
+  },
+);
+
+const anyMode = fc.constantFrom(...retentionModes);
+const anyTable = fc.dictionary(anyText, anyText, { maxKeys: 4, noNullPrototype: true });
+export const anyAttributes: fc.Arbitrary<FileAttributes> = withOptional<object, FileAttributes>(
+  {},
+  {
+    s3Tag: anyText,
+    checksum: record({
+      algorithm: fc.constantFrom("crc32", "crc32c", "crc64nvme", "sha1", "sha256"),
+      value: anyText,
+      of: fc.constantFrom("bytes", "parts"),
+    }),
+    partSizes: fc.array(fc.nat(3), { maxLength: 9 }),
+    partChecksums: anyText,
+    cacheControl: anyText,
+    contentDisposition: anyText,
+    contentEncoding: anyText,
+    contentLanguage: anyText,
+    expires: anyText,
+    metadata: anyTable,
+    tags: anyTable,
+    sourceModifiedAt: fc.integer({ min: -62e12, max: 253e12 }).map((ms) => new Date(ms).toISOString()),
+    sourceMode: fc.nat(0o7777).map((mode) => mode.toString(8).padStart(4, "0")),
+    description: anyText,
+    isPublic: fc.boolean(),
+    retention: record({ mode: anyMode, until: fc.nat() }),
+    isHeld: fc.boolean(),
+  },
+);
+
+const anyLane = fc.constantFrom<ReplicaLane>("repair", "change", "rebalance");
+const anyHolder: fc.Arbitrary<Holder> = fc.oneof(
+  record({ node: anyNode, state: fc.constant("present" as const), staged: anyStaged, yielding: fc.boolean() }),
+  record({ node: anyNode, state: fc.constant("missing" as const), lane: anyLane, damaged: fc.boolean() }),
+);
+
+const anyFacts = record({ blobId: anyBlobId, sizeBytes: anyWhole, sha256: anySha256 });
+
+const anyHow = fc.constantFrom("replaced" as const, "removed" as const);
+type FileExtras = Pick<
+  FileRecord,
+  | "modifiedAt"
+  | "attributes"
+  | "hasDefaultCount"
+  | "origin"
+  | "earlier"
+  | "ended"
+  | "renewedAt"
+  | "s3Version"
+  | "namedAt"
+  | "aclEpoch"
+>;
+export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, keyof FileExtras>, FileExtras>(
+  {
+    clientId: anyClientId,
+    name: anyName,
+    blob: anyFacts,
+    contentType: anyText,
+    replicas: anyCount,
+    version: anyWhole.map(version),
+    createdAt: anyWhole,
+    updatedAt: anyWhole,
+    holders: fc.uniqueArray(anyHolder, { selector: ({ node }) => node, maxLength: 5 }),
+  },
+  {
+    modifiedAt: anyWhole,
+    attributes: anyAttributes,
+    hasDefaultCount: fc.constant(true),
+    origin: record({ version: anyWhole.map(version), at: anyWhole }),
+    renewedAt: anyWhole,
+    earlier: fc.array(record({ from: anyWhole, to: anyWhole, how: anyHow }), { maxLength: 3 }),
+    ended: record({ how: anyHow, at: anyWhole }),
+    s3Version: fc.constantFrom("own", "null", "over"),
+    namedAt: anyWhole,
+    aclEpoch: anyWhole,
+  },
+);
+
+const taskFacts = { node: anyNode, blob: anyFacts, clientId: anyClientId, name: anyName };
+export const anyTask: fc.Arbitrary<TaskRow> = fc.oneof(
+  record({ ...taskFacts, state: fc.constant("doomed" as const) }),
+  record({ ...taskFacts, state: fc.constant("missing" as const), lane: anyLane }),
+);
+
+const anyAddress = record({ host: fc.string({ maxLength: 40 }), port: fc.nat(65_535) });
+const memberFacts = {
+  id: anyNode,
+  incarnation: anyIncarnation,
+  role: fc.constantFrom("voter" as const, "storage" as const),
+  zone: fc.string({ maxLength: 20 }),
+  api: anyAddress,
+  peer: anyAddress,
+};
+export const anyMembers: fc.Arbitrary<readonly MemberRecord[]> = fc.uniqueArray(
+  record({
+    ...memberFacts,
+    state: fc.constantFrom<MemberState>("member", "draining", "leaving", "lost"),
+    away: fc.boolean(),
+    life: anyLife,
+    collectionFence: anyStaged,
+  }),
+  { selector: ({ id }) => id, maxLength: 5 },
+);
+
+const anyMatch: fc.Arbitrary<Match> = fc.oneof(
+  record({ type: fc.constant("any" as const) }),
+  record({ type: fc.constant("tags" as const), tags: fc.array(anyText, { maxLength: 4 }) }),
+);
+const anyPreconditions: fc.Arbitrary<Preconditions> = record({
+  ifMatch: optional(anyMatch),
+  ifNoneMatch: optional(anyMatch),
+});
+const anyRanking = fc.uniqueArray(anyNode, { maxLength: 5 });
+const anyReassignment: fc.Arbitrary<Reassignment> = record({
+  clientId: anyClientId,
+  name: anyName,
+  blobId: anyBlobId,
+  ranking: anyRanking,
+});
+const anyMove: fc.Arbitrary<ReplicaMove> = record({
+  clientId: anyClientId,
+  name: anyName,
+  blobId: anyBlobId,
+  from: anyNode,
+  to: anyNode,
+});
+const anyReport: fc.Arbitrary<ReplicaReport> = fc.oneof(
+  record({ type: fc.constant("made" as const), blobId: anyBlobId, staged: anyStaged }),
+  record({ type: fc.constant("lost" as const), blobId: anyBlobId }),
+  record({ type: fc.constant("dropped" as const), blobId: anyBlobId }),
+);
+
+const anyMark = anySha256.map(secretFingerprint);
+const asked = { storesResponse: fc.constant(true as const), provenBy: anyMark };
+const byOperator = { storesResponse: asked.storesResponse };
+
+const anyRules = {
+  replicas: anyCount,
+  later: record({ afterMs: anyWhole, replicas: anyCount }),
+  removeAfterMs: anyWhole,
+  keepFormerMs: anyWhole,
+  s3Versions: fc.constantFrom<S3Versions>("enabled", "suspended"),
+  hasLocks: fc.constant(true as const),
+  retention: record({ mode: anyMode, forMs: anyWhole }),
+  endUploadsMs: anyWhole,
+  expiresLoneMarkers: fc.constant(true as const),
+  lifecycle: anyText,
+};
+
+const mark = fc.constant(true as const);
+const anyEntry = record({ type: fc.constantFrom(...entryTypes), position: anyWhole.map(version) });
+const anyFolderRules = fc.array(withOptional<Pick<FolderRules, "folder">, Rules>({ folder: anyText }, anyRules), {
+  maxLength: 3,
+});
+const anySettings = {
+  tags: anyTable,
+  cors: anyText,
+  ownership: fc.constantFrom(...ownerships),
+  blocks: fc.subarray([...publicBlocks]),
+  isSuspended: mark,
+};
+const ofBucket = { clientId: anyClientId, folder: anyText };
+const ofName = { clientId: anyClientId, name: anyName, at: anyWhole };
+
+const commandsOfLevel4: readonly fc.Arbitrary<Command>[] = [
+  withOptional(
+    {
+      type: fc.constant("restore" as const),
+      ...ofName,
+      blobId: anyBlobId,
+      ranking: anyRanking,
+      defaultReplicas: anyCount,
+    },
+    { within: anyText, seen: anyWhole.map(logIndex), expiryAt: anyWhole, ...asked },
+  ),
+  withOptional(
+    { type: fc.constant("remove-entry" as const), ...ofName, entry: anyEntry },
+    { next: anyEntry, wasLatest: mark, bypassesGovernance: mark, expiryAt: anyWhole, ...asked },
+  ),
+  withOptional(
+    { type: fc.constant("create-bucket" as const), ...ofBucket, at: anyWhole },
+    {
+      settings: withOptional<object, BucketSettings>({}, anySettings),
+      hasLocks: mark,
+      listedAs: anyPublicName,
+      ...asked,
+    },
+  ),
+  withOptional(
+    {
+      type: fc.constant("set-bucket" as const),
+      ...ofBucket,
+      change: withOptional({}, { tags: orNull(anyTable), cors: orNull(anyText), blocks: orNull(anySettings.blocks) }),
+      at: anyWhole,
+    },
+    asked,
+  ),
+  withOptional(
+    {
+      type: fc.constant("set-bucket-rules" as const),
+      ...ofBucket,
+      at: anyWhole,
+      seen: anySha256,
+      rules: anyFolderRules,
+    },
+    asked,
+  ),
+  withOptional(
+    { type: fc.constant("delete-bucket" as const), ...ofBucket, at: anyWhole },
+    { emptyAt: anyWhole.map(logIndex), ...asked },
+  ),
+  record({
+    type: fc.constant("migrate" as const),
+    clientId: anyClientId,
+    buckets: fc.array(anyText, { maxLength: 3 }),
+    versions: fc.array(record({ name: anyName, isNewest: fc.boolean() }), { maxLength: 3 }),
+  }),
+  fc.constant({ type: "finish-migration" }),
+];
+
+export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
+  ...commandsOfLevel4,
+  withOptional(
+    {
+      type: fc.constant("register-client" as const),
+      clientId: anyClientId,
+      secretHash: anySha256,
+      label: optional(anyText),
+      at: anyWhole,
+    },
+    { sealedSecret: anySealed },
+  ),
+  withOptional(
+    { type: fc.constant("rotate-secret" as const), clientId: anyClientId, secretHash: anySha256, at: anyWhole },
+    { sealedSecret: anySealed, provenBy: anyMark },
+  ),
+  record({
+    type: fc.constant("seal-secret" as const),
+    clientId: anyClientId,
+    secretHash: anySha256,
+    sealedSecret: anySealed,
+  }),
+  withOptional(
+    {
+      type: fc.constant("add-key" as const),
+      keyId: anyClientId,
+      clientId: anyClientId,
+      secretHash: anySha256,
+      label: optional(anyText),
+      can: fc.constantFrom(...rights),
+      folder: anyText,
+      endsAt: optional(anyWhole),
+      at: anyWhole,
+    },
+    { sealedSecret: anySealed, provenBy: anyMark },
+  ),
+  withOptional(
+    { type: fc.constant("remove-key" as const), clientId: anyClientId, keyId: anyClientId },
+    { provenBy: anyMark, storesResponse: fc.constant(true as const) },
+  ),
+  record({ type: fc.constant("remove-client" as const), clientId: anyClientId, at: anyWhole }),
+  record({
+    type: fc.constant("note-uses" as const),
+    uses: fc.array(record({ keyId: anyClientId, at: anyWhole }), { maxLength: 4 }),
+  }),
+  withOptional(
+    { type: fc.constant("set-rules" as const), clientId: anyClientId, folder: anyText },
+    {
+      replicas: orNull(anyRules.replicas),
+      later: orNull(anyRules.later),
+      removeAfterMs: orNull(anyRules.removeAfterMs),
+      keepFormerMs: orNull(anyRules.keepFormerMs),
+      s3Versions: orNull(anyRules.s3Versions),
+      hasLocks: orNull(anyRules.hasLocks),
+      retention: orNull(anyRules.retention),
+      endUploadsMs: orNull(anyRules.endUploadsMs),
+      lifecycle: orNull(anyRules.lifecycle),
+      provenBy: anyMark,
+      storesResponse: fc.constant(true as const),
+    },
+  ),
+  withOptional(
+    {
+      type: fc.constant("replace-rules" as const),
+      clientId: anyClientId,
+      seen: anySha256,
+      rules: anyFolderRules,
+    },
+    { provenBy: anyMark, storesResponse: fc.constant(true as const) },
+  ),
+  withOptional(
+    { type: fc.constant("set-publication" as const), clientId: anyClientId, folder: anyText },
+    {
+      name: orNull(anyPublicName),
+      reads: orNull(fc.array(anyText, { maxLength: 3 })),
+      lists: orNull(fc.array(anyText, { maxLength: 3 })),
+      readsMarked: orNull(fc.constant(true as const)),
+      isListedByAcl: orNull(fc.constant(true as const)),
+      indexPage: orNull(anyText),
+      errorPage: orNull(anyText),
+      policy: orNull(anyText),
+      blocks: orNull(fc.array(anyText, { maxLength: 3 })),
+      provenBy: anyMark,
+      storesResponse: fc.constant(true as const),
+    },
+  ),
+  withOptional(
+    { type: fc.constant("edit-client" as const), clientId: anyClientId },
+    { label: anyText, quotaBytes: anyWhole, isDisabled: fc.boolean() },
+  ),
+  withOptional(
+    {
+      type: fc.constant("deposit" as const),
+      clientId: anyClientId,
+      name: anyName,
+      blobId: optional(anyBlobId),
+      sizeBytes: anyWhole,
+      sha256: anySha256,
+      contentType: optional(anyText),
+      replicas: optional(anyCount),
+      defaultReplicas: anyCount,
+      copies: fc.uniqueArray(record({ node: anyNode, life: anyLife, staged: anyStaged }), {
+        selector: ({ node }) => node,
+        maxLength: 4,
+      }),
+      ranking: anyRanking,
+      preconditions: anyPreconditions,
+      at: anyWhole,
+    },
+    {
+      renews: anyBlobId,
+      attributes: anyAttributes,
+      isNewVersion: fc.constant(true as const),
+      isRevert: mark,
+      completes: record({ name: anyName, partsBytes: anyWhole }),
+      expiryAt: anyWhole,
+      sparesFormer: fc.constant(true as const),
+      ...asked,
+    },
+  ),
+  withOptional(
+    {
+      type: fc.constant("edit" as const),
+      clientId: anyClientId,
+      name: anyName,
+      replicas: optional(anyCount),
+      contentType: optional(anyText),
+      ranking: anyRanking,
+      preconditions: anyPreconditions,
+      at: anyWhole,
+    },
+    {
+      attributes: anyAttributes,
+      isNewVersion: fc.constant(true as const),
+      newName: anyName,
+      noOverwrite: fc.constant(true as const),
+      isByRule: fc.constant(true as const),
+      replaces: anyBlobId,
+      countsAs: fc.constant("replaced" as const),
+      seen: anyWhole.map(logIndex),
+      defaultReplicas: anyCount,
+      copy: record({
+        blobId: anyBlobId,
+        sizeBytes: anyWhole,
+        sha256: anySha256,
+        copies: fc.array(record({ node: anyNode, life: anyLife, staged: anyStaged }), { maxLength: 1 }),
+      }),
+      expiryAt: anyWhole,
+      bypassesGovernance: fc.constant(true as const),
+      ...asked,
+    },
+  ),
+  withOptional(
+    {
+      type: fc.constant("remove" as const),
+      clientId: anyClientId,
+      name: anyName,
+      preconditions: anyPreconditions,
+      at: anyWhole,
+    },
+    {
+      isPermanent: fc.constant(true as const),
+      agesFrom: anyWhole,
+      isRevert: mark,
+      isEviction: mark,
+      expiryAt: anyWhole,
+      blobId: anyBlobId,
+      bypassesGovernance: fc.constant(true as const),
+      allowsMissing: fc.constant(true as const),
+      sparesFormer: fc.constant(true as const),
+      ...asked,
+    },
+  ),
+  record({
+    type: fc.constant("report-replicas" as const),
+    node: anyNode,
+    life: anyLife,
+    position: anyWhole,
+    reports: fc.array(anyReport, { maxLength: 4 }),
+  }),
+  record({ type: fc.constant("collection-fence" as const), node: anyNode, life: anyLife, upTo: anyStaged }),
+  withOptional({ type: fc.constant("add-member" as const), member: record(memberFacts) }, byOperator),
+  withOptional({ type: fc.constant("remove-member" as const), node: anyNode, acceptLoss: fc.boolean() }, byOperator),
+  record({ type: fc.constant("reassign-replicas" as const), files: fc.array(anyReassignment, { maxLength: 4 }) }),
+  record({
+    type: fc.constant("forget-replicas" as const),
+    node: anyNode,
+    life: anyLife,
+    blobIds: fc.array(anyBlobId, { maxLength: 4 }),
+  }),
+  record({ type: fc.constant("forget-member" as const), node: anyNode, life: anyLife }),
+  withOptional(
+    { type: fc.constant("drain-member" as const), node: anyNode, life: anyLife, cancel: fc.boolean() },
+    byOperator,
+  ),
+  record({ type: fc.constant("note-away" as const), node: anyNode, life: anyLife, away: fc.boolean() }),
+  record({ type: fc.constant("raise-level" as const), level: fc.constantFrom(1, 2) }),
+  record({ type: fc.constant("move-replicas" as const), files: fc.array(anyMove, { maxLength: 4 }) }),
+);
+
+const anyBatch: fc.Arbitrary<Command> = fc
+  .array(anyCommand, { minLength: 20, maxLength: 30, size: "max" })
+  .map((all) => {
+    const taken = new Set<string>();
+    return all.filter((command): command is FileCommand => {
+      if (!fileCommandTypes.some((type) => type === command.type)) return false;
+      const names = namesChangedBy(command as FileCommand);
+      const isApart = names.every((name) => !taken.has(name));
+      for (const name of names) taken.add(name);
+      return isApart;
+    });
+  })
+  .filter((commands) => commands.length > 0)
+  .map((commands) => ({ type: "batch", commands }));
+
+export const anyProposal: fc.Arbitrary<Proposal> = record({
+  id: anyCommandId,
+  basis: anyWhole.map(logIndex),
+  command: fc.oneof({ weight: 19, arbitrary: anyCommand }, { weight: 1, arbitrary: anyBatch }),
+});

@@ -1,0 +1,240 @@
+/** What must be true of every catalog, recomputed from its rows alone. */
+import assert from "node:assert/strict";
+import type { ClientId } from "../../../node/base/ids.ts";
+import { isRecentCommand } from "../../../node/catalog/apply/apply.ts";
+import { isMigrated } from "../../../node/catalog/apply/migrate.ts";
+import { uuidText } from "../../../node/catalog/codec/uuid-bytes.ts";
+import { bucketOf, decodeFolder, type Folder } from "../../../node/catalog/folders/folder.ts";
+import { readPrefixes } from "../../../node/catalog/folders/read-folders.ts";
+import { noncurrentName, originalName } from "../../../node/catalog/model/names.ts";
+import type { ClientRecord, FileRecord, Holder, NodeTotals, Replica } from "../../../node/catalog/model/types.ts";
+import { placementMembers } from "../../../node/catalog/placement/members.ts";
+import { DigestAccumulator, digestHex } from "../../../node/catalog/tables/digest.ts";
+import {
+  allFilesRange,
+  blobRange,
+  clientRange,
+  folderRange,
+  parseFileKey,
+  recentCommandsRange,
+  textAfterClient,
+} from "../../../node/catalog/tables/keys.ts";
+import { type PublicName, readPublications, readPublicName } from "../../../node/catalog/tables/publications.ts";
+import { blobOfRow, clientOfRow, fileOfRow, readMembers, taskOfRow } from "../../../node/catalog/tables/read-rows.ts";
+import { decodeNullVersionRow } from "../../../node/catalog/tables/row-codec.ts";
+import { addFileTotals, addNodeTotals, noFileTotals, noTotals, totalsOf } from "../../../node/catalog/tables/totals.ts";
+import { expiryRangeAfter, parseExpiryKey } from "../../../node/catalog/tables/version-keys.ts";
+import {
+  eventOfRow,
+  type HistoryEvent,
+  isS3Version,
+  readMarkerPositions,
+} from "../../../node/catalog/versions/history-entries.ts";
+import type { TestCatalog } from "./fixture.ts";
+
+/** `isUnsettled`: a node came back, and counts from then on; its files were not looked over yet. */
+export function checkCatalog(catalog: TestCatalog, isUnsettled = false): void {
+  checkDigest(catalog);
+  const files = allFiles(catalog);
+  checkCounters(catalog, files);
+  checkHolders(catalog, files, isUnsettled);
+  checkEndings(catalog, files);
+  checkFormerNulls(catalog, files);
+  checkMarkers(catalog, files);
+  checkFolders(catalog);
+  checkPublications(catalog);
+  checkRecentCommands(catalog);
+}
+
+/** Hidden ones, too. */
+export function allFiles(catalog: TestCatalog): readonly FileRecord[] {
+  return catalog.range(allFilesRange(undefined)).map(fileOfRow);
+}
+
+/** What nodes have by the rows of the blobs, and have to do by those of the tasks. */
+export function allReplicas(catalog: TestCatalog): readonly Replica[] {
+  const blobs = catalog.range(blobRange(undefined)).map(blobOfRow);
+  const present = blobs.flatMap(({ blob, clientId, name, present: nodes }) =>
+    nodes.map((node) => ({ node, blob, clientId, name, state: "present" as const })),
+  );
+  return [...present, ...catalog.range({ from: Buffer.of(0x40), before: Buffer.of(0x41) }).map(taskOfRow)];
+}
+
+function allClients(catalog: TestCatalog): readonly ClientRecord[] {
+  return catalog.range(clientRange(undefined)).map(clientOfRow);
+}
+
+function checkDigest(catalog: TestCatalog): void {
+  const digest = new DigestAccumulator();
+  const uncounted = [...catalog.rows.values()].filter(({ key, value }) => !digest.add(key, value));
+  assert.equal(uncounted.length, 1, "only the meta row is left out");
+  assert.equal(digestHex(digest.value), digestHex(catalog.meta.digest));
+}
+
+function checkCounters(catalog: TestCatalog, files: readonly FileRecord[]): void {
+  let totals = noFileTotals;
+  for (const file of files) totals = addFileTotals(totals, totalsOf(file), 1);
+  let perNode = noTotals.nodes;
+  for (const row of allReplicas(catalog)) perNode = addNodeTotals(perNode, new Map([[row.node, nodeTotalsOf(row)]]));
+  const { nodes, noncurrent: ofAll = { files: 0, bytes: 0 }, ...inAll } = catalog.meta.totals;
+  const ended = files.filter((file) => file.ended !== undefined);
+  assert.deepEqual(ofAll, { files: ended.length, bytes: sum(ended.map(({ blob }) => blob.sizeBytes)) });
+  assert.deepEqual(inAll, totals);
+  assert.deepEqual(nodes, perNode, "the rows of each node are counted");
+  for (const client of allClients(catalog)) {
+    const isOwn = ({ clientId }: FileRecord) => clientId === client.clientId;
+    const own = files.filter((file) => isOwn(file) && file.ended === undefined);
+    const former = files.filter((file) => isOwn(file) && file.ended !== undefined);
+    const formerBytes = sum(former.map(({ blob }) => blob.sizeBytes));
+    assert.deepEqual(client.noncurrent ?? { files: 0, bytes: 0 }, { files: former.length, bytes: formerBytes });
+    const listed = former.filter((file) => isS3Version(file) && isMigrated(file));
+    assert.equal(client.versionBytes ?? 0, sum(listed.map(({ blob }) => blob.sizeBytes)));
+    assert.equal(client.files, own.length);
+    assert.equal(client.bytes, sum(own.map(({ blob }) => blob.sizeBytes)));
+    assert.equal(client.replicaBytes, sum(own.map(({ blob, replicas }) => blob.sizeBytes * replicas)));
+  }
+}
+
+/** Former versions, and no others, are found by their time and by the name that they had. */
+function checkEndings(catalog: TestCatalog, files: readonly FileRecord[]): void {
+  const found = catalog.range(expiryRangeAfter(undefined)).map(({ key }) => parseExpiryKey(key));
+  const former = files.flatMap(({ clientId, blob, ended }) =>
+    ended === undefined ? [] : { clientId, endedAt: ended.at, blobId: blob.blobId },
+  );
+  const text = (some: typeof found) => some.map((each) => JSON.stringify(each)).toSorted();
+  const events = allEvents(catalog).map(({ clientId, at, id }) => ({ clientId, endedAt: at + 1, blobId: id }));
+  assert.deepEqual(text(found), text([...former, ...events]));
+  for (const { name, ended } of files) assert.equal(originalName(name) !== undefined, ended !== undefined, name);
+}
+
+/** S3 has one version of a name without an id. */
+function checkFormerNulls(catalog: TestCatalog, files: readonly FileRecord[]): void {
+  const rows = catalog.range({ from: Buffer.of(0x32), before: Buffer.of(0x33) });
+  const found = rows.map(({ key, value }) => {
+    const { clientId, name } = parseFileKey(Buffer.concat([Buffer.of(0x30), key.subarray(1)]));
+    return `${clientId} ${noncurrentName(name, decodeNullVersionRow(value))}`;
+  });
+  const former = files.filter(({ ended, s3Version }) => ended !== undefined && s3Version === "null");
+  assert.deepEqual(found.toSorted(), former.map(({ clientId, name }) => `${clientId} ${name}`).toSorted());
+}
+
+export function allEvents(catalog: TestCatalog): readonly HistoryEvent[] {
+  return catalog.range({ from: Buffer.of(0x36), before: Buffer.of(0x37) }).map(eventOfRow);
+}
+
+/** The rows that point at delete markers point at the right ones, and a name has one entry `null` at most. */
+function checkMarkers(catalog: TestCatalog, files: readonly FileRecord[]): void {
+  const markers = allEvents(catalog).filter((event) => event.type === "marker" && isS3Version(event));
+  const byName = Map.groupBy(markers, ({ clientId, name }) => `${clientId} ${name}`);
+  const rows = catalog.range({ from: Buffer.of(0x33), before: Buffer.of(0x34) });
+  for (const { key } of rows) {
+    const { clientId, name } = parseFileKey(Buffer.concat([Buffer.of(0x30), key.subarray(1)]));
+    const { latest } = readMarkerPositions(catalog, clientId, name);
+    const positions = byName.get(`${clientId} ${name}`)?.map(({ position }) => position) ?? [];
+    assert.ok(positions.length > 0 && (latest === undefined || positions.includes(latest)), `the markers of ${name}`);
+  }
+  for (const { clientId, name, position } of markers.filter(({ s3Version }) => s3Version === "null")) {
+    assert.equal(readMarkerPositions(catalog, clientId, name).null, position);
+    const isNull = (file: FileRecord) => file.s3Version === "null" && originalName(file.name) === name;
+    assert.ok(!files.some((file) => file.clientId === clientId && isNull(file)), `two entries null of ${name}`);
+  }
+}
+
+function foldersOf(catalog: TestCatalog, clientId: ClientId): readonly Folder[] {
+  return catalog.range(folderRange(clientId)).map(({ key, value }) => decodeFolder(textAfterClient(key), value));
+}
+
+/** Each folder is in the index of its bucket, and counted. */
+function checkFolders(catalog: TestCatalog): void {
+  let buckets = 0;
+  for (const { clientId, folders } of allClients(catalog)) {
+    const prefixes = foldersOf(catalog, clientId).map(({ prefix }) => prefix);
+    assert.equal(folders?.count ?? 0, prefixes.length);
+    for (const [bucket, its] of Map.groupBy(prefixes, bucketOf)) {
+      assert.deepEqual(readPrefixes(catalog, clientId, bucket), its);
+      buckets += 1;
+    }
+  }
+  assert.equal(catalog.range({ from: Buffer.of(0x2e), before: Buffer.of(0x2f) }).length, buckets);
+}
+
+/** Each public folder has a name of its own, and each public name a folder. */
+function checkPublications(catalog: TestCatalog): void {
+  const owners = allClients(catalog).flatMap(({ clientId }) =>
+    [
+      ...readPublications(catalog, clientId),
+      ...foldersOf(catalog, clientId).flatMap(({ publication }) => publication ?? []),
+    ].map(({ name }) => `${name} ${clientId}`),
+  );
+  const names = catalog.range({ from: Buffer.of(0x2c), before: Buffer.of(0x2d) });
+  const named = names
+    .map(({ key }) => Buffer.from(key).toString("latin1", 1) as PublicName)
+    .map((name) => `${name} ${readPublicName(catalog, name)?.clientId}`);
+  assert.deepEqual(named, owners.toSorted());
+}
+
+function checkHolders(catalog: TestCatalog, files: readonly FileRecord[], isUnsettled: boolean): void {
+  const expected = files.flatMap(({ blob, clientId, name, holders }) =>
+    holders.map((holder) => ({ node: holder.node, blob, clientId, name, ...stateOf(holder) })),
+  );
+  const blobs = catalog.range(blobRange(undefined)).map(blobOfRow);
+  assert.deepEqual(
+    blobs.map(({ blob }) => blob),
+    files.map(({ blob }) => blob).toSorted((one, other) => (one.blobId < other.blobId ? -1 : 1)),
+    "each blob of a file has its row, and no other has one",
+  );
+  const alive = allReplicas(catalog).filter(({ state }) => state !== "doomed");
+  assert.deepEqual(
+    alive.toSorted(byRow),
+    expected.toSorted(byRow),
+    "each holder has its row, each living row its holder",
+  );
+  const members = readMembers(catalog);
+  const placement = placementMembers(members).map(({ id }) => id);
+  const isCounted = (holder: Holder) =>
+    placement.includes(holder.node) && !(holder.state === "present" && holder.yielding);
+  for (const { holders, replicas } of files)
+    assert.ok(isUnsettled || holders.filter(isCounted).length <= replicas, "more holders than wanted");
+  for (const { node } of [...alive, ...allReplicas(catalog)])
+    assert.ok(
+      members.some(({ id }) => id === node),
+      `a row of ${node}, which is no member`,
+    );
+}
+
+function stateOf(holder: Holder) {
+  return holder.state === "present"
+    ? ({ state: "present" } as const)
+    : ({ state: "missing", lane: holder.lane } as const);
+}
+
+/** Every command in the rows is found by its id. */
+function checkRecentCommands(catalog: TestCatalog): void {
+  for (const { key, value } of catalog.range(recentCommandsRange)) {
+    const row = Buffer.from(value);
+    for (let at = 0; at < row.length; at += key[0] === 0x50 ? 22 : 23) {
+      const id = uuidText(row, at + 6);
+      assert.ok(isRecentCommand(catalog, id as never), id);
+    }
+  }
+}
+
+function byRow(a: Replica, b: Replica): number {
+  const [keyA, keyB] = [`${a.node} ${a.blob.blobId}`, `${b.node} ${b.blob.blobId}`];
+  return keyA < keyB ? -1 : keyA > keyB ? 1 : 0;
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, number) => total + number, 0);
+}
+
+/** What one replica adds to the totals of its node. */
+function nodeTotalsOf({ state, blob }: Replica): NodeTotals {
+  return {
+    present: state === "present" ? 1 : 0,
+    missing: state === "missing" ? 1 : 0,
+    doomed: state === "doomed" ? 1 : 0,
+    bytes: state === "present" ? blob.sizeBytes : 0,
+    missingBytes: state === "missing" ? blob.sizeBytes : 0,
+  };
+}

@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { restoredWrites } from "../../../node/catalog/apply/founding.ts";
+import { FormatUpgrade, isFirstFormat } from "../../../node/catalog/tables/format-upgrade.ts";
+import { isFileKey, isTaskKey, keyText } from "../../../node/catalog/tables/keys.ts";
+import type { Row } from "../../../node/catalog/tables/read-rows.ts";
+import { isPresentReplicaRow } from "../../../node/catalog/tables/row-codec.ts";
+import { rowsOfFirstFormat } from "../../support/first-format.ts";
+import { examples } from "../../support/long-form.ts";
+import { ann, bob, count, deposit, founding, n1, n2, TestCatalog } from "../support/fixture.ts";
+import { anyWalk, commandOf, walkMembers } from "../support/random-commands.ts";
+
+test("First format: a catalog of the first release becomes what its log comes to in this format, wherever it was stopped", () => {
+  const states = new Set<string>();
+  fc.assert(
+    fc.property(anyWalk({ withLoss: true }), fc.integer({ min: 1, max: 20 }), (steps, rowsAtOnce) => {
+      const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
+      for (const [at, step] of steps.entries()) {
+        const command = commandOf(catalog, step, 1000 + at);
+        // It had no former versions.
+        if (command.type !== "set-rules") catalog.apply(command);
+      }
+      const former = rowsOfFirstFormat([...catalog.rows.values()]);
+      const view = viewOf(former);
+      assert.ok(isFirstFormat(view));
+      const change = new FormatUpgrade(view);
+      const written: Row[] = [];
+      for (const { from, before } of change.ranges) {
+        const rows = former.filter(({ key }) => Buffer.compare(from, key) <= 0 && Buffer.compare(key, before) < 0);
+        for (let at = 0; at < rows.length; at += rowsAtOnce)
+          written.push(...(change.convert(rows.slice(at, at + rowsAtOnce)) as Row[]));
+      }
+      written.push(change.metaRow as Row);
+      assert.deepEqual(textsOf(written), textsOf([...catalog.rows.values()]));
+      assert.ok(!isFirstFormat(viewOf(written)));
+      for (const { key } of written) states.add(String(key[0]));
+    }),
+    { numRuns: examples(12, 300) },
+  );
+  assert.ok(states.has(String(0x40)) && states.has(String(0x44)), "no walk had tasks and blobs");
+});
+
+test("First format: a backup of the first release founds the same group as one of this format", () => {
+  const catalog = new TestCatalog();
+  catalog.apply(deposit("x", 1, [n1, n2], { replicas: count(3) }));
+  const former = rowsOfFirstFormat([...catalog.rows.values()]);
+  const restored = (rows: readonly Row[]) => {
+    const byKey = new Map(rows.map((row) => [keyText(row.key), row]));
+    for (const write of restoredWrites(viewOf(rows), founding([n1, n2]))) byKey.set(keyText(write.key), write as Row);
+    return [...byKey.values()];
+  };
+  const change = new FormatUpgrade(viewOf(restored(former)));
+  const written = [...change.convert(restored(former)), change.metaRow] as Row[];
+  assert.deepEqual(textsOf(written), textsOf(restored([...catalog.rows.values()])));
+});
+
+test("First format: a catalog that lacks the row of a file or of a task is damaged, and not taken over without it", () => {
+  const catalog = new TestCatalog();
+  catalog.apply(deposit("x", 1, [n1, n2], { replicas: count(3) }));
+  const former = rowsOfFirstFormat([...catalog.rows.values()]);
+  const isTold = ({ key, value }: Row) => isFileKey(key) || (isTaskKey(key) && !isPresentReplicaRow(value));
+  assert.equal(former.filter(isTold).length, 2);
+  for (const lost of former.filter(isTold)) {
+    const change = new FormatUpgrade(viewOf(former));
+    change.convert(former.filter((row) => row !== lost));
+    assert.throws(() => change.metaRow, { code: "catalog-damaged" });
+  }
+});
+
+function viewOf(rows: readonly Row[]) {
+  const byKey = new Map(rows.map(({ key, value }) => [keyText(key), value]));
+  return { get: (key: Uint8Array) => byKey.get(keyText(key)) };
+}
+
+function textsOf(rows: readonly Row[]): readonly string[] {
+  return rows.map(({ key, value }) => `${keyText(key)} ${Buffer.from(value).toString("hex")}`).toSorted();
+}

@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { hasCode } from "../../../node/base/errors.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { fileKey } from "../../../node/catalog/tables/keys.ts";
+import { listedFile } from "../../../node/catalog/tables/listed-file.ts";
+import { decodeFile, encodeFile } from "../../../node/catalog/tables/row-codec.ts";
+import "../../support/spread-guard.ts";
+import { anyFile } from "../support/arbitraries.ts";
+
+/** Every field, those too that are decoded when they are asked for. */
+function allOf(file: FileRecord): unknown {
+  const { clientId, name, blob, contentType, replicas, version, createdAt, updatedAt, holders } = file;
+  const { modifiedAt, attributes, hasDefaultCount, origin, earlier, ended, renewedAt } = file;
+  const { blobId, sizeBytes, sha256 } = blob;
+  const facts = { blobId, sizeBytes, sha256 };
+  const record = { clientId, name, blob: facts, contentType, replicas, version, createdAt, updatedAt, holders };
+  return { ...record, modifiedAt, attributes, hasUsualCount: hasDefaultCount, origin, earlier, ended, renewedAt };
+}
+
+test("List: a file is read from its row as it is everywhere else", () => {
+  fc.assert(
+    fc.property(anyFile, (file) => {
+      const { clientId, name } = file;
+      assert.deepEqual(
+        allOf(listedFile(clientId, { key: fileKey(clientId, name), value: encodeFile(file) })),
+        allOf(file),
+      );
+    }),
+    { numRuns: 500 },
+  );
+});
+
+test("List: spreading a listed file or its blob throws, instead of dropping fields", () => {
+  const [file] = fc.sample(anyFile, 1) as [FileRecord];
+  const listed = listedFile(file.clientId, { key: fileKey(file.clientId, file.name), value: encodeFile(file) });
+  assert.throws(() => ({ ...listed }), /ListedFile was spread/);
+  assert.throws(() => ({ ...listed.blob }), /ListedBlob was spread/);
+});
+
+test("List: what is no row of a file is refused, and never read as another one", () => {
+  const outcomeOf = (read: () => unknown) => {
+    try {
+      return read();
+    } catch (error) {
+      assert.ok(hasCode(error, "catalog-damaged"), String(error));
+      return "damaged";
+    }
+  };
+  fc.assert(
+    fc.property(anyFile, fc.nat(), fc.boolean(), (file, at, isLonger) => {
+      const { clientId, name } = file;
+      const whole = encodeFile(file);
+      const bytes = isLonger ? Buffer.concat([whole, Buffer.of(1)]) : whole.subarray(0, at % whole.length);
+      assert.equal(
+        outcomeOf(() => allOf(decodeFile(clientId, name, bytes))),
+        "damaged",
+      );
+      assert.equal(
+        outcomeOf(() => allOf(listedFile(clientId, { key: fileKey(clientId, name), value: bytes }))),
+        "damaged",
+      );
+    }),
+    { numRuns: 500 },
+  );
+});

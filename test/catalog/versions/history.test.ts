@@ -1,0 +1,271 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { modifiedAtOf, originOf } from "../../../node/catalog/model/record-updates.ts";
+import type { Command, FileCommand, FileRecord } from "../../../node/catalog/model/types.ts";
+import { PointInTimeFinder } from "../../../node/catalog/versions/point-in-time.ts";
+import { followMoves } from "../../../node/catalog/versions/read-history.ts";
+import { isCurrent } from "../../../node/service/versions/history-reader.ts";
+import { isListedByS3 } from "../../../node/service/versions/s3-find.ts";
+import { ann, edit, id, n1, n2, refusal, remove, report, TestCatalog } from "../support/fixture.ts";
+import { byKey, copyOf, entriesOf, historyOf, put, removalOf, restore, setRules } from "../support/history-fixture.ts";
+import { checkCatalog } from "../support/invariant-checker.ts";
+
+const name = "b/a";
+const versioned = () => setRules(new TestCatalog(), "b/", { s3Versions: "enabled" });
+const withUndo = () => setRules(new TestCatalog(), "", { keepFormerMs: 1e9 });
+const s3Delete = (fields: object = {}) => remove({ name, allowsMissing: true, ...fields });
+const move = (from: string, to: string, fields: object = {}) =>
+  edit({ name: from, newName: parseFileName(to), ...fields });
+
+/** The number of the blob that the name held at each time. */
+function pastOf(catalog: TestCatalog, of: string, times: readonly number[]): readonly unknown[] {
+  return times.map((at) => {
+    const finder = new PointInTimeFinder(at);
+    for (const entry of entriesOf(catalog, of)) if (!finder.visit(entry)) break;
+    const { result } = finder;
+    return typeof result === "string" ? result : (followMoves(catalog, ann, result, () => true)?.blob.blobId ?? "lost");
+  });
+}
+
+test("History: S3 leaves a delete marker on a name that never existed, and one for each deletion in a row", () => {
+  const catalog = versioned();
+  const markers = [1, 2].map(() => catalog.apply(s3Delete()));
+  assert.equal(historyOf(catalog, name), "- -");
+  assert.equal(new Set(markers.map((outcome) => outcome.type === "done" && outcome.marker?.id)).size, 2);
+  assert.equal(refusal(catalog.apply(remove({ name }))), "file-not-found", "the HTTP API deletes only files");
+  assert.equal(refusal(catalog.apply(s3Delete({ name: "other/a" }))), "file-not-found");
+  checkCatalog(catalog);
+});
+
+test("History: a delete marker keeps its id and time when the version below it goes", () => {
+  const catalog = versioned();
+  put(catalog, name, "good", 1);
+  put(catalog, name, "bad", 2);
+  catalog.apply(s3Delete());
+  const [marker] = entriesOf(catalog, name);
+  catalog.apply(removalOf(catalog, name, 1));
+  assert.deepEqual([historyOf(catalog, name), entriesOf(catalog, name)[0]], ["- 1", marker]);
+  catalog.apply(removalOf(catalog, name, 0));
+  assert.equal(historyOf(catalog, name), "1*");
+  checkCatalog(catalog);
+});
+
+test("History: a marker between versions is the latest again when what followed it goes", () => {
+  const catalog = versioned();
+  put(catalog, name, "one", 1);
+  catalog.apply(s3Delete());
+  put(catalog, name, "two", 2);
+  catalog.apply(removalOf(catalog, name, 0));
+  assert.equal(historyOf(catalog, name), "- 1");
+  catalog.apply({ ...removalOf(catalog, name, 0), wasLatest: undefined });
+  assert.equal(historyOf(catalog, name), "1*", "the log knows which marker is the latest");
+});
+
+test("History: an undeleted version has the id, position, time and metadata that it had", () => {
+  const catalog = versioned();
+  put(catalog, name, "one", 1, { attributes: { metadata: { by: "ann" } } });
+  const before = catalog.file(name);
+  put(catalog, name, "two", 2);
+  catalog.apply(removalOf(catalog, name, 0));
+  const facts = (file: FileRecord = assert.fail()) => [originOf(file), modifiedAtOf(file), file.blob, file.attributes];
+  assert.deepEqual(facts(catalog.file(name)), facts(before));
+  assert.notEqual(catalog.file(name)?.version, before?.version, "the record's tag tells that it has changed");
+});
+
+test("History: a removal that was planned before the history changed undeletes nothing wrongly", () => {
+  const deleted = () => {
+    const catalog = versioned();
+    put(catalog, name, "one", 1);
+    put(catalog, name, "two", 2);
+    catalog.apply(s3Delete());
+    return { catalog, planned: removalOf(catalog, name, 0) };
+  };
+  const followed = deleted();
+  put(followed.catalog, name, "three", 3);
+  followed.catalog.apply(s3Delete());
+  followed.catalog.apply(followed.planned);
+  assert.equal(historyOf(followed.catalog, name), "- 3 2 1");
+
+  const { catalog, planned } = deleted();
+  catalog.apply(removalOf(catalog, name, 1));
+  assert.equal(refusal(catalog.apply(planned)), "precondition-failed");
+  assert.equal(historyOf(catalog, name), "- 1");
+});
+
+test("History: while versioning is suspended a name has one entry `null`, version or marker", () => {
+  const catalog = new TestCatalog();
+  put(catalog, name, "zero", 1);
+  setRules(catalog, "b/", { s3Versions: "enabled" });
+  put(catalog, name, "one", 2);
+  setRules(catalog, "b/", { s3Versions: "suspended" });
+  const after = (command: Command) => {
+    catalog.apply(command);
+    checkCatalog(catalog);
+    return historyOf(catalog, name);
+  };
+  assert.equal(historyOf(catalog, name), "2* 1null");
+  assert.equal(after(s3Delete()), "-null 2");
+  assert.equal(after(s3Delete()), "-null 2");
+  put(catalog, name, "two", 3);
+  assert.equal(historyOf(catalog, name), "3* 2");
+  assert.equal(after(s3Delete()), "-null 2");
+  assert.equal(after(removalOf(catalog, name, 0)), "2*");
+});
+
+test("History: what a new `null` replaces joins the undo history, and a key that only adds destroys none", () => {
+  const behindNull = (catalog: TestCatalog) => {
+    put(catalog, name, "zero", 1);
+    setRules(catalog, "b/", { s3Versions: "enabled" }).apply(s3Delete());
+    return setRules(catalog, "b/", { s3Versions: "suspended" });
+  };
+  const [undone, spared] = [behindNull(withUndo()), behindNull(new TestCatalog())];
+  put(undone, name, "one", 2);
+  put(spared, name, "one", 2, byKey(spared, "add"));
+  assert.deepEqual([historyOf(undone, name), historyOf(spared, name)], ["2* - (1)", "2* - 1"]);
+});
+
+test("History: what a name held at a time is told through moves, or that it is not kept", () => {
+  const catalog = withUndo();
+  put(catalog, "log", "one", 1, { at: 10 });
+  put(catalog, "log", "two", 2, { at: 20 });
+  catalog.apply(move("log", "log.1", { at: 30 }));
+  put(catalog, "log", "three", 3, { at: 40 });
+  catalog.apply(remove({ name: "log", at: 50 }));
+  catalog.apply(move("log.1", "log.2", { at: 60 }));
+  const times = [5, 15, 25, 35, 45, 55];
+  assert.deepEqual(pastOf(catalog, "log", times), ["none", id(1), id(2), "none", id(3), "none"]);
+  assert.deepEqual(pastOf(catalog, "log.1", [25, 35, 65]), ["none", id(2), "none"]);
+  for (const entry of entriesOf(catalog, "log"))
+    if (entry.type === "version")
+      catalog.apply({ ...(remove({ isEviction: true }) as FileCommand), name: entry.record.name });
+  assert.deepEqual(pastOf(catalog, "log", times), ["none", "lost", id(2), "none", "lost", "none"]);
+  checkCatalog(catalog);
+});
+
+test("History: an S3 version stays under a delete marker when it is moved, and only a copy of its bytes arrives", () => {
+  const catalog = versioned();
+  put(catalog, name, "one", 1);
+  put(catalog, name, "two", 2);
+  for (const fields of [{}, copyOf("one", 3)])
+    assert.equal(catalog.apply(move(name, "elsewhere", fields)).type, "bytes-needed");
+  assert.deepEqual([historyOf(catalog, name), historyOf(catalog, "elsewhere")], ["2* 1", ""]);
+  catalog.apply(move(name, "elsewhere", copyOf("two", 4)));
+  assert.deepEqual([historyOf(catalog, name), historyOf(catalog, "elsewhere")], ["- 2 1", "4*"]);
+  assert.equal(catalog.file("elsewhere")?.s3Version, undefined);
+  checkCatalog(catalog);
+});
+
+test("History: neither a move nor a restore takes along the version `null` of a bucket with versioning", () => {
+  const catalog = withUndo();
+  put(catalog, name, "one", 1);
+  setRules(catalog, "b/", { s3Versions: "enabled" });
+  assert.equal(catalog.apply(move(name, "b/other")).type, "bytes-needed");
+  assert.equal(refusal(catalog.apply(restore("b/other", 1, { within: "b/" }))), "precondition-failed");
+  // The marker of a suspended bucket would replace it, so S3 loses nothing by the move.
+  setRules(catalog, "b/", { s3Versions: "suspended" });
+  catalog.apply(move(name, "b/other"));
+  assert.deepEqual([historyOf(catalog, name), historyOf(catalog, "b/other")], ["-null >b/other", "1*"]);
+  checkCatalog(catalog);
+});
+
+test("History: the copy of a moved S3 version needs quota, and a locked one does not move", () => {
+  const catalog = versioned();
+  put(catalog, name, "four", 1);
+  put(catalog, "b/held", "x", 2, { attributes: { isHeld: true } });
+  assert.equal(refusal(catalog.apply(move("b/held", "b/other", copyOf("x", 3)))), "forbidden");
+  catalog.apply({ type: "edit-client", clientId: ann, quotaBytes: 8 });
+  assert.equal(refusal(catalog.apply(move(name, "b/other", copyOf("four", 4)))), "not-enough-space");
+  catalog.apply({ type: "edit-client", clientId: ann, quotaBytes: 9 });
+  assert.equal(catalog.apply(move(name, "b/other", copyOf("four", 5))).type, "edited");
+  checkCatalog(catalog);
+});
+
+test("History: restores of one batch swap two files, and leave where each was", () => {
+  const catalog = withUndo();
+  put(catalog, "d/x", "x", 1);
+  put(catalog, "d/y", "y", 2);
+  const commands = [restore("d/x", 2, { within: "d/" }), restore("d/y", 1, { within: "d/" })] as FileCommand[];
+  catalog.apply({ type: "batch", commands });
+  assert.deepEqual([historyOf(catalog, "d/x"), historyOf(catalog, "d/y")], ["2* >d/y", "1* >d/x"]);
+  checkCatalog(catalog);
+});
+
+test("History: a restore takes nothing from outside its folder, no version of S3, and destroys nothing", () => {
+  const catalog = withUndo();
+  put(catalog, "outside", "x", 1);
+  assert.equal(refusal(catalog.apply(restore("d/x", 1, { within: "d/" }))), "precondition-failed");
+  assert.equal(refusal(catalog.apply(restore("d/x", 9))), "file-not-found");
+
+  put(catalog, "d/x", "old", 2);
+  const seen = catalog.meta.applied.index;
+  put(catalog, "d/x", "new", 3);
+  assert.equal(refusal(catalog.apply(restore("d/x", 2, { seen }))), "precondition-failed", "it has changed since");
+  setRules(catalog, "d/", { keepFormerMs: 0 });
+  assert.equal(refusal(catalog.apply(restore("d/x", 2))), "precondition-failed", "the current bytes would go");
+  assert.equal(refusal(catalog.apply(remove({ name: "d/x", isRevert: true }))), "precondition-failed");
+
+  setRules(catalog, "b/", { s3Versions: "enabled" });
+  for (const blob of [4, 5]) put(catalog, name, `${blob}`, blob);
+  assert.equal(refusal(catalog.apply(restore(name, 4))), "precondition-failed");
+});
+
+test("History: a revert while versioning is suspended keeps the current bytes, under an id of their own", () => {
+  const catalog = versioned();
+  put(catalog, name, "draft", 1);
+  setRules(catalog, "b/", { s3Versions: "suspended" });
+  put(catalog, name, "final", 2);
+  put(catalog, name, "draft", 3, { isRevert: true });
+  assert.equal(historyOf(catalog, name), "3* 2 1");
+});
+
+test("History: a file without any replica is not kept, and replaces no other", () => {
+  const catalog = withUndo();
+  put(catalog, "a", "one", 1);
+  put(catalog, "b", "two", 2);
+  for (const node of [n1, n2]) catalog.apply(report(node, 1, "lost"));
+  assert.equal(refusal(catalog.apply(move("a", "b"))), "precondition-failed");
+  catalog.apply(remove({ name: "a" }));
+  assert.equal(historyOf(catalog, "a"), "(-)");
+});
+
+test("History: a command that was made for level 3 and is decided later changes nothing", () => {
+  const catalog = withUndo();
+  put(catalog, "a", "one", 1);
+  put(catalog, "a", "two", 2);
+  const [, older] = entriesOf(catalog, "a");
+  assert.ok(older?.type === "version");
+  for (const fields of [{ newName: parseFileName("a") }, { countsAs: "replaced" } as const])
+    assert.equal(refusal(catalog.apply({ ...(edit(fields) as FileCommand), name: older.record.name })), "no-quorum");
+});
+
+test("History: after any commands, S3's latest entry is the current file or a marker, and all rows agree", () => {
+  const anyName = fc.constantFrom("b/a", "b/c", "d");
+  const anyStep = fc.tuple(fc.nat(9), anyName, anyName, fc.nat(4), fc.boolean());
+  fc.assert(
+    fc.property(fc.array(anyStep, { maxLength: 40, size: "max" }), (steps) => {
+      const catalog = versioned();
+      const adder = byKey(catalog, "add");
+      for (const [at, [kind, one, other, pick, flag]] of steps.entries()) {
+        const listed = entriesOf(catalog, one).filter(isListedByS3);
+        if (kind < 3) put(catalog, one, `${pick}`, at + 1, flag && catalog.file(one) === undefined ? adder : {});
+        if (kind === 3) catalog.apply(remove({ name: one, allowsMissing: flag || undefined }));
+        if (kind === 4) catalog.apply(move(one, other));
+        if (kind === 5) catalog.apply(restore(one, 1 + ((pick * 7) % (at + 1)), { within: "" }));
+        if (kind === 6) setRules(catalog, "b/", { s3Versions: flag ? "enabled" : "suspended" });
+        if (kind === 7) setRules(catalog, "", { keepFormerMs: flag ? 1e9 : null });
+        if (kind > 7 && listed.length > 0) catalog.apply(removalOf(catalog, one, pick % listed.length));
+        checkCatalog(catalog);
+        for (const each of ["b/a", "b/c"]) {
+          const entries = entriesOf(catalog, each).filter(isListedByS3);
+          const [latest] = entries;
+          assert.ok(latest === undefined || latest.type === "marker" || isCurrent(latest), historyOf(catalog, each));
+          const isNull = entries.map((entry) => (entry.type === "marker" ? entry : entry.record).s3Version !== "own");
+          assert.ok(isNull.filter(Boolean).length <= 1, historyOf(catalog, each));
+        }
+      }
+    }),
+    { numRuns: 150 },
+  );
+});

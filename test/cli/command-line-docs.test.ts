@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { test } from "node:test";
+import type { Command } from "commander";
+import { exitCodes } from "../../cli/errors/exit-codes.ts";
+import { commonHeading } from "../../cli/options/common-options.ts";
+import { createProgram } from "../../cli/program.ts";
+
+const page = new URL("../../docs/command-line.md", import.meta.url);
+
+/** The options that stand everywhere, as one command has them. */
+function commonOptions(program: Command): string {
+  const { options = [] } = program.commands.find((command) => command.name() === "ls") ?? {};
+  const common = options.filter(({ helpGroupHeading }) => helpGroupHeading === commonHeading);
+  const rows = common.map(({ flags, description }) => `| \`${flags}\` | ${description} |`);
+  return `### Common options\n\nOf every command for files and for the cluster:\n\n| option | means |\n| --- | --- |\n${rows.join("\n")}`;
+}
+
+/** A line for each command that does something, the common options and the exit codes. */
+function reference(program: Command): string {
+  const codes = Object.values(exitCodes).map(({ code, meaning }) => `| ${code} | ${meaning} |`);
+  const endings = `### Exit codes\n\n| code | means |\n| --- | --- |\n${codes.join("\n")}`;
+  const rows = rowsOf(program, "").join("\n");
+  const commands = `### Commands\n\n| command | to |\n| --- | --- |\n${rows}`;
+  return [commands, commonOptions(program), endings].join("\n\n");
+}
+
+function rowsOf(parent: Command, path: string): string[] {
+  return parent
+    .createHelp()
+    .visibleCommands(parent)
+    .filter((command) => command.name() !== "help")
+    .flatMap((command) => {
+      const name = `${path}${command.name()}`;
+      if (command.commands.length > 0) return rowsOf(command, `${name} `);
+      const taken = command.registeredArguments.map((argument) =>
+        argument.required ? `<${argument.name()}>` : `[${argument.name()}]`,
+      );
+      return [`| \`${[name, ...taken].join(" ")}\` | ${command.summary() || command.description()} |`];
+    });
+}
+
+test("docs/command-line.md has every command, common option and exit code, as the program says them", async () => {
+  const text = readFileSync(page, "utf8");
+  const [introduction = "", written = ""] = text.split(/(?<=^## Reference\n\n.*\n\n)/m);
+  const expected = `${reference(await createProgram())}\n`;
+  if (process.env["UPDATE_DOCS"] === "1") writeFileSync(page, introduction + expected);
+  else assert.equal(written, expected, "UPDATE_DOCS=1 writes it anew");
+});

@@ -1,0 +1,209 @@
+import assert from "node:assert/strict";
+import { mkdirSync, statSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
+import os from "node:os";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { findLocalFiles } from "../../cli/fs/local-files.ts";
+import { parseTypedPath } from "../../cli/menu/parse-path.ts";
+import { parseEntityTag } from "../../cli/options/common-options.ts";
+import { durationText, parseSize, sizeText, truncateStart } from "../../cli/output/format.ts";
+import { ProgressTracker } from "../../cli/output/progress.ts";
+import { shellQuote } from "../../cli/output/shell-quote.ts";
+import { TransferMeter } from "../../cli/output/transfer-meter.ts";
+import { parseEndpoints } from "../../cli/profile/parse-endpoints.ts";
+import { Profiles } from "../../cli/profile/profiles.ts";
+import { resolveProfile } from "../../cli/profile/resolve-profile.ts";
+import { UnreachableNodes } from "../../cli/profile/unreachable-nodes.ts";
+import { english } from "../../cli/texts/english.ts";
+import { textsFor } from "../../cli/texts/texts.ts";
+import { temporaryFolder } from "../support/serve.ts";
+
+describe("Command line, its parts", () => {
+  test("sizes and times are told in the unit that a person reads", () => {
+    const sizes = [0, 1023, 1024, 48_213, 150 * 1024 ** 2, 1024 ** 4].map((bytes) => sizeText(bytes, "en"));
+    assert.deepEqual(sizes, ["0 B", "1,023 B", "1.0 KiB", "47.1 KiB", "150 MiB", "1.0 TiB"]);
+    assert.equal(sizeText(48_213, "pt"), "47,1 KiB");
+    assert.deepEqual([0.2, 59, 187, 8100].map(durationText), ["1 s", "59 s", "3:07 min", "2:15 h"]);
+    assert.deepEqual(["4096", "4K", "64KiB", "1.5 MiB", "1 GB"].map(parseSize), [
+      4096,
+      4096,
+      2 ** 16,
+      1_572_864,
+      2 ** 30,
+    ]);
+    assert.deepEqual(["12 X", "", "-1"].map(parseSize), [undefined, undefined, undefined]);
+    assert.deepEqual(
+      [truncateStart("2026/cat.jpg", 12), truncateStart("2026/cat.jpg", 8)],
+      ["2026/cat.jpg", "…cat.jpg"],
+    );
+  });
+
+  test("the rate is that of the last seconds, and the rest is estimated from it", () => {
+    let nowMs = 0;
+    const meter = new TransferMeter(() => nowMs);
+    const pass = (ms: number, bytes: number) => {
+      nowMs += ms;
+      meter.add(bytes);
+    };
+    meter.add(0);
+    for (let second = 0; second < 20; second++) pass(1000, 10);
+    assert.deepEqual(meter.read(1000), { bytes: 200, bytesPerSecond: 10, remainingSeconds: 80 });
+    for (let second = 0; second < 10; second++) pass(1000, 100);
+    assert.equal(meter.read(2200).bytesPerSecond, 100, "what was slow long ago does not count");
+    assert.equal(meter.read(2200).remainingSeconds, 10);
+    for (let second = 0; second < 10; second++) pass(1000, 0);
+    assert.deepEqual(meter.read(2200), { bytes: 1200, bytesPerSecond: 0, remainingSeconds: undefined });
+  });
+
+  test("progress names the only file, or counts them, and says what happens once the bytes are through", () => {
+    const one = new ProgressTracker({ files: 1, totalBytes: 100, texts: english });
+    const transfer = one.start("cat.jpg");
+    transfer.update(50);
+    assert.deepEqual([one.title, one.fraction, one.details], ["cat.jpg", 0.5, "50 B / 100 B"]);
+    transfer.phase(english.progress.replicating(2, 3));
+    assert.equal(one.details, "replicating 2/3");
+    transfer.update(0);
+    assert.deepEqual([one.fraction, one.details], [0, "0 B / 100 B"], "a deposit that is repeated begins anew");
+
+    const many = new ProgressTracker({ files: 2, totalBytes: undefined, texts: english });
+    many.start("a").end();
+    many.start("b").update(10);
+    assert.deepEqual([many.title, many.fraction, many.details], ["1/2 files", 0.5, "10 B"]);
+  });
+
+  test("the first variable of the locale that is set decides the language", () => {
+    const languageOf = (environment: NodeJS.ProcessEnv) => textsFor(environment).locale;
+    assert.equal(languageOf({ LANG: "pt_BR.UTF-8" }), "pt");
+    assert.equal(languageOf({ LC_ALL: "", LC_MESSAGES: "pt_PT", LANG: "en_US" }), "pt");
+    assert.equal(languageOf({ LC_ALL: "C", LANG: "pt_BR.UTF-8" }), "en");
+    assert.equal(languageOf({ LANG: "de_DE.UTF-8" }), "en");
+  });
+
+  test("addresses are taken as people write them, and others are refused with an example", () => {
+    assert.deepEqual(parseEndpoints("localhost:4001, https://depot.example/,http://[::1]:4001"), [
+      "http://localhost:4001",
+      "https://depot.example",
+      "http://[::1]:4001",
+    ]);
+    for (const text of [
+      "",
+      "http://",
+      "http://a:b@host",
+      "http://host/?x=1",
+      "a b:c",
+      "4001",
+      "4001:4001",
+      "http://4001/",
+      "ftp://host",
+    ])
+      assert.throws(() => parseEndpoints(text), { ending: "usage", hint: /http:\/\/127\.0\.0\.1:4001/ }, text);
+    const nothing = new Profiles({ DEPOSITO_PROFILES: "/nowhere" });
+    assert.throws(
+      () => resolveProfile({ endpoint: "" }, {}, nothing, english),
+      { ending: "usage" },
+      "as from an empty variable",
+    );
+  });
+
+  test("a profile that gives way to another client's keeps its secret, and takes the place of none", (t) => {
+    const profiles = new Profiles({ DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json") });
+    const of = (clientId: string, secret: string) => ({ endpoints: ["http://a"], clientId, secret });
+    profiles.save("default", of("1", "old"), true);
+    profiles.save("client-1", of("1", "renewed there"), false);
+    assert.deepEqual(profiles.save("default", of("2", "s2"), true), { clientId: "1", name: "client-1-2" });
+    assert.deepEqual(profiles.save("client-1", of("3", "s3"), true), { clientId: "1", name: "client-1-3" });
+    assert.deepEqual(profiles.secretsOf("1").toSorted(), ["old", "renewed there"]);
+    profiles.save("default", of("1", "old"), true);
+    assert.equal(profiles.save("default", of("2", "s2"), true)?.name, "client-1-2", "the same one is there once");
+  });
+
+  test("a profile is replaced as a whole, in a file for its owner only; the first one is used until another is", (t) => {
+    const file = join(temporaryFolder(t), "deep", "profiles.json");
+    const profiles = new Profiles({ DEPOSITO_PROFILES: file });
+    assert.deepEqual([profiles.names, profiles.current], [[], undefined]);
+    profiles.save("home", { endpoints: ["http://a"], clientId: "1", secret: "s1" }, false);
+    profiles.save("work", { endpoints: ["http://b"], clientId: "2", secret: "s2" }, false);
+    assert.equal(statSync(file).mode & 0o777, 0o600);
+    assert.deepEqual([profiles.names, profiles.current], [["home", "work"], "home"]);
+    profiles.use("work");
+    assert.deepEqual(profiles.secretsOf("1"), ["s1"]);
+    profiles.remove("work");
+    assert.deepEqual([profiles.names, profiles.current], [["home"], undefined]);
+    assert.equal(profiles.find("toString"), undefined);
+    t.mock.method(os, "homedir", () => assert.fail("uv_os_homedir returned ENOENT"));
+    syncBuiltinESMExports();
+    assert.equal(new Profiles({}).file, "/.config/deposito/profiles.json", "a container's user may have no home");
+    t.mock.restoreAll();
+    syncBuiltinESMExports();
+    writeFileSync(file, "{");
+    assert.throws(() => profiles.names, { ending: "usage", message: /is not JSON/ });
+    const edited = (text: string) => {
+      writeFileSync(file, text);
+      return profiles.find("home")?.endpoints;
+    };
+    assert.deepEqual(edited('{ "profiles": { "home": { "endpoints": ["127.0.0.1:4001"] } } }'), [
+      "http://127.0.0.1:4001",
+    ]);
+    for (const text of ["null", "[]", '{ "Profiles": {} }', '{ "profiles": [] }'])
+      assert.throws(() => edited(text), { ending: "usage", message: /profiles must be an object/ }, text);
+    for (const text of ['{ "profiles": { "home": null } }', '{ "profiles": { "home": { "endpoints": "a" } } }'])
+      assert.throws(() => edited(text), { ending: "usage", message: /profiles\.home\.endpoints must be a list/ }, text);
+  });
+
+  test("a node that did not answer is asked last for ten minutes", (t) => {
+    const folder = join(temporaryFolder(t), "new");
+    let nowMs = 0;
+    const after = (ms: number) => {
+      nowMs += ms;
+      return new UnreachableNodes(folder, () => nowMs).reachableFirst(["a", "b", "c"]);
+    };
+    assert.deepEqual(after(0), ["a", "b", "c"]);
+    new UnreachableNodes(folder, () => nowMs).add("a");
+    assert.deepEqual(after(60_000), ["b", "c", "a"]);
+    new UnreachableNodes(folder, () => nowMs).add("b");
+    assert.deepEqual(after(1), ["c", "a", "b"]);
+    assert.deepEqual(after(560_000), ["a", "c", "b"]);
+  });
+
+  test("files go by their own names, those of a folder by their place in it, and patterns are expanded", async (t) => {
+    const folder = temporaryFolder(t);
+    mkdirSync(join(folder, "photos", "2026"), { recursive: true });
+    for (const name of ["photos/b.jpg", "photos/a.jpg", "photos/2026/c.png"]) writeFileSync(join(folder, name), name);
+    const find = async (path: string, naming = {}) =>
+      (await findLocalFiles([join(folder, path)], naming)).map(({ name }) => name);
+    assert.deepEqual(await find("photos"), ["photos/2026/c.png", "photos/a.jpg", "photos/b.jpg"]);
+    assert.deepEqual(await find("photos/"), await find("photos"));
+    assert.deepEqual(
+      (await findLocalFiles([`${folder}/photos/.`], {})).map(({ name }) => name),
+      ["2026/c.png", "a.jpg", "b.jpg"],
+    );
+    assert.deepEqual(await find("photos/*.jpg", { prefix: "x/" }), ["x/a.jpg", "x/b.jpg"]);
+    assert.deepEqual(await find("photos/a.jpg", { name: "cat" }), ["cat"]);
+    await assert.rejects(find("photos", { name: "cat" }), { ending: "usage", hint: /--prefix/ });
+    await assert.rejects(find("photos/*.gif"), { ending: "notFound" });
+    await assert.rejects(find("nothing"), { code: "ENOENT" });
+    const leftOut: unknown[] = [];
+    const onSkipped = (error: unknown) => leftOut.push(error);
+    const paths = ["nothing", "photos/a.jpg", "*.gif", "photos/b.jpg"].map((path) => join(folder, path));
+    const others = await findLocalFiles(paths, {}, { onSkipped });
+    assert.deepEqual([others.map(({ name }) => name), leftOut.length], [["a.jpg", "b.jpg"], 2], "the others follow");
+    await assert.rejects(findLocalFiles(paths.slice(0, 2), { name: "cat" }, { onSkipped }), { code: "ENOENT" });
+  });
+
+  test("the menu finds a file whose path a terminal has written", (t) => {
+    const folder = temporaryFolder(t);
+    const names = ["My cat (1).jpg", "back\\slash"];
+    for (const name of names) writeFileSync(join(folder, name), name);
+    const [cat = "", slash] = names.map((name) => join(folder, name));
+    const typed = [cat, ` '${cat}' `, `"${cat}"`, `${cat.replaceAll(/[ ()]/g, "\\$&")} `, `${slash}`];
+    assert.deepEqual(typed.map(parseTypedPath), [cat, cat, cat, cat, slash]);
+  });
+
+  test("what is typed or copied means the same to the shell and to the cluster", () => {
+    const words = ["photos/2026/", "Fotos de família/", "it's & more", "$HOME", "Icon\r"].map(shellQuote);
+    assert.deepEqual(words, ["photos/2026/", "'Fotos de família/'", "'it'\\''s & more'", "'$HOME'", "$'Icon\\u000d'"]);
+    const tags = ["abc", '"abc"', 'W/"abc"', '"a", "b"', "*"].map(parseEntityTag);
+    assert.deepEqual(tags, ['"abc"', '"abc"', 'W/"abc"', '"a", "b"', "*"]);
+  });
+});

@@ -1,0 +1,17 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startPerson } from "../../support/person.ts";
+
+test("Command line: a key is made with its limits, listed without its secret, and removed", async () => {
+  const { run } = await startPerson();
+  const made = await run(["key", "add", "phone", "--can", "read", "--folder", "photos", "--expires", "30d"]);
+  const [keyId = "", secret = "", ...more] = made.stdout.trim().split("\n");
+  assert.deepEqual([made.code, more], [0, []], made.stderr);
+  const listed = await run(["key", "ls"]);
+  assert.match(listed.stdout, new RegExp(`${keyId} +phone +read +photos/ +\\d{4}-`));
+  assert.ok(!listed.stdout.includes(secret));
+  assert.equal((await run(["key", "remove", keyId])).code, 0);
+  assert.equal((await run(["key", "remove", keyId])).code, 3);
+  const { code, stderr } = await run(["key", "add", "phone"]);
+  assert.deepEqual([code, /--can/.test(stderr)], [2, true]);
+});

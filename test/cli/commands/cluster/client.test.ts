@@ -1,0 +1,20 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { adminToken } from "../../../api/support/running-api.ts";
+import { runDeposito } from "../../../support/run-deposito.ts";
+import { startPerson } from "../../support/person.ts";
+
+test("Command line: a client is removed with its files, after its numbers were told", async () => {
+  const { environment, client, api } = await startPerson();
+  const { clientId } = api.client;
+  for (const name of ["a", "b", "c"]) await client.put(name, name);
+  const asOperator = (...args: string[]) => runDeposito(args, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
+  const asked = await asOperator("client", "remove", clientId);
+  assert.equal(asked.code, 2);
+  assert.match(asked.stderr, new RegExp(`${clientId}.* has 3 files, 3 B, and there is no terminal`));
+  assert.deepEqual((await client.account()).files, 3);
+  const removed = await asOperator("client", "remove", clientId, "--force", "--json");
+  assert.deepEqual([removed.code, JSON.parse(removed.stdout).files], [0, 3], removed.stderr);
+  assert.equal((await asOperator("client", "ls")).stdout.includes(clientId), false);
+  assert.equal((await asOperator("client", "remove", clientId, "--force")).code, 3);
+});

@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { test } from "node:test";
+import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
+import { bundled } from "../../../support/node-bundle.ts";
+import { runDeposito } from "../../../support/run-deposito.ts";
+import { startPerson } from "../../support/person.ts";
+
+test("Command line: status --watch goes on until it is told to end, also without events and without a terminal", async (t) => {
+  const { client, environment } = await startPerson();
+  const status = JSON.stringify(await client.cluster());
+  let looks = 0;
+  const withoutEvents = createServer(({ url }, response) => {
+    if (url !== "/v1/cluster") return response.writeHead(404).end();
+    looks += 1;
+    return response.writeHead(200, { "content-type": "application/json" }).end(status);
+  });
+  const endpoint = `http://127.0.0.1:${await listenOnFreePort(withoutEvents)}`;
+  const watching = spawn(process.execPath, [bundled("main"), "status", "--watch", "--interval", "1"], {
+    env: { ...process.env, ...environment, DEPOSITO_ENDPOINTS: endpoint },
+    stdio: "ignore",
+  });
+  t.after(() => watching.kill("SIGKILL"));
+  const exited = once(watching, "exit");
+  while (looks < 4) assert.ok(!(await Promise.race([exited, once(withoutEvents, "request")])).includes(13));
+  watching.kill("SIGINT");
+  assert.deepEqual(await exited, [0, null]);
+});
+
+test("Command line: status --watch ends where asking again does not help", async () => {
+  const { environment } = await startPerson();
+  const { code, stderr } = await runDeposito(["status", "--watch"], { ...environment, DEPOSITO_ADMIN_TOKEN: "wrong" });
+  assert.deepEqual([code, stderr.match(/^error: /gm)?.length], [4, 1], stderr);
+  const alone = { XDG_CONFIG_HOME: "/nowhere", DEPOSITO_ENDPOINTS: "" };
+  assert.equal((await runDeposito(["status", "--watch"], alone)).code, 2);
+});

@@ -1,0 +1,133 @@
+import assert from "node:assert/strict";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { newPartialPath } from "../../../../cli/fs/partial-files.ts";
+import { systemClock } from "../../../../node/base/clock.ts";
+import { runDeposito } from "../../../support/run-deposito.ts";
+import { temporaryFolder } from "../../../support/serve.ts";
+import { Terminal } from "../../../support/terminal.ts";
+import { startPerson } from "../../support/person.ts";
+
+describe("Command line: what a name stands for", async () => {
+  const { client, environment, run } = await startPerson();
+  const names = async (prefix: string) => (await client.page({ prefix })).records.map(({ name }) => name);
+
+  test("rm -r of a name that a file and a folder have asks about both, and removes one of them only where it is named", async (t) => {
+    const folder = temporaryFolder(t);
+    const all = ["album", "album/1", "album/2"];
+    const deposit = async () => await Promise.all(all.map((name) => client.put(name, name)));
+    await deposit();
+    const refused = await run(["rm", "-r", "album"]);
+    assert.equal(refused.code, 2);
+    assert.match(
+      refused.stderr,
+      /album is a file, and 2 files are under album\/.*\nhint: deposito rm album removes the file, deposito rm -r album\/ the folder/,
+    );
+    const asked = Terminal.open(t, ["rm", "-r", "album"], { environment, folder });
+    await asked.see("Remove the file album, and all 2 files under album/? (y/N)");
+    asked.press("enter");
+    assert.equal(await asked.exited, 0);
+    assert.deepEqual(await names("album"), all);
+    assert.equal((await run(["rm", "album"])).code, 0);
+    assert.deepEqual(await names("album"), ["album/1", "album/2"]);
+    await deposit();
+    assert.equal((await run(["rm", "-rf", "album/"])).code, 0);
+    assert.deepEqual(await names("album"), ["album"]);
+    await deposit();
+    assert.equal((await run(["rm", "-rf", "album"])).code, 0);
+    assert.deepEqual(await names("album"), []);
+  });
+
+  test("rm -r removes what was there when it asked: what came or was replaced before the answer stays, whatever the clocks say", async (t) => {
+    const ahead = t.mock.method(systemClock, "wallMs", () => Date.now() + 3_600_000);
+    await client.put("year/1", "1");
+    ahead.mock.restore();
+    await client.put("year/2", "2");
+    const asked = Terminal.open(t, ["rm", "-r", "year/"], { environment, folder: temporaryFolder(t) });
+    await asked.see("(y/N)");
+    for (const name of ["year/2", "year/3"]) await client.put(name, "newer");
+    asked.enter("y");
+    assert.equal(await asked.exited, 5);
+    assert.deepEqual(await names("year/"), ["year/2", "year/3"]);
+    assert.equal((await run(["rm", "-rf", "year/"])).code, 0);
+  });
+
+  test("get . brings back what put . deposited, but for a name that was a file and is a folder now", async (t) => {
+    const [home, back] = [temporaryFolder(t), temporaryFolder(t)];
+    assert.match((await run(["get", "."], { folder: back })).stderr, /nothing is deposited yet/);
+    mkdirSync(join(home, "docs", "notes"), { recursive: true });
+    for (const name of [".hidden", "a.txt", "docs/1.txt", "docs/notes/monday"]) writeFileSync(join(home, name), name);
+    await client.put("docs/notes", "of yesterday");
+    assert.equal((await run(["put", "."], { folder: home })).code, 0);
+    for (const all of ["/", "*"])
+      assert.match((await run(["get", all], { folder: back })).stderr, /hint: deposito get \. retrieves everything/);
+    const { code, stderr } = await run(["get", "."], { folder: back });
+    assert.equal(code, 5);
+    assert.match(stderr, /docs\/notes would be a file where docs\/notes\/monday needs a folder\nhint: .* --output/);
+    const here = readdirSync(back, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+    assert.deepEqual(here.map(({ name }) => name).sort(), [".hidden", "1.txt", "a.txt", "monday"]);
+    assert.equal((await run(["get", "docs/notes", "--output", "old"], { folder: back })).code, 0);
+    await client.remove("docs/notes");
+    assert.equal((await run(["get", "./"], { folder: back })).code, 0);
+  });
+
+  test("a deposit of a home folder leaves out, and names, what is deposito's own; who names that means it", async (t) => {
+    const home = temporaryFolder(t);
+    const own = {
+      XDG_CONFIG_HOME: join(home, ".config"),
+      XDG_DATA_HOME: join(home, "data"),
+      XDG_CACHE_HOME: join(home, ".cache"),
+    };
+    const files = [
+      ".config/deposito/profiles.json",
+      ".config/other",
+      "data/deposito/3-nodes-at-4001/secrets.env",
+      "trial/secrets.env",
+      "trial/n1/hard-state",
+      "trial/n1.log",
+      "node/hard-state",
+      "node/log-1/000001.log",
+      "project/secrets.env",
+      "project/notes",
+      "shop/secrets.env",
+    ];
+    for (const name of files) {
+      mkdirSync(join(home, name, ".."), { recursive: true });
+      writeFileSync(join(home, name), name);
+    }
+    const put = async (...paths: string[]) =>
+      await runDeposito(["put", ...paths, "--prefix", "home/"], { ...environment, ...own }, { folder: home });
+    const { code, stderr } = await put(".");
+    assert.equal(code, 0, stderr);
+    assert.deepEqual(await names("home/"), [
+      "home/.config/other",
+      "home/project/notes",
+      "home/project/secrets.env",
+      "home/shop/secrets.env",
+    ]);
+    for (const place of [".config/deposito", "data/deposito", "trial", "node"])
+      assert.match(stderr, new RegExp(`^left out: ${place.replaceAll(".", "\\.")}, `, "m"));
+    assert.equal((await put("trial")).code, 0);
+    assert.deepEqual(await names("home/trial/"), [
+      "home/trial/n1.log",
+      "home/trial/n1/hard-state",
+      "home/trial/secrets.env",
+    ]);
+  });
+
+  test("what a killed get has left is neither deposited nor left for ever; what another one is writing stays", async (t) => {
+    const folder = temporaryFolder(t);
+    const own = newPartialPath(folder);
+    const released = join(folder, ".deposito-0123456789abcdef.part");
+    const dead = own.replace(`-${process.pid}-`, "-999999999-");
+    for (const path of [own, released, dead, join(folder, "photo")]) writeFileSync(path, "half");
+    assert.equal((await run(["put", ".", "--prefix", "parts/"], { folder })).code, 0);
+    assert.deepEqual(await names("parts/"), ["parts/photo"]);
+    assert.deepEqual([own, released, dead].map(existsSync), [true, true, false]);
+    writeFileSync(dead, "half");
+    assert.equal((await run(["get", "parts/photo", "--output", "again"], { folder })).code, 0);
+    assert.equal(existsSync(dead), false);
+    assert.equal(readFileSync(join(folder, "again"), "utf8"), "half");
+  });
+});

@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoClient } from "../../../../client/index.ts";
+import type { ClientId } from "../../../../node/base/ids.ts";
+import { adminToken } from "../../../api/support/running-api.ts";
+import { runDeposito } from "../../../support/run-deposito.ts";
+import { startPerson } from "../../support/person.ts";
+
+test("Command line: du shows what each folder takes, and how much of the quota is left", async () => {
+  const { api, client, run } = await startPerson();
+  for (const name of ["a", "photos/1", "photos/2026/2"]) await client.put(name, "x".repeat(2048), { replicas: 3 });
+  const whole = await run(["du"]);
+  assert.deepEqual(
+    whole.stdout
+      .trimEnd()
+      .split(/\n/)
+      .map((line) => line.trim().split(/ {2,}/)),
+    [
+      ["files", "size", "with replicas", "folder"],
+      ["2", "4.0 KiB", "12.0 KiB", "photos/"],
+      ["3", "6.0 KiB", "18.0 KiB", "."],
+    ],
+  );
+  await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 1 << 20 });
+  assert.match((await run(["du", "."])).stdout, /\n6\.0 KiB of the quota of 1\.0 MiB are taken\n$/);
+  const { stdout } = await run(["du", "photos", "--json"]);
+  const lines = stdout
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line) as Record<string, unknown>);
+  assert.deepEqual(
+    lines.map(({ prefix, files, bytes }) => [prefix, files, bytes]),
+    [
+      ["photos/2026/", 1, 2048],
+      ["photos/", 2, 4096],
+    ],
+  );
+  assert.equal((await run(["du", "nothing"])).code, 3);
+});
+
+test("Command line: du and client ls count noncurrent S3 versions towards the quota, but not the undo history", async () => {
+  const { api, client, run, environment } = await startPerson();
+  await client.rules.set({ folder: "", keepVersionsDays: 7 });
+  await api.service.rules.set(await api.service.authenticate(api.client), "bucket/", { s3Versions: "enabled" });
+  await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 10_240 });
+  for (const name of ["bucket/a", "plain"]) for (const size of [4096, 1024]) await client.put(name, "x".repeat(size));
+  assert.match(
+    (await run(["du"])).stdout,
+    /\n6\.0 KiB of the quota of 10\.0 KiB are taken, 4\.0 KiB by noncurrent S3 versions\n$/,
+  );
+  const listed = await runDeposito(["client", "ls"], { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
+  assert.match(listed.stdout, /6\.0 KiB +10\.0 KiB/);
+  const { keyId, secret } = await client.addKey({ can: "write", folder: "other/" });
+  const ofKey = new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], clientId: keyId, secret });
+  assert.equal((await ofKey.account()).versionBytes, undefined, "a key for a folder learns nothing of other folders");
+});

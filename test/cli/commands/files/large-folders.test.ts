@@ -1,0 +1,108 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, type TestContext, test } from "node:test";
+import { DepositoError } from "../../../../node/base/errors.ts";
+import type { ListRequest } from "../../../../node/service/types.ts";
+import { temporaryFolder } from "../../../support/serve.ts";
+import { startPerson } from "../../support/person.ts";
+
+describe("Commands on a folder of more than one page", async () => {
+  const { api, client, run } = await startPerson();
+  const names = Array.from({ length: 450 }, (_, at) => `many/${1000 + at}`);
+  await Array.fromAsync(client.putMany(names.map((name) => ({ name, source: "x" }))));
+
+  /** Has 300 names on a page. What is asked of the node from now on, in order; the same in a row once, but for lists. */
+  function watch(t: TestContext, call: "changeBatch" | "retrieve"): string[] {
+    const asked: string[] = [];
+    const list = api.service.list.bind(api.service);
+    t.mock.method(api.service, "list", (request: ListRequest) => {
+      if (request.limit > 1) asked.push("list");
+      return list({ ...request, limit: Math.min(300, request.limit) });
+    });
+    const answer = api.service[call].bind(api.service) as (...given: unknown[]) => never;
+    t.mock.method(api.service, call, (...given: unknown[]) => {
+      if (asked.at(-1) !== call) asked.push(call);
+      return answer(...given);
+    });
+    return asked;
+  }
+
+  test("get retrieves what one page lists before it asks for the next, and keeps no list of all", async (t) => {
+    const asked = watch(t, "retrieve");
+    const { stdout, code } = await run(["get", "many/", "--output", "-"]);
+    assert.deepEqual([code, stdout.length], [0, names.length]);
+    assert.deepEqual(asked, ["list", "list", "list", "retrieve", "list", "retrieve"]);
+  });
+
+  test("rm removes all of them by few requests", async (t) => {
+    const asked = watch(t, "changeBatch");
+    let requests = 0;
+    const count = ({ url = "" }) => {
+      if (url.startsWith("/v1/changes")) requests += 1;
+    };
+    api.server.on("request", count);
+    t.after(() => api.server.off("request", count));
+    assert.equal((await run(["rm", "-rf", "--quiet", "many/"])).code, 0);
+    assert.equal(asked.filter((call) => call === "list").length, 2);
+    assert.ok(requests <= 3, `${requests}`);
+    assert.deepEqual((await client.page()).records, []);
+  });
+});
+
+describe("Commands that bring many small files here", async () => {
+  const { api, client, run } = await startPerson();
+  const files = new Map(Array.from({ length: 60 }, (_, at) => [`${100 + at}`, `bytes of ${at}`]));
+  await Array.fromAsync(client.putMany(Array.from(files, ([name, source]) => ({ name: `small/${name}`, source }))));
+  let asked: string[] = [];
+  api.server.on("request", ({ url = "" }) => asked.push(url));
+  const singly = () => asked.filter((url) => url.startsWith("/v1/files/"));
+  const contentOf = (folder: string) =>
+    new Map(
+      readdirSync(folder)
+        .sort()
+        .map((name) => [name, readFileSync(join(folder, name), "utf8")]),
+    );
+
+  test("get has them by few requests, and asks by itself for one that does not come with the others", async (t) => {
+    const folder = temporaryFolder(t);
+    asked = [];
+    const retrieve = api.service.retrieve.bind(api.service);
+    let failures = 1;
+    t.mock.method(api.service, "retrieve", async (...given: Parameters<typeof retrieve>) => {
+      if (given[1] === "small/120" && failures-- > 0) throw new DepositoError("file-lost", "not now");
+      return await retrieve(...given);
+    });
+    const { code, stderr } = await run(["get", "small/", "--output", folder]);
+    assert.deepEqual([code, stderr, contentOf(join(folder, "small"))], [0, "", files]);
+    assert.deepEqual(singly(), ["/v1/files/small/120"]);
+  });
+
+  test("get asks for none that is here with the bytes that were listed, and has the others", async (t) => {
+    const folder = temporaryFolder(t);
+    const get = () => run(["get", "small/", "--output", folder, "--json"]);
+    assert.equal((await get()).code, 0);
+    asked = [];
+    const { code, stdout } = await get();
+    const outcomes = stdout
+      .trim()
+      .split("\n")
+      .map((line) => (JSON.parse(line) as { readonly outcome: string }).outcome);
+    assert.deepEqual([code, outcomes], [0, Array.from(files, () => "unchanged")]);
+    assert.deepEqual(
+      asked.filter((url) => !url.startsWith("/v1/records?")),
+      [],
+    );
+    writeFileSync(join(folder, "small", "101"), "other bytes");
+    assert.equal((await get()).code, 0);
+    assert.deepEqual([contentOf(join(folder, "small")), singly()], [files, []]);
+  });
+
+  test("sync has them by few requests, and replaces what is here with other bytes", async (t) => {
+    const folder = temporaryFolder(t);
+    writeFileSync(join(folder, "101"), "other bytes");
+    asked = [];
+    const { code } = await run(["sync", "small/", folder]);
+    assert.deepEqual([code, contentOf(folder), singly()], [0, files, []]);
+  });
+});

@@ -1,0 +1,107 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { batchConcurrency } from "../../../../cli/transfer/adaptive-concurrency.ts";
+import { DepositoError } from "../../../../node/base/errors.ts";
+import { runDeposito } from "../../../support/run-deposito.ts";
+import { hold, startPerson } from "../../support/person.ts";
+
+test("Command line: mv of a file to a folder's name moves it into the folder, unless a file has that name", async () => {
+  const { client, run } = await startPerson();
+  for (const name of ["cat.jpg", "dog.jpg", "photos/1"]) await client.put(name, name);
+  assert.match((await run(["mv", "cat.jpg", "photos"])).stdout, /cat\.jpg → photos\/cat\.jpg/);
+  await client.put("photos", "a file beside the folder");
+  assert.match((await run(["mv", "dog.jpg", "photos"])).stdout, /dog\.jpg → photos\n/);
+});
+
+test("Command line: mv gives files and folders other names, with the same bytes, and replaces only what it may", async () => {
+  const { client: files, environment } = await startPerson();
+  const run = async (...args: string[]) => {
+    const { code, stdout, stderr } = await runDeposito(["mv", ...args], environment);
+    return [code, stdout, stderr];
+  };
+  const names = async () => (await Array.fromAsync(files.list())).map(({ name }) => name);
+  for (const name of ["a", "b", "old/1", "old/deep/2"]) await files.put(name, `bytes of ${name}`);
+  assert.deepEqual(await run("a", "new name"), [0, "moved  a → new name\n", ""]);
+  assert.deepEqual(await run("old/", "kept/"), [0, "moved  old/1 → kept/1\nmoved  old/deep/2 → kept/deep/2\n", ""]);
+  for (const name of ["new name", "b"]) assert.equal((await run(name, "kept/"))[0], 0);
+  assert.deepEqual(await names(), ["kept/1", "kept/b", "kept/deep/2", "kept/new name"]);
+  assert.equal(await (await files.get("kept/new name")).text(), "bytes of a");
+
+  const [code, , stderr] = await run("--new", "kept/1", "kept/b");
+  assert.deepEqual([code, (await names()).length], [5, 4], String(stderr));
+  assert.equal((await run("kept/1", "kept/b"))[0], 0);
+  assert.equal(await (await files.get("kept/b")).text(), "bytes of old/1");
+  assert.deepEqual(
+    [(await run("kept/", "kept/deep/"))[0], (await run("one"))[0], (await run("one", "two"))[0]],
+    [2, 2, 3],
+  );
+  assert.match(String((await run("kept", "other"))[2]), /kept is a folder\nhint: deposito mv kept\/ other\/ moves/);
+});
+
+test("Command line: mv of a folder to the one above it loses no file of a folder in it that has the same name", async () => {
+  const { client: files, run } = await startPerson();
+  for (const name of ["a/b/b/f", "a/b/f"]) await files.put(name, `bytes of ${name}`);
+  const { code, stderr } = await run(["mv", "a/b/", "a/"]);
+  assert.deepEqual([code, /hint: deposito mv a\/b\/b\/ a\/b\/b-2\/ /.test(stderr)], [5, true], stderr);
+  for (const [from, to] of [
+    ["a/b/b/", "a/b/b-2/"],
+    ["a/b/", "a/"],
+  ] as const)
+    assert.equal((await run(["mv", from, to])).code, 0);
+  const names = (await Array.fromAsync(files.list())).map(({ name }) => name);
+  const texts = await Promise.all(names.map(async (name) => [name, await (await files.get(name)).text()]));
+  assert.deepEqual(texts, [
+    ["a/b-2/f", "bytes of a/b/b/f"],
+    ["a/f", "bytes of a/b/f"],
+  ]);
+});
+
+test("Command line: mv says when it replaced a file", async () => {
+  const { client, run } = await startPerson();
+  for (const name of ["a", "b", "c"]) await client.put(name, name);
+  assert.equal((await run(["mv", "a", "b"])).stdout, "moved  a → b\nreplaced  b\n");
+  const replaced = async (from: string, to: string) =>
+    JSON.parse((await run(["mv", from, to, "--json"])).stdout).replaced;
+  assert.deepEqual([await replaced("b", "c"), await replaced("c", "d")], [true, false]);
+});
+
+test("Command line: mv of a folder stops after one timeout where the cluster takes no move", async () => {
+  const { api, client, run } = await startPerson();
+  const files = Array.from({ length: batchConcurrency + 20 }, (_, at) => ({ name: `old/${at}`, source: "bytes" }));
+  await Array.fromAsync(client.putMany(files));
+  const tried = new Set<string>();
+  api.service.changeBatch = async (_asked, changes) => {
+    for (const { name } of changes) tried.add(name);
+    throw new DepositoError("no-quorum", "the group is being upgraded, and does not take this yet: ask again");
+  };
+  const { code, stderr } = await run(["mv", "old/", "new/", "--patience", "0"]);
+  assert.deepEqual([code, stderr.match(/^error: .*being upgraded/gm)?.length], [6, 1]);
+  assert.ok(tried.size > 0 && tried.size < files.length, "only the files that were in flight are tried");
+});
+
+test("Command line: mv of a folder moves its files in few entries of the log, and reports each", async () => {
+  const { client, run } = await startPerson();
+  const names = Array.from({ length: 50 }, (_, at) => `old/${at}`);
+  await Array.fromAsync(client.putMany([...names, "new/7"].map((name) => ({ name, source: name }))));
+  const refused = await run(["mv", "old/", "new/", "--new", "--json"]);
+  const results = refused.stdout
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line));
+  assert.deepEqual([refused.code, results.length], [5, 49]);
+  assert.match(refused.stderr, /old\/7/);
+  const { version } = await client.stat("new/0");
+  assert.deepEqual(results[0], { name: "old/0", outcome: "moved", to: "new/0", version, replaced: false });
+  assert.ok(new Set(results.map((each) => each.version)).size < 5, "a version is an entry of the log");
+  assert.equal((await run(["mv", "old/", "new/"])).stdout, "moved  old/7 → new/7\nreplaced  new/7\n");
+});
+
+test("Command line: mv of a folder names each locked file, and moves the others", async () => {
+  const person = await startPerson();
+  const { client, run } = person;
+  for (const name of ["old/a", "old/b", "old/c"]) await client.put(name, name);
+  for (const name of ["old/a", "old/c"]) await hold(person, name);
+  const { code, stdout, stderr } = await run(["mv", "old/", "new/"]);
+  assert.deepEqual([code, stdout], [4, "moved  old/b → new/b\n"]);
+  assert.match(stderr, /old\/a stays, under legal hold\n.*old\/c stays/);
+});

@@ -1,0 +1,61 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoClient } from "../../../../client/index.ts";
+import { startApi } from "../../../api/support/running-api.ts";
+import { startPerson } from "../../support/person.ts";
+
+test("Command line: a folder is published with its pages, listed, and private again", async () => {
+  const { client, run } = await startPerson();
+  const options = ["--as", "site", "--list", "--index", "index.html", "--error", "404.html"];
+  const { code, stdout, stderr } = await run(["publish", "pages", ...options]);
+  assert.deepEqual([code, stdout], [0, "site\n"], stderr);
+  assert.match(stderr, /No node speaks S3/);
+  const pages = { indexPage: "index.html", errorPage: "404.html" };
+  assert.deepEqual(await client.publicFolders(), [
+    { folder: "pages/", name: "site", url: null, files: "all", list: true, ...pages },
+  ]);
+  assert.match((await run(["publish"])).stdout, /^pages\/ +site +all files, the list of names$/m);
+  assert.equal((await run(["unpublish", "pages"])).code, 0);
+  assert.deepEqual(await client.publicFolders(), []);
+  assert.equal((await run(["publish", "/"])).code, 2);
+});
+
+test("Command line: a public folder is at a host of its own where S3 has a domain, since pages need one", async () => {
+  const s3 = { url: "https://s3.example.org:8443", domains: ["pages.example.org"] };
+  const { port, client: owner } = await startApi({ s3 });
+  const client = new DepositoClient({ endpoints: [`http://127.0.0.1:${port}`], ...owner });
+  assert.equal((await client.publish("site/")).url, "https://site.pages.example.org:8443/");
+  const dotted = await client.publish("docs/", { name: "docs.v2" });
+  assert.equal(dotted.url, "https://s3.example.org:8443/docs.v2/", "no certificate is for two levels");
+});
+
+test("Command line: unpublish names the public folder above that is in its way, and those below that it ends", async () => {
+  const { client, run } = await startPerson();
+  for (const folder of ["site/", "site/docs/", "site2/"])
+    await client.publish(folder, { name: `${folder.replaceAll("/", "-")}x` });
+  const refused = await run(["unpublish", "site/docs"]);
+  assert.deepEqual([refused.code, refused.stdout], [4, ""]);
+  assert.match(refused.stderr, /hint: deposito unpublish site\/ /);
+  const { code, stdout } = await run(["unpublish", "site"]);
+  assert.deepEqual([code, stdout], [0, "site/\nalso unpublished  site/docs/\n"]);
+  assert.deepEqual(
+    (await client.publicFolders()).map(({ folder }) => folder),
+    ["site2/"],
+  );
+});
+
+test("Command line: unpublish of a folder with nothing public says so, and names what is public", async () => {
+  const { client, run } = await startPerson();
+  assert.equal((await run(["unpublish", "pbu/"])).stdout, "nothing in pbu/ was public\n");
+  await client.publish("pub/");
+  const { code, stdout } = await run(["unpublish", "pbu/"]);
+  assert.deepEqual([code, stdout], [0, "nothing in pbu/ was public\npub/ is still public\n"]);
+});
+
+test("Command line: publish asks for --as where the folder's name cannot be its public name", async () => {
+  const { run } = await startPerson();
+  const { code, stderr } = await run(["publish", "site/a/"]);
+  assert.equal(code, 1);
+  assert.match(stderr, /hint: add --as NAME/);
+  assert.doesNotMatch((await run(["publish", "site/a/", "--as", "A"])).stderr, /add --as/);
+});

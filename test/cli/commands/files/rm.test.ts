@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoError } from "../../../../node/base/errors.ts";
+import { hold, startPerson } from "../../support/person.ts";
+
+/** A client that keeps versions. Each of `deleted` was deposited and removed. */
+async function startWithDeleted(...deleted: readonly string[]) {
+  const person = await startPerson();
+  const { client } = person;
+  await client.rules.set({ folder: "", keepVersionsDays: 7 });
+  for (const name of deleted) {
+    await client.put(name, "deleted");
+    await client.remove(name);
+  }
+  return { ...person, versions: async () => (await Array.fromAsync(client.versions.list())).map(({ name }) => name) };
+}
+
+test("rm: -r --forever deletes the versions of files that were deleted or moved away earlier", async () => {
+  const { client, run, versions } = await startWithDeleted("docs", "docs/gone", "docs/gone", "docs2/gone");
+  for (const name of ["docs/here", "docs/moved"]) for (const text of ["one", "two"]) await client.put(name, text);
+  await client.move("docs/moved", "elsewhere");
+  const { code, stderr } = await run(["rm", "-rf", "--forever", "docs"]);
+  assert.deepEqual([code, await versions()], [0, ["docs2/gone"]], stderr);
+  assert.deepEqual(
+    (await Array.fromAsync(client.list())).map(({ name }) => name),
+    ["elsewhere"],
+  );
+});
+
+test("rm: -r --forever of a folder that has only versions needs a confirmation, which counts them", async () => {
+  const { run, versions } = await startWithDeleted("docs/a", "docs/b");
+  for (const name of ["docs", "docs/"]) {
+    const { code, stderr } = await run(["rm", "-r", "--forever", name]);
+    assert.deepEqual([code, await versions()], [2, ["docs/a", "docs/b"]]);
+    assert.match(stderr, /2 versions would be deleted permanently/);
+  }
+  assert.deepEqual([(await run(["rm", "-rf", "--forever", "docs/"])).code, await versions()], [0, []]);
+  assert.equal((await run(["rm", "-r", "--forever", "docs/"])).code, 3);
+});
+
+test("rm: --forever --if-match keeps the versions of a file that does not match", async () => {
+  const { run, versions } = await startWithDeleted("docs/a");
+  assert.notEqual((await run(["rm", "--forever", "--if-match", "other", "docs/a"])).code, 0);
+  await run(["rm", "-rf", "--forever", "--if-match", "other", "docs/"]);
+  assert.deepEqual(await versions(), ["docs/a"]);
+});
+
+for (const hasPurges of [true, false])
+  test(`rm: -r --forever names the locked versions that stay, ${hasPurges ? "with one purge" : "on a node without purges"}`, async () => {
+    const person = await startWithDeleted("docs/gone");
+    const { api, client, run, versions } = person;
+    for (const name of ["docs/here", "docs/held"]) for (const text of ["one", "two"]) await client.put(name, text);
+    await hold(person, "docs/held");
+    const missing = () => Promise.reject(new DepositoError("no-such-route", "there is no such route"));
+    api.service.versions = { ...api.service.versions, ...(hasPurges ? { remove: missing } : { purgeFolder: missing }) };
+    const { code, stdout, stderr } = await run(["rm", "-rf", "--forever", "docs/"]);
+    assert.deepEqual([code, await versions()], [4, ["docs/held"]], stderr);
+    assert.match(stderr, /^error: version \d+ of docs\/held stays, under legal hold\n$/);
+    assert.deepEqual(stdout.match(/docs\/\w+/g), ["docs/held", "docs/here", "docs/gone"]);
+  });
+
+test("rm: -r --forever keeps the history of a file that was replaced meanwhile", async () => {
+  const { api, client, run, versions } = await startWithDeleted("docs/gone");
+  for (const name of ["docs/busy", "docs/here"]) await client.put(name, "one");
+  const changeMany = api.service.changeBatch.bind(api.service);
+  api.service.changeBatch = async (...args) => {
+    await client.put("docs/busy", "two");
+    return await changeMany(...args);
+  };
+  assert.deepEqual([(await run(["rm", "-rf", "--forever", "docs/"])).code, await versions()], [5, ["docs/busy"]]);
+});

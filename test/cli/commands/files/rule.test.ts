@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ManualClock } from "../../../support/manual-clock.ts";
+import { temporaryFolder } from "../../../support/serve.ts";
+import { Terminal } from "../../../support/terminal.ts";
+import { startPerson } from "../../support/person.ts";
+
+/** `docs/` keeps versions for a week, and has two that are two minutes old. */
+async function startWithVersions() {
+  const clock = new ManualClock();
+  const person = await startPerson({ clock });
+  const { client } = person;
+  for (const folder of ["docs/", "docs/inner/"]) await client.rules.set({ folder, keepVersionsDays: 7 });
+  for (const name of ["docs/a", "docs/a", "docs/gone", "docs/inner/a", "docs/inner/a"]) {
+    await client.put(name, String(clock.wallMs()).slice(-4));
+    clock.advance(1);
+  }
+  await client.remove("docs/gone");
+  clock.advance(120_000);
+  return { ...person, days: async () => (await client.rules.list()).map((each) => each.keepVersionsDays) };
+}
+
+test("rule: a dry run counts the versions that a change would delete, now or sooner than before", async () => {
+  const { run, days } = await startWithVersions();
+  const planned = async (line: string) => (await run(["rule", ...line.split(" "), "--dry-run"])).stdout;
+  for (const line of ["set docs --versions 1s", "set docs --versions 0", "remove docs", "remove docs versions"])
+    assert.equal(await planned(line), "would permanently delete 2 versions, 8 B\n", line);
+  assert.equal(await planned("set docs --versions 6m"), "2 versions would expire sooner than they do now\n");
+  assert.equal(await planned("set docs --versions 30d"), "of 2 files, none would change now\n");
+  assert.deepEqual(await days(), [7, 7]);
+});
+
+test("rule: a time in m is shown as minutes", async () => {
+  const { run } = await startPerson();
+  const { code, stdout, stderr } = await run(["rule", "set", "docs", "--versions", "6m", "--uploads", "90s"]);
+  assert.equal(code, 0);
+  assert.match(stdout, / 6 min +90 s/);
+  assert.match(stderr, /^6m is 6 minutes; for 6 months write 180d\n$/);
+});
+
+test("rule: on a terminal it asks before a change that deletes data, or has a time in m", async (t) => {
+  const { environment, days, client } = await startWithVersions();
+  const answer = async (line: string, warning: string, typed: string) => {
+    const terminal = Terminal.open(t, ["rule", ...line.split(" ")], { environment, folder: temporaryFolder(t) });
+    await terminal.see(warning);
+    await terminal.see("(y/N)");
+    terminal.enter(typed);
+    assert.equal(await terminal.exited, 0);
+  };
+  await answer("remove docs", "would permanently delete 2 versions", "n");
+  await answer("set empty --after 6m delete", "6m is 6 minutes", "n");
+  assert.equal((await client.rules.list()).length, 2);
+  await answer("set docs --versions 0", "would permanently delete 2 versions", "y");
+  assert.deepEqual(await days(), [0, 7]);
+});
+
+test("rule: an --after that would be dropped, or has no valid time, is refused", async () => {
+  const { run, client } = await startPerson();
+  for (const after of [
+    "30d replicas=2 --after 90d replicas=1",
+    "1d delete --after 9d delete",
+    "0d delete",
+    "1d replicas=0",
+  ])
+    assert.equal((await run(["rule", "set", "logs", "--after", ...after.split(" ")])).code, 2, after);
+  assert.deepEqual(await client.rules.list(), []);
+});
+
+test("rule: one for a lifecycle prefix that is no file name can be removed", async () => {
+  const { api, run, client } = await startPerson();
+  await api.service.rules.set(api.cluster.grant, "photos/tmp/.", { removeAfterMs: 86_400_000 });
+  const { code, stderr } = await run(["rule", "remove", "photos/tmp/."]);
+  assert.deepEqual([code, await client.rules.list()], [0, []], stderr);
+});

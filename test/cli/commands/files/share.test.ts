@@ -1,0 +1,20 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoClient } from "../../../../client/index.ts";
+import { startApi } from "../../../api/support/running-api.ts";
+import { startPerson } from "../../support/person.ts";
+
+test("Command line: where no node speaks S3, share says so, and what an operator can do", async () => {
+  const { client, run } = await startPerson();
+  await client.put("a.txt", "a");
+  const { code, stdout, stderr } = await run(["share", "a.txt"]);
+  assert.deepEqual([code, stdout], [1, ""]);
+  assert.match(stderr, /^error: the node does not speak S3: .*\nhint: .* s3 in the configuration file\n$/);
+});
+
+test("Command line: a link leads to the address that the operators have given S3, as behind a proxy", async () => {
+  const { port, client: owner } = await startApi({ s3: { url: "https://s3.example.org" } });
+  const client = new DepositoClient({ endpoints: [`http://127.0.0.1:${port}`], ...owner });
+  await client.put("a.txt", "a");
+  assert.match(await client.share("a.txt", { seconds: 60 }), /^https:\/\/s3\.example\.org\/all-files\/a\.txt\?/);
+});

@@ -1,0 +1,101 @@
+import assert from "node:assert/strict";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { temporaryFolder } from "../../../support/serve.ts";
+import { startPerson } from "../../support/person.ts";
+
+describe("Command line: names as people type them", async () => {
+  const { api, client, run } = await startPerson();
+  const names = async () => (await client.page()).records.map(({ name }) => name);
+
+  test("a folder is removed without a slash, and only with --recursive", async () => {
+    for (const name of ["photos-old", "photos/1", "photos/2"]) await client.put(name, name);
+    const { code, stderr } = await run(["rm", "-f", "photos"]);
+    assert.deepEqual([code, await names()], [2, ["photos-old", "photos/1", "photos/2"]]);
+    assert.match(stderr, /hint: deposito rm --recursive photos\//);
+    assert.equal((await run(["rm", "-rf", "photos"])).code, 0);
+    assert.deepEqual(await names(), ["photos-old"]);
+    assert.equal((await run(["rm", "-rf", "photos"])).code, 0, "what is not there need not be removed");
+    assert.equal((await run(["rm", "-r", "photos"])).code, 3);
+  });
+
+  test("of a folder only what was listed is removed, and not what has taken its place since", async () => {
+    for (const name of ["year/1", "year/2"]) await client.put(name, name);
+    const { changeBatch } = api.service;
+    api.service.changeBatch = async (...asked) => {
+      api.service.changeBatch = changeBatch;
+      await client.put("year/2", "newer");
+      await client.put("year/1", "newer");
+      return await changeBatch(...asked);
+    };
+    const { code, stderr } = await run(["rm", "-rf", "year/"]);
+    assert.equal(code, 5, stderr);
+    assert.match(stderr, /year\/1 was replaced meanwhile, and stays\nhint: /);
+    assert.equal((await run(["cat", "year/1"])).stdout, "newer");
+    assert.equal((await run(["rm", "-rf", "year/"])).code, 0);
+    assert.equal((await run(["rm", "-rf", "year/"])).code, 0, "what is not there need not be removed");
+  });
+
+  test("a name that macOS writes in another way is found; rm names it, and removes no other than was typed", async () => {
+    const [one, other] = ["café".normalize("NFC"), "café".normalize("NFD")];
+    for (const name of [one, other]) await client.put(name, name);
+    for (const code of [0, 3]) {
+      const ran = await run(["rm", one]);
+      assert.equal(ran.code, code);
+      if (code !== 0) assert.match(ran.stderr, /looks the same\nhint: deposito rm \$'cafe\\u0301' /);
+    }
+    assert.equal((await run(["rm", "-f", one])).code, 0, "what is not there need not be removed");
+    assert.equal((await run(["cat", one])).stdout, other);
+    assert.equal((await run(["rm", other])).code, 0);
+    assert.deepEqual(await names(), ["photos-old"]);
+  });
+
+  test("a file is not deposited under the name of a folder", async (t) => {
+    const folder = temporaryFolder(t);
+    writeFileSync(join(folder, "cat.jpg"), "x");
+    for (const name of ["photos/", "photos//cat.jpg"]) {
+      const { code, stderr } = await run(["put", "cat.jpg", "--name", name], { folder });
+      assert.equal(code, 1);
+      assert.match(stderr, /cannot be a file's name.*\nhint: --prefix photos\/ /);
+    }
+    assert.deepEqual(await names(), ["photos-old"]);
+  });
+
+  test("what a folder here has in common with the cluster costs one list and a few batches, however many files it is", async (t) => {
+    const folder = temporaryFolder(t);
+    mkdirSync(join(folder, "site"));
+    for (let at = 0; at < 30; at++) writeFileSync(join(folder, "site", `${at}.txt`), `${at}`);
+    const asked: string[] = [];
+    api.server.on("request", ({ method, url }) => asked.push(`${method} ${url}`));
+    assert.equal((await run(["put", "site", "--type", "text/plain"], { folder })).code, 0);
+    await client.put("site/5.txt", "another");
+    await client.put("site/5.txt/between", "others'");
+    await client.edit("site/7.txt", { contentType: "application/octet-stream" });
+    asked.length = 0;
+    const { stdout } = await run(["put", "site"], { folder });
+    assert.equal(stdout.match(/^unchanged {2}/gm)?.length, 28, stdout);
+    assert.match(stdout, /^replaced {2}site\/5\.txt /m);
+    const changes = asked.filter((line) => !line.startsWith("GET /v1/records?"));
+    assert.deepEqual(new Set(changes), new Set(["POST /v1/archive", "POST /v1/changes"]));
+    assert.ok(asked.length - changes.length <= 3, asked.join("\n"));
+    assert.ok(changes.length < 15, "unchanged files are deposited by digest, in batches");
+    assert.equal((await client.stat("site/7.txt")).contentType, "text/plain; charset=utf-8");
+  });
+
+  test("a type is corrected at any size, and bytes that no node has any more are sent", async (t) => {
+    const folder = temporaryFolder(t);
+    writeFileSync(join(folder, "large"), Buffer.alloc(300_000, "text"));
+    await run(["put", "large"], { folder });
+    const { stdout } = await run(["put", "large", "--type", "text/csv"], { folder });
+    assert.match(stdout, /^replaced {2}large/);
+    assert.equal((await client.stat("large")).contentType, "text/csv");
+    await api.cluster.lose(await api.cluster.record(0, "large"));
+    const asked: string[] = [];
+    // A large body comes only once it is wanted.
+    for (const event of ["request", "checkContinue"])
+      api.server.on(event, ({ method }: { readonly method: string }) => asked.push(method));
+    await run(["put", "large"], { folder });
+    assert.ok(asked.includes("PUT"), asked.join());
+  });
+});

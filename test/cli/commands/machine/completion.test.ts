@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { Profiles } from "../../../../cli/profile/profiles.ts";
+import { adminToken } from "../../../api/support/running-api.ts";
+import { runDeposito } from "../../../support/run-deposito.ts";
+import { temporaryFolder } from "../../../support/serve.ts";
+import { startPerson } from "../../support/person.ts";
+
+test("Completion: commands, their options, and what the cluster has in the place of an argument", async (t) => {
+  const { client, environment } = await startPerson();
+  for (const name of ["photos/1", "plan.txt"]) await client.put(name, name);
+  const complete = async (...words: string[]) => {
+    const asked = ["complete-words", "--", ...words];
+    const { stdout } = await runDeposito(asked, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
+    return stdout.trim().split("\n");
+  };
+  assert.deepEqual(await complete("pro"), ["profile"]);
+  assert.deepEqual(await complete("put", "--pre"), ["--prefix"]);
+  assert.deepEqual(await complete("cat", "p"), ["photos/", "plan.txt"]);
+  assert.deepEqual(await complete("sync", "./photos", "ph"), ["photos/"]);
+  assert.deepEqual(await complete("sync", "./ph"), [""]);
+  assert.deepEqual(await complete("node", "drain", ""), ["n1", "n2", "n3"]);
+  assert.deepEqual(await complete("client", "set", ""), [environment["DEPOSITO_CLIENT_ID"]]);
+  const file = join(temporaryFolder(t), "profiles.json");
+  new Profiles({ DEPOSITO_PROFILES: file }).save("plant", { endpoints: ["http://a"] }, false);
+  const asked = ["complete-words", "--", "profile", "remove", "p"];
+  assert.equal((await runDeposito(asked, { ...environment, DEPOSITO_PROFILES: file })).stdout, "plant\n");
+});

@@ -1,0 +1,318 @@
+import assert from "node:assert/strict";
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import fs, {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { open } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { Readable } from "node:stream";
+import { describe, type TestContext, test } from "node:test";
+import { promisify } from "node:util";
+import { DownloadWriter } from "../../../cli/download/download-writer.ts";
+import { destinationFor } from "../../../cli/download/retrieve-file.ts";
+import { readStableFile } from "../../../cli/fs/stable-file.ts";
+import { DepositoClient } from "../../../client/index.ts";
+import { startApi } from "../../api/support/running-api.ts";
+import { badWire } from "../../client/support/bad-wire.ts";
+import { bundled } from "../../support/node-bundle.ts";
+import { runDeposito } from "../../support/run-deposito.ts";
+import { temporaryFolder } from "../../support/serve.ts";
+
+const mainFile = bundled("main");
+
+describe("Command line: no file of this machine is lost or cut, and none is deposited as a mixture", async () => {
+  const api = await startApi();
+  const endpoint = `http://127.0.0.1:${api.port}`;
+  const client = new DepositoClient({ endpoints: [endpoint], ...api.client });
+  const environment = {
+    DEPOSITO_ENDPOINTS: endpoint,
+    DEPOSITO_CLIENT_ID: api.client.clientId,
+    DEPOSITO_CLIENT_SECRET: api.client.secret,
+    LC_ALL: "C",
+  };
+
+  /** A folder with these files, and commands of a person who works there. */
+  function at(t: TestContext, files: Readonly<Record<string, string>> = {}) {
+    const folder = temporaryFolder(t);
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(folder, name)), { recursive: true });
+      writeFileSync(join(folder, name), text);
+    }
+    const run = (...args: string[]) =>
+      runDeposito(args, { ...environment, XDG_CONFIG_HOME: join(folder, ".config") }, { folder });
+    return { folder, run, read: (name: string) => readFileSync(join(folder, name), "utf8") };
+  }
+
+  test("of two files that would come to lie in one place, the second is refused", async (t) => {
+    for (const name of ["a/x", "b/x", "two/a/x", "two/b/x"]) await client.put(name, `bytes of ${name}`);
+    const { folder, run, read } = at(t, { "two/a/x": "bytes of two/a/x" });
+    const { code, stderr } = await run("get", "a/x", "b/x");
+    assert.deepEqual(
+      [code, readdirSync(folder).includes("x")],
+      [5, false],
+      "nothing is touched where it can be foreseen",
+    );
+    assert.match(stderr, /a\/x and b\/x would both be x\nhint: .*--output/);
+    // As a file system does that holds A and a to be one; and the first is here already.
+    symlinkSync("a", join(folder, "two/b"));
+    assert.equal((await run("get", "two/", "--parallel", "1")).code, 5);
+    assert.equal(read("two/a/x"), "bytes of two/a/x");
+    assert.deepEqual(readdirSync(join(folder, "two/a")), ["x"]);
+  });
+
+  test("what was retrieved outlives a loss of power once that is told: the bytes, their name, and new folders", async (t) => {
+    const folder = temporaryFolder(t);
+    const path = join(folder, "new", "year", "cat.jpg");
+    const synced: string[] = [];
+    const { fsync } = fs;
+    t.mock.method(fs, "fsync", (fd: number, done: () => void) => {
+      synced.push(`${fs.fstatSync(fd).size} bytes`);
+      fsync(fd, done);
+    });
+    const handle = await open(folder);
+    t.mock.method(Object.getPrototypeOf(handle), "sync", async () =>
+      synced.push(existsSync(path) ? "name" : "nothing"),
+    );
+    await handle.close();
+    await new DownloadWriter().write(path, Readable.from([Buffer.from("meow")]));
+    assert.deepEqual(synced, ["4 bytes", "name", "name", "name"]);
+  });
+
+  test("what S3 programs deposited comes into this folder: empty files as folders, and double slashes as one", async (t) => {
+    for (const name of ["s3/", "s3/sub/", "s3/sub/file", "s3//double"])
+      await client.put(name, name.endsWith("/") ? "" : name);
+    const { folder, run, read } = at(t);
+    for (let time = 0; time < 2; time++) {
+      const { code, stderr } = await run("get", "s3/");
+      assert.deepEqual([code, read("s3/sub/file"), read("s3/double")], [0, "s3/sub/file", "s3//double"], stderr);
+    }
+    assert.equal((await run("get", "s3//", "-o", "there")).code, 0);
+    assert.equal(read("there/s3/double"), "s3//double");
+    assert.equal((await destinationFor("s3//double", "s3//", undefined, true)).path, "s3/double", "not /double");
+    await client.put("s3/sub/", "bytes of a folder");
+    const { code, stderr } = await run("get", "s3/");
+    assert.equal(code, 1);
+    assert.match(stderr, /s3\/sub\/ has bytes, and can only be a folder here\nhint: deposito cat s3\/sub\/ /);
+    assert.equal((await run("cat", "s3/sub/")).stdout, "bytes of a folder");
+    assert.equal((await run("rm", "-rf", "s3/")).code, 0);
+    assert.deepEqual((await client.page({ prefix: "s3" })).records, []);
+    assert.deepEqual(readdirSync(join(folder, "s3")).sort(), ["double", "sub"]);
+  });
+
+  test("a file where a folder is needed, and a folder where a file is, are told in one sentence", async (t) => {
+    for (const name of ["both", "both/1"]) await client.put(name, name);
+    const { run, read } = at(t, { "folder/both/kept": "", "file/both": "mine" });
+    for (const [args, said] of [
+      [["both", "both/", "-o", "new"], /both would be a file where both\/1 needs a folder/],
+      [["both/", "-o", "file"], /file\/both\/1 needs a folder where a file is here/],
+      [["both", "--range", "0-1", "-o", "folder"], /folder\/both is a folder here/],
+    ] as const) {
+      const { code, stderr } = await run("get", ...args);
+      assert.notEqual(code, 0);
+      assert.match(stderr, new RegExp(`${said.source}\\nhint: .*--output`));
+    }
+    assert.equal(read("file/both"), "mine");
+  });
+
+  test("where the system lets nothing be made, that is told, and not tried for ever", async () => {
+    await assert.rejects(new DownloadWriter().write("/proc/new/year/cat.jpg", Readable.from(["meow"])), {
+      syscall: "mkdir",
+    });
+  });
+
+  test("a part takes the place of a file only where that is named", async (t) => {
+    await client.put("parted", "0123456789");
+    const { run, read } = at(t, { parted: "mine, and whole" });
+    const { code, stderr } = await run("get", "parted", "--range", "0-2");
+    assert.deepEqual([code, read("parted")], [5, "mine, and whole"]);
+    assert.match(stderr, /a part would take its place\nhint: .*--output/);
+    assert.equal((await run("get", "parted", "--range", "0-2", "-o", ".")).code, 5);
+    assert.equal(read("parted"), "mine, and whole", "a folder does not name the file in it");
+    assert.equal((await run("get", "parted", "--range", "0-2", "-o", "parted")).code, 0);
+    assert.equal(read("parted"), "012");
+  });
+
+  test("of two files that would have one name, none is deposited", async (t) => {
+    const { run } = at(t, { "2025/report": "old", "2026/report": "new" });
+    const { code, stderr } = await run("put", "2025/report", "2026/report");
+    assert.equal(code, 2);
+    assert.match(stderr, /2025\/report and 2026\/report would both be report\nhint: /);
+    await assert.rejects(client.stat("report"), { slug: "file-not-found" });
+  });
+
+  test("what takes the place of a file is for its owner only if that was; a link stays one, and a device too", async (t) => {
+    await client.put("secret", "new");
+    const { folder, run, read } = at(t, { kept: "old" });
+    writeFileSync(join(folder, "private"), "old", { mode: 0o600 });
+    symlinkSync("private", join(folder, "link"));
+    assert.equal((await run("get", "secret", "-o", "link")).code, 0);
+    assert.deepEqual([readlinkSync(join(folder, "link")), read("private")], ["private", "new"]);
+    assert.equal(statSync(join(folder, "private")).mode & 0o777, 0o600);
+    chmodSync(join(folder, "kept"), 0o666); // more than the umask gives to new files
+    assert.equal((await run("get", "secret", "-o", "kept")).code, 0);
+    assert.equal(statSync(join(folder, "kept")).mode & 0o777, 0o666);
+    await promisify(execFile)("mkfifo", [join(folder, "pipe")]);
+    const reader = promisify(execFile)("cat", [join(folder, "pipe")]);
+    assert.equal((await run("get", "secret", "-o", "pipe")).code, 0);
+    assert.equal((await reader).stdout, "new");
+    assert.ok(statSync(join(folder, "pipe")).isFIFO());
+  });
+
+  test("a name may be as long as the file system has them; a folder in its place is told before anything is sent", async (t) => {
+    const name = "n".repeat(255);
+    await client.put(name, "long");
+    const { run, read } = at(t, { "secret/file": "" });
+    assert.equal((await run("get", name)).code, 0);
+    assert.equal(read(name), "long");
+    const { code, stderr } = await run("get", "secret");
+    assert.equal(code, 1);
+    assert.match(stderr, /secret is a folder here\nhint: .*--output/);
+  });
+
+  test("a disk that is full in the middle of what goes to standard output is an error", async (t) => {
+    await client.put("large", new Uint8Array(100_000));
+    const { folder } = at(t);
+    const line = `ulimit -f 64; exec "$0" "$1" cat large > out`;
+    const options = { cwd: folder, env: { ...process.env, ...environment } };
+    const cut = promisify(execFile)("bash", ["-c", line, process.execPath, mainFile], options);
+    await assert.rejects(cut, { code: 1, stderr: /^error: large: EFBIG/ });
+    for (const end of ["a", "b"]) await client.put(`listed/${end.repeat(1000)}`, "");
+    const list = `ulimit -f 1; exec "$0" "$1" ls listed/ --names > list`;
+    const cutList = promisify(execFile)("bash", ["-c", list, process.execPath, mainFile], options);
+    await assert.rejects(cutList, { code: 1, stderr: /^error: EFBIG/ });
+  });
+
+  test("a command does its work whether its output is read or not", async (t) => {
+    const names = Array.from({ length: 20 }, (_, index) => `said/${index}`);
+    const { folder, run } = at(t, Object.fromEntries(names.map((name) => [name, name])));
+    const shell = async (line: string) => {
+      const options = { cwd: folder, env: { ...process.env, ...environment } };
+      return await promisify(execFile)("bash", ["-o", "pipefail", "-c", line, process.execPath, mainFile], options);
+    };
+    await shell(`"$0" "$1" put said --parallel 1 | head -c 1`);
+    assert.match((await run("check", "said")).stderr, /^20 the same/);
+    await shell(`"$0" "$1" cat said/1 large said/2 | head -c 1`);
+    await shell(`"$0" "$1" status --watch --json | head -c 1`);
+    await assert.rejects(shell(`"$0" "$1" ls > /dev/full`), { code: 1, stderr: /^error: ENOSPC.*\n$/ });
+  });
+
+  test("a range that no file has, and a tag that no node can be sent, are commands that were not understood", async (t) => {
+    const { run } = at(t);
+    assert.equal((await run("rm", "large", "--if-match", "“x”")).code, 2);
+    for (const range of ["5-3", "99999999999999999999-"])
+      assert.equal((await run("cat", "large", "--range", range)).code, 2, range);
+  });
+
+  test("a file that is changed while it is sent is not deposited, in however many parts it goes", async (t) => {
+    const sizeBytes = 4 * 1024 * 1024;
+    const { folder } = at(t);
+    const path = join(folder, "changing");
+    for (const inParts of [false, true]) {
+      writeFileSync(path, Buffer.alloc(sizeBytes, "old"));
+      const { source } = await readStableFile(path, t.signal);
+      let isFirst = true;
+      const broken = await badWire(endpoint, {
+        toNode: () => {
+          let left = isFirst ? sizeBytes / 2 : Number.POSITIVE_INFINITY;
+          return (bytes) => ((left -= bytes.length) < 0 ? undefined : bytes);
+        },
+      });
+      const onRetry = () => {
+        isFirst = false;
+        writeFileSync(path, Buffer.alloc(sizeBytes, "new"));
+      };
+      const own = new DepositoClient({ endpoints: [broken], ...api.client, retry: { onRetry } });
+      await assert.rejects(
+        own.put("changing", source, { inParts, size: sizeBytes }),
+        { ending: "conflict", message: /changed while it was read/ },
+        `inParts: ${inParts}`,
+      );
+      await assert.rejects(client.stat("changing"), { slug: "file-not-found" });
+    }
+  });
+
+  test("a Ctrl-C that npx passes on once more leaves nothing half-written", async (t) => {
+    await client.put("slow", "12345");
+    api.service.readScript = async function* (bytes) {
+      yield bytes.subarray(0, 2);
+      await new Promise(() => undefined);
+    };
+    const { folder } = at(t);
+    const child = spawn(process.execPath, [mainFile, "get", "slow"], {
+      cwd: folder,
+      env: { ...process.env, ...environment },
+      stdio: "ignore",
+    });
+    t.after(() => child.kill("SIGKILL"));
+    while (readdirSync(folder).length === 0) await new Promise(setImmediate);
+    const exited = once(child, "exit");
+    // Several, so that two are heard as two.
+    for (let count = 0; count < 20 && child.exitCode === null; count++) {
+      child.kill("SIGINT");
+      await new Promise(setImmediate);
+    }
+    await exited;
+    assert.deepEqual(readdirSync(folder), []);
+  });
+
+  test("nor does a second Ctrl-C, which ends the command at once", async (t) => {
+    const { folder } = at(t);
+    const source = join(import.meta.dirname, "../../../cli/download/download-writer.ts");
+    const script = `
+      import { readdirSync } from "node:fs";
+      import { Readable } from "node:stream";
+      import { DownloadWriter } from ${JSON.stringify(source)};
+      const endless = async function* () {
+        yield Buffer.from("the first bytes");
+        while (readdirSync(".").length === 0) await new Promise(setImmediate);
+        process.exit(130);
+      };
+      await new DownloadWriter().put("slow", Readable.from(endless()));`;
+    const ended = promisify(execFile)(process.execPath, ["--input-type=module", "--eval", script], { cwd: folder });
+    await assert.rejects(ended, { code: 130 });
+    assert.deepEqual(readdirSync(folder), []);
+  });
+
+  test("Ctrl-C ends a deposit whose standard input says nothing", async (t) => {
+    const { folder } = at(t);
+    const child = spawn(process.execPath, [mainFile, "put", "-", "--name", "silent"], {
+      cwd: folder,
+      env: { ...process.env, ...environment },
+      stdio: ["pipe", "ignore", "inherit"],
+    });
+    t.after(() => child.kill("SIGKILL"));
+    child.stdin.write(Buffer.alloc(100_000)); // enough to begin with
+    while (api.service.depositsUnderWay === 0) await new Promise(setImmediate);
+    child.kill("SIGINT");
+    assert.deepEqual(await once(child, "exit"), [130, null]);
+  });
+
+  test("what is cut off because Ctrl-C ended its source, too, is not deposited", async (t) => {
+    const { folder } = at(t);
+    const child = spawn(process.execPath, [mainFile, "put", "-", "--name", "cut off"], {
+      cwd: folder,
+      env: { ...process.env, ...environment },
+      stdio: ["pipe", "ignore", "inherit"],
+    });
+    t.after(() => child.kill("SIGKILL"));
+    child.stdin.write(Buffer.alloc(100_000));
+    while (api.service.depositsUnderWay === 0) await new Promise(setImmediate);
+    // As on a busy machine, where the source has ended before this command gets to see its own signal.
+    child.kill("SIGSTOP");
+    child.stdin.end();
+    await once(child.stdin, "close");
+    child.kill("SIGINT");
+    child.kill("SIGCONT");
+    assert.deepEqual(await once(child, "exit"), [130, null]);
+    await assert.rejects(client.stat("cut off"), { slug: "file-not-found" });
+  });
+});

@@ -1,0 +1,33 @@
+import assert from "node:assert/strict";
+import { statSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { temporaryFolder } from "../../support/serve.ts";
+import { startPerson } from "../support/person.ts";
+
+const taken = new Date("2019-05-04T03:02:01.250Z");
+
+test("Retrieving: files have the time again that they had where they were deposited, and with --preserve the permissions", async (t) => {
+  const folder = temporaryFolder(t);
+  const { client, run } = await startPerson();
+  const said = { sourceModifiedAt: taken.toISOString(), sourceMode: "0710" };
+  await client.put("tools/small", "small", said);
+  await client.put("tools/large", Buffer.alloc(100_000), said);
+  await client.put("tools/untold", "untold");
+  const factsAt = (path: string) => {
+    const { mtimeMs, mode } = statSync(join(folder, path));
+    return [Math.round(mtimeMs) === taken.getTime(), (mode & 0o777).toString(8)];
+  };
+  const usual = (0o666 & ~process.umask()).toString(8);
+  for (const [to, mode, ...options] of [
+    ["plain", usual],
+    ["whole", "710", "--preserve"],
+  ] as const) {
+    const { code, stderr } = await run(["get", "tools/", "--output", `${to}/`, ...options], { folder });
+    assert.equal(code, 0, stderr);
+    for (const name of ["small", "large"]) assert.deepEqual(factsAt(`${to}/tools/${name}`), [true, mode], name);
+    assert.deepEqual(factsAt(`${to}/tools/untold`), [false, usual]);
+  }
+  const one = await run(["get", "tools/small", "--output", "one"], { folder });
+  assert.deepEqual([one.code, factsAt("one")], [0, [true, usual]]);
+});

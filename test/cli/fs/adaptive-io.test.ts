@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { AdaptiveIo } from "../../../cli/fs/adaptive-io.ts";
+
+test("Local files: after one that came from a slow disk, more and more are left to threads, until one comes at once", async () => {
+  let nowMs = 0;
+  const calls = new AdaptiveIo(() => nowMs);
+  const places = async (count: number, tookMs: number) => {
+    let text = "";
+    for (let at = 0; at < count; at++)
+      text += await calls.run(
+        () => {
+          nowMs += tookMs;
+          return "n";
+        },
+        async () => "a",
+      );
+    return text;
+  };
+  assert.equal(await places(3, 0.01), "nnn");
+  assert.equal(await places(12, 5), "nanaaanaaaaa");
+  assert.equal(await places(6, 0.01), "aannnn");
+});

@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import fs, { existsSync, fstatSync, fsync, statSync } from "node:fs";
+import { type FileHandle, open } from "node:fs/promises";
+import { syncBuiltinESMExports } from "node:module";
+import { join } from "node:path";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { DownloadWriter } from "../../../cli/download/download-writer.ts";
+import { temporaryFolder } from "../../support/serve.ts";
+
+test("Files that come at once into a new folder share its syncs, and none is told before the folder's own name is durable", async (t) => {
+  const above = temporaryFolder(t);
+  const folder = join(above, "new");
+  const synced: number[] = [];
+  const handle = await open(above);
+  t.mock.method(Object.getPrototypeOf(handle), "sync", async function (this: FileHandle) {
+    const { ino } = await this.stat();
+    // The first one takes until all files have their names.
+    while (ino === statSync(folder).ino && !names.every((name) => existsSync(name))) await setImmediate();
+    synced.push(ino);
+  });
+  await handle.close();
+  const syncFile = fsync;
+  t.mock.method(fs, "fsync", (file: number, done: fs.NoParamCallback) => {
+    synced.push(fstatSync(file).ino);
+    syncFile(file, done);
+  });
+  syncBuiltinESMExports();
+  const places = new DownloadWriter();
+  const names = Array.from({ length: 40 }, (_, at) => join(folder, `${at}`));
+  const told = names.map(async (path) => {
+    await places.write(path, Buffer.from("bytes"));
+    return [statSync(path).ino, statSync(folder).ino, statSync(above).ino].every((ino) => synced.includes(ino));
+  });
+  assert.deepEqual(new Set(await Promise.all(told)), new Set([true]));
+  t.mock.restoreAll();
+  syncBuiltinESMExports();
+  const countOf = (path: string) => synced.filter((ino) => ino === statSync(path).ino).length;
+  assert.deepEqual([countOf(folder), countOf(above)], [2, 1]);
+});

@@ -1,0 +1,132 @@
+import assert from "node:assert/strict";
+import { execFile, spawn } from "node:child_process";
+import { appendFileSync, closeSync, linkSync, openSync, statSync, utimesSync, writeFileSync, writeSync } from "node:fs";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { promisify } from "node:util";
+import { readStableFile } from "../../../cli/fs/stable-file.ts";
+import { openSource } from "../../../client/base/source.ts";
+import { bundled } from "../../support/node-bundle.ts";
+import { temporaryFolder } from "../../support/serve.ts";
+import { startPerson } from "../support/person.ts";
+
+const { signal } = new AbortController();
+
+/** Reads a file as `put` does, and calls `meanwhile` when the first piece was read. */
+async function bytesOf(path: string, meanwhile: () => void = () => undefined): Promise<Buffer> {
+  const { source, sizeBytes } = await readStableFile(path, signal);
+  const pieces: Uint8Array[] = [];
+  for await (const piece of openSource(source, sizeBytes).open()) {
+    if (pieces.push(piece) === 1) meanwhile();
+  }
+  return Buffer.concat(pieces);
+}
+
+describe("Command line: a file that changes while it is read is never deposited as a mixture", async () => {
+  const { environment, run, client } = await startPerson();
+  const conflict = { ending: "conflict", message: /was changed while it was read/ };
+
+  test("a small file that is rewritten all the time is read as one of its versions, or refused", async (t) => {
+    const path = join(temporaryFolder(t), "data");
+    const writer = spawn(process.execPath, [
+      "--eval",
+      `const fs = require("node:fs"), fd = fs.openSync(process.argv[1], "w+");
+       const texts = ["A", "B"].map((letter) => Buffer.alloc(200_000, letter));
+       for (let i = 0; ; i++) { fs.writeSync(fd, texts[i % 2], 0, 200_000, 0); if (i === 0) fs.writeSync(1, "begun"); }`,
+      path,
+    ]);
+    t.after(() => writer.kill("SIGKILL"));
+    await new Promise((resolve) => writer.stdout.once("data", resolve));
+    for (let reading = 0; reading < 5; reading++) {
+      const bytes = await bytesOf(path).catch((error: { readonly ending: string }) => {
+        assert.equal(error.ending, "conflict");
+      });
+      if (bytes !== undefined) assert.ok([0, 200_000].includes(bytes.filter((byte) => byte === 65).byteLength));
+    }
+  });
+
+  test("a large file that a program changes without a trace in its times is refused while it was changed lately", async (t) => {
+    const path = join(temporaryFolder(t), "database");
+    writeFileSync(path, Buffer.alloc(1_000_000, "a"));
+    const { atime, mtime } = statSync(path);
+    const { source, sizeBytes } = await readStableFile(path, signal);
+    const file = openSync(path, "r+");
+    writeSync(file, "b", 900_000);
+    closeSync(file);
+    utimesSync(path, atime, mtime);
+    await assert.rejects(Array.fromAsync(openSource(source, sizeBytes).open()), conflict);
+  });
+
+  test("a time that was set back does not hide a change; a file that only got another name is deposited", async (t) => {
+    const path = join(temporaryFolder(t), "container");
+    writeFileSync(path, Buffer.alloc(1_000_000, "a"));
+    utimesSync(path, 1, 1);
+    const change = () => {
+      const file = openSync(path, "r+");
+      writeSync(file, "b", 0);
+      closeSync(file);
+      utimesSync(path, 1, 1);
+    };
+    await assert.rejects(bytesOf(path, change), conflict);
+    assert.equal((await bytesOf(path, () => linkSync(path, `${path}.link`))).byteLength, 1_000_000);
+  });
+
+  test("a file that nobody writes to is read whole, whatever its age, and one that gets more bytes meanwhile is refused", async (t) => {
+    const path = join(temporaryFolder(t), "log");
+    const text = Buffer.alloc(600_000, "line\n");
+    for (const sizeBytes of [0, 1, 262_144, 262_145, 600_000]) {
+      writeFileSync(path, text.subarray(0, sizeBytes));
+      assert.deepEqual(await bytesOf(path), text.subarray(0, sizeBytes));
+      utimesSync(path, 1, 1);
+      assert.deepEqual(await bytesOf(path), text.subarray(0, sizeBytes));
+    }
+    await assert.rejects(
+      bytesOf(path, () => appendFileSync(path, "more")),
+      conflict,
+    );
+  });
+
+  test("a file that comes as standard input is one, too", async (t) => {
+    const folder = temporaryFolder(t);
+    writeFileSync(join(folder, "data"), Buffer.alloc(3_000_000, "a"));
+    const shell = async (line: string) =>
+      await promisify(execFile)("bash", ["-c", line, process.execPath, bundled("main")], {
+        cwd: folder,
+        env: { ...process.env, ...environment },
+      });
+    assert.match((await shell(`"$0" "$1" put - --name whole < data`)).stdout, /^created/);
+    const changing = `"$0" "$1" put - --name cut < data & while kill -0 $! 2> /dev/null; do printf a >> data; done; wait $!`;
+    await assert.rejects(shell(changing), { code: 5, stderr: /standard input was changed while it was read/ });
+    await assert.rejects(client.stat("cut"), { slug: "file-not-found" });
+  });
+
+  test("an empty pipe does not take the place of a file: the program before it may have failed", async () => {
+    assert.equal((await run(["put", "-", "--name", "backup.sql"], { input: "CREATE TABLE" })).code, 0);
+    const { code, stdout, stderr } = await run(["put", "-", "--name", "backup.sql"]);
+    assert.deepEqual([code, stdout], [5, ""]);
+    assert.match(stderr, /nothing came .* backup\.sql has 12 B: it stays\nhint: .*\/dev\/null --name backup\.sql/);
+    assert.equal((await run(["cat", "backup.sql"])).stdout, "CREATE TABLE");
+    assert.equal((await run(["put", "/dev/null", "--name", "backup.sql"])).code, 0, "who wants an empty file says so");
+    assert.equal((await run(["put", "-", "--name", "empty"])).code, 0);
+  });
+
+  test("a repeated put --new of the same bytes has nothing left to do; of other bytes it is refused", async (t) => {
+    const folder = temporaryFolder(t);
+    writeFileSync(join(folder, "new"), "bytes");
+    const put = async (...more: string[]) => await run(["put", "new", "--new", ...more], { folder });
+    assert.match((await put()).stdout, /^created/);
+    const { code, stdout, stderr } = await put();
+    assert.equal(code, 0, stderr);
+    assert.match(stdout, /^unchanged/);
+    assert.equal((await put("--type", "text/csv")).code, 5, "that would be a change");
+    writeFileSync(join(folder, "new"), "other");
+    assert.equal((await put()).code, 5);
+  });
+
+  test("an empty file is a lock: one put --new gets it, and the next one is refused", async (t) => {
+    const folder = temporaryFolder(t);
+    writeFileSync(join(folder, "lock"), "");
+    const put = async () => (await run(["put", "lock", "--new"], { folder })).code;
+    assert.deepEqual([await put(), await put()], [0, 5]);
+  });
+});

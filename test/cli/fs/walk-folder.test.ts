@@ -1,0 +1,107 @@
+import assert from "node:assert/strict";
+import { execFile, execFileSync } from "node:child_process";
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { describe, type TestContext, test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { findLocalFiles } from "../../../cli/fs/local-files.ts";
+import { temporaryFolder } from "../../support/serve.ts";
+import { startPerson } from "../support/person.ts";
+
+const mainFile = fileURLToPath(new URL("../../../node/main.ts", import.meta.url));
+
+/** A folder with files, and links from the first to the second. */
+function folderWith(t: TestContext, files: readonly string[], links: Readonly<Record<string, string>> = {}): string {
+  const folder = temporaryFolder(t);
+  for (const name of files) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), name);
+  }
+  for (const [link, target] of Object.entries(links)) symlinkSync(target, join(folder, link));
+  return folder;
+}
+
+test("Local files: links are followed within their folder, never round in a circle, and out of it only if asked", async (t) => {
+  const folder = folderWith(t, ["photos/a/1", "photos/b/2", "other/3"], {
+    "photos/a/to-b": "../b",
+    "photos/b/to-a": "../a",
+    "photos/here": ".",
+    "photos/up": "..",
+    "photos/other": "../other",
+    "photos/nowhere": "missing",
+  });
+  const found = async (copyLinks: boolean) => {
+    const leftOut: string[] = [];
+    const onSkipped = (error: unknown) => leftOut.push((error as Error).message.replaceAll(`${folder}/`, ""));
+    const files = await findLocalFiles([join(folder, "photos")], {}, { copyLinks, onSkipped });
+    return { names: files.map(({ name }) => name), leftOut };
+  };
+  const inside = await found(false);
+  assert.deepEqual(inside.names, ["photos/a/1", "photos/a/to-b/2", "photos/b/2", "photos/b/to-a/1"]);
+  assert.deepEqual(inside.leftOut, [
+    "photos/a/to-b/to-a leads back to photos/a, which it lies in",
+    "photos/b/to-a/to-b leads back to photos/b, which it lies in",
+    "photos/here leads back to photos, which it lies in",
+    "photos/nowhere is a link to missing, which does not exist",
+    "photos/other leads out of photos",
+    "photos/up leads out of photos",
+  ]);
+  const all = await found(true);
+  assert.ok(all.names.includes("photos/other/3"));
+  assert.ok(all.names.includes("photos/up/other/3"));
+});
+
+test("Local files: a search can be interrupted at any time", async (t) => {
+  const folder = folderWith(t, ["a", "b"]);
+  const search = { signal: AbortSignal.abort() };
+  await assert.rejects(findLocalFiles([folder], {}, search), { name: "AbortError" });
+});
+
+describe("Command line: files as people have them", async () => {
+  const { client, environment, run } = await startPerson();
+
+  test("what is left out of a folder is told and ends with a code, and the rest is deposited", async (t) => {
+    const folder = folderWith(t, ["site/index.html"], { "site/self": "." });
+    const { code, stdout, stderr } = await run(["put", "site"], { folder });
+    assert.equal(code, 1, stderr);
+    assert.match(stdout, /^created {2}site\/index\.html /);
+    assert.match(stderr, /^error: site\/self leads back to site/);
+  });
+
+  test("a name that is not UTF-8 is told as that, alone and in a folder", async (t) => {
+    const folder = folderWith(t, ["old/b"]);
+    execFileSync("bash", ["-c", `echo x > $'old/caf\\xe9'`], { cwd: folder });
+    const inFolder = await run(["put", "old"], { folder });
+    assert.equal(inFolder.code, 1);
+    assert.match(inFolder.stderr, /^error: the name of old\/caf\ufffd is not UTF-8.*\nhint: .*--name/);
+    const line = `"$0" "$1" put $'old/caf\\xe9'`;
+    const options = { cwd: folder, env: { ...process.env, ...environment } };
+    const alone = promisify(execFile)("bash", ["-c", line, process.execPath, mainFile], options);
+    await assert.rejects(alone, { code: 1, stderr: /is not UTF-8/ });
+  });
+
+  test("a folder without files is told, and is no failure", async (t) => {
+    const folder = temporaryFolder(t);
+    mkdirSync(join(folder, "empty"));
+    const ran = await run(["put", "empty"], { folder });
+    assert.deepEqual(ran, { code: 0, stdout: "", stderr: "there are no files in empty\n" });
+  });
+
+  test("where no file can be made, the error names the file that was asked for", {
+    skip: !existsSync("/proc"),
+  }, async () => {
+    await client.put("a", "a");
+    const { code, stderr } = await run(["get", "a", "--output", "/proc/a"]);
+    assert.notEqual(code, 0);
+    assert.match(stderr, /^error: .*\/proc\/a\b/);
+    assert.doesNotMatch(stderr, /\.part/);
+  });
+
+  test("what is no regular file is deposited as it comes", async (t) => {
+    const line = `"$0" "$1" put <(printf one; printf two) --name piped`;
+    const options = { cwd: temporaryFolder(t), env: { ...process.env, ...environment } };
+    await promisify(execFile)("bash", ["-c", line, process.execPath, mainFile], options);
+    assert.equal(await (await client.get("piped")).text(), "onetwo");
+  });
+});

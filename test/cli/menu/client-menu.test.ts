@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { temporaryFolder } from "../../support/serve.ts";
+import { Terminal } from "../../support/terminal.ts";
+import { startPerson } from "../support/person.ts";
+
+test("Menu: after a login Enter goes on as the same client, and a new one can be chosen", async (t) => {
+  const { api } = await startPerson();
+  const { clientId, secret } = api.client;
+  const folder = temporaryFolder(t);
+  const file = join(folder, "profiles.json");
+  const endpoints = [`http://127.0.0.1:${api.port}`];
+  const mine = { endpoints, clientId, secret };
+  const ofMenu = `client-${clientId.slice(0, 8)}`;
+  const profiles = { mine, [ofMenu]: { ...mine, adminToken: "the operators' own token" } };
+  writeFileSync(file, JSON.stringify({ current: "mine", profiles }));
+  for (const [typed, answer] of [
+    ["", `Welcome back, client ${clientId}`],
+    ["-", /You are client [0-9a-f-]{36}/],
+  ] as const) {
+    const terminal = Terminal.open(t, [], { folder, environment: { DEPOSITO_PROFILES: file, LC_ALL: "C" } });
+    await terminal.see("? Take part as");
+    terminal.press("down", "enter");
+    await terminal.see("? Host (127.0.0.1)");
+    terminal.press("enter");
+    await terminal.see(`? Port (${api.port})`);
+    terminal.press("enter");
+    await terminal.see(`(-: a new client) (${clientId})`);
+    terminal.enter(typed);
+    await terminal.see(answer);
+    await terminal.see("? What next?");
+    terminal.press("ctrl-c");
+    assert.equal(await terminal.exited, 130, terminal.text);
+  }
+  const { members: _, ...kept } = JSON.parse(readFileSync(file, "utf8")).profiles[ofMenu];
+  assert.deepEqual(kept, profiles[ofMenu], "with its admin token");
+});

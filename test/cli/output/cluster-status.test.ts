@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { describeCluster } from "../../../cli/output/cluster-status.ts";
+import { Output } from "../../../cli/output/output.ts";
+import { english } from "../../../cli/texts/english.ts";
+import type { ClusterStatusJson } from "../../../client/index.ts";
+
+test("Status: it says what there is besides files, and that some are still being counted only while they are", async () => {
+  const output = new Output({ texts: english, isJson: false, isQuiet: false });
+  const textOf = async (isExact: boolean, more: Partial<ClusterStatusJson> = {}) => {
+    const status: ClusterStatusJson = {
+      cluster: "test",
+      leader: "n1",
+      term: 1,
+      commitIndex: 1,
+      level: 2,
+      nodes: [],
+      replicas: { wanted: 2, present: 1, missing: 0, damaged: 0, away: 1, unplaced: 0 },
+      files: { total: 1, short: 0, atRisk: 0, unreadable: 0, lost: 0, isExact },
+      trouble: null,
+      ...more,
+    };
+    return (await describeCluster(status, output))[2];
+  };
+  assert.equal(await textOf(true), "1 file, 1 of 2 replicas present");
+  assert.match((await textOf(false)) ?? "", /, files of nodes that went or came are still being counted/);
+  const former = await textOf(true, { formerVersions: { count: 3, bytes: 2048 } });
+  assert.equal(former, "1 file, 1 of 2 replicas present, 3 former versions of 2.0 KiB");
+});

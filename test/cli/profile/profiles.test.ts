@@ -1,0 +1,167 @@
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { lstatSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { promisify } from "node:util";
+import { pruneRemovedNodes } from "../../../cli/profile/node-discovery.ts";
+import { Profiles } from "../../../cli/profile/profiles.ts";
+import { Session } from "../../../cli/session.ts";
+import { DepositoClient, OperatorClient } from "../../../client/index.ts";
+import { adminToken, startApi } from "../../api/support/running-api.ts";
+import { freePorts } from "../../support/free-ports.ts";
+import { bundled } from "../../support/node-bundle.ts";
+import { runDeposito } from "../../support/run-deposito.ts";
+import { temporaryFolder } from "../../support/serve.ts";
+import { Terminal } from "../../support/terminal.ts";
+
+describe("Profiles: what is nowhere else is not given up unasked", async () => {
+  const { port, cluster } = await startApi();
+  const endpoint = `http://127.0.0.1:${port}`;
+  const own = async () => await DepositoClient.register({ endpoints: [endpoint] });
+
+  test("a profile whose secret alone opens files is forgotten only when that is confirmed; its line brings it back anywhere", async (t) => {
+    const folder = temporaryFolder(t);
+    const environment = { DEPOSITO_PROFILES: join(folder, "profiles.json"), LC_ALL: "C" };
+    const run = (...args: string[]) => runDeposito(args, environment, { folder, input: "precious" });
+    const { stderr: said } = await run("login", endpoint, "--only");
+    assert.match(said, /deposito profile recovery default prints a line to keep elsewhere/);
+    await run("put", "-", "--name", "precious");
+    const refused = await run("profile", "remove", "default");
+    assert.equal(refused.code, 2);
+    assert.match(
+      refused.stderr,
+      /only the secret in this profile opens the file \(8 B\) of client .*\nhint: .*recovery default/,
+    );
+    const { stdout: line } = await run("profile", "recovery");
+    const asked = Terminal.open(t, ["profile", "remove", "default"], { environment, folder });
+    await asked.see("Forget the profile default all the same? (y/N)");
+    asked.press("enter");
+    assert.equal(await asked.exited, 0);
+    assert.equal((await run("cat", "precious")).stdout, "precious");
+    assert.equal((await run("profile", "remove", "default", "--force")).code, 0);
+    assert.equal((await run("cat", "precious")).code, 2);
+
+    const elsewhere = { ...process.env, DEPOSITO_PROFILES: join(folder, "elsewhere.json") };
+    const shell = `n=$0 m=$1; deposito() { "$n" "$m" "$@"; }; ${line.trim()} && deposito cat precious`;
+    const { stdout } = await promisify(execFile)("bash", ["-c", shell, process.execPath, bundled("main")], {
+      env: elsewhere,
+    });
+    assert.match(stdout, /precious$/);
+  });
+
+  test("an operator gives a client that lost its secret a new one, and the line with which it logs in", async (t) => {
+    const lost = await own();
+    await new DepositoClient({ endpoints: [endpoint], ...lost }).put("file", "bytes");
+    const operate = (id: string) =>
+      runDeposito(["client", "new-secret", id, "--endpoint", endpoint, "--json"], {
+        DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json"),
+        DEPOSITO_ADMIN_TOKEN: adminToken,
+        LC_ALL: "C",
+      });
+    const { stdout, stderr } = await operate(lost.clientId);
+    assert.equal(stderr, "");
+    const { secret, line } = JSON.parse(stdout);
+    assert.equal(line, `DEPOSITO_CLIENT_SECRET=${secret} deposito login ${endpoint} --client-id ${lost.clientId}`);
+    const found = await new DepositoClient({ endpoints: [endpoint], clientId: lost.clientId, secret }).get("file");
+    assert.equal(await found.text(), "bytes");
+    await assert.rejects(new DepositoClient({ endpoints: [endpoint], ...lost }).account(), { slug: "unauthenticated" });
+    assert.equal((await operate(randomUUID())).code, 3);
+    const operator = new OperatorClient({ endpoints: [endpoint], adminToken });
+    const key = randomUUID();
+    const again = [
+      await operator.replaceSecret(lost.clientId, { key }),
+      await operator.replaceSecret(lost.clientId, { key }),
+    ];
+    assert.deepEqual(again[0], again[1], "a lost answer is had by asking again");
+  });
+
+  test("a profile is forgotten unasked where nothing is lost: without files, or with the same secret in another one", async (t) => {
+    const environment = { DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json"), LC_ALL: "C" };
+    const profiles = new Profiles(environment);
+    const [empty, full] = [await own(), await own()];
+    await new DepositoClient({ endpoints: [endpoint], ...full }).put("file", "bytes");
+    for (const [name, { clientId, secret }] of Object.entries({ empty, one: full, other: full }))
+      profiles.save(name, { endpoints: [endpoint], clientId, secret }, false);
+    const remove = async (name: string) => (await runDeposito(["profile", "remove", name], environment)).code;
+    assert.deepEqual([await remove("empty"), await remove("one"), await remove("other")], [0, 0, 2]);
+    const { stderr } = await runDeposito(["ls"], environment);
+    assert.match(stderr, /no profile is in use\nhint: deposito profile use NAME, which can be other/);
+  });
+
+  test("a profile that is in use stays in use when another one takes its name", (t) => {
+    const profiles = new Profiles({ DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json") });
+    profiles.save("dev", { endpoints: ["http://a"], clientId: "1", secret: "s1" }, true);
+    profiles.save("dev", { endpoints: ["http://b"], clientId: "2", secret: "s2" }, false);
+    assert.equal(profiles.find(profiles.current ?? "")?.clientId, "1");
+  });
+
+  test("a link to the profiles stays one, also before there are any", (t) => {
+    const folder = temporaryFolder(t);
+    mkdirSync(join(folder, "kept"));
+    const file = join(folder, "profiles.json");
+    symlinkSync("kept/mine.json", file);
+    const profiles = new Profiles({ DEPOSITO_PROFILES: file });
+    for (const name of ["one", "two"]) profiles.save(name, { endpoints: ["http://a"] }, false);
+    assert.ok(lstatSync(file).isSymbolicLink());
+    assert.deepEqual(Object.keys(JSON.parse(readFileSync(join(folder, "kept", "mine.json"), "utf8")).profiles), [
+      "one",
+      "two",
+    ]);
+  });
+
+  test("refused credentials are corrected where they are from", async (t) => {
+    const file = join(temporaryFolder(t), "profiles.json");
+    const { clientId, secret } = await own();
+    const profile = { endpoints: [endpoint], clientId, secret, adminToken: "the former token" };
+    writeFileSync(file, JSON.stringify({ current: "mine", profiles: { mine: profile } }));
+    const said = async (command: string, more = {}) => {
+      const { code, stderr } = await runDeposito([command], { DEPOSITO_PROFILES: file, LC_ALL: "C", ...more });
+      assert.equal(code, 4, stderr);
+      return stderr;
+    };
+    assert.match(await said("status"), /hint: deposito login --operator takes the new admin token/);
+    assert.match(
+      await said("status", { DEPOSITO_ADMIN_TOKEN: "wrong" }),
+      /hint: DEPOSITO_ADMIN_TOKEN is set here, and is wrong/,
+    );
+    assert.match(await said("ls", { DEPOSITO_CLIENT_SECRET: "wrong" }), /hint: DEPOSITO_CLIENT_SECRET is set here/);
+  });
+
+  test("a node that was removed is forgotten once it does not answer; one that only a person named is not", async (t) => {
+    const file = join(temporaryFolder(t), "profiles.json");
+    const [removed, proxy] = (await freePorts(2)).map((each) => `http://127.0.0.1:${each}`);
+    assert.ok(removed !== undefined && proxy !== undefined);
+    const { clientId, secret } = await own();
+    const profile = { endpoints: [removed, proxy, endpoint], members: [removed, endpoint], clientId, secret };
+    writeFileSync(file, JSON.stringify({ current: "mine", profiles: { mine: profile } }));
+    const { code, stderr } = await runDeposito(["ls"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
+    assert.equal(code, 0, stderr);
+    const { mine } = JSON.parse(readFileSync(file, "utf8")).profiles;
+    assert.deepEqual(mine, { ...profile, endpoints: [proxy, endpoint], members: [endpoint] });
+  });
+
+  test("while a node is down no address is forgotten: it may be that node's, by a name that the cluster does not use", async (t) => {
+    const file = join(temporaryFolder(t), "profiles.json");
+    const [down] = (await freePorts(1)).map((each) => `http://localhost:${each}`);
+    assert.ok(down !== undefined);
+    const profile = { endpoints: [endpoint, down], ...(await own()) };
+    writeFileSync(file, JSON.stringify({ current: "mine", profiles: { mine: profile } }));
+    cluster.takeDown(2);
+    t.after(() => cluster.bringBack(2));
+    const profiles = new Profiles({ DEPOSITO_PROFILES: file });
+    await pruneRemovedNodes(profiles, "mine", new DepositoClient(profile), t.signal);
+    assert.deepEqual(profiles.find("mine")?.endpoints, profile.endpoints);
+  });
+
+  test("a link that would lead past the proxy through which the nodes are reached is not given out", () => {
+    const sessionAt = (at: string) =>
+      new Session({ endpoint: at }, { DEPOSITO_PROFILES: "none" }, new AbortController().signal);
+    assert.throws(() => sessionAt("https://depot.example").refusePlaintextLink("http://depot.example:4201/x"), {
+      hint: /s3\.url/,
+    });
+    sessionAt("https://depot.example").refusePlaintextLink("https://s3.depot.example/x");
+    sessionAt("http://10.0.0.1:4001").refusePlaintextLink("http://10.0.0.1:4201/x");
+  });
+});

@@ -1,0 +1,186 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { basicAuth } from "../../../cli/local/cluster-api.ts";
+import { localNodes } from "../../../cli/local/cluster-file.ts";
+import { RunningCluster } from "../../../cli/local/running-cluster.ts";
+import { DepositoClient } from "../../../client/index.ts";
+import { adminToken, startApi } from "../../api/support/running-api.ts";
+import { badWire } from "../../client/support/bad-wire.ts";
+import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
+import { runDeposito } from "../../support/run-deposito.ts";
+import { temporaryFolder } from "../../support/serve.ts";
+
+// Files are in reach of their client's secret only: who loses it has lost them.
+
+describe("Secrets that are kept on this machine", async () => {
+  const api = await startApi();
+  const endpoint = `http://127.0.0.1:${api.port}`;
+
+  test("the client of an earlier start is not given up because a node cannot answer for now", async (t) => {
+    const dataDir = temporaryFolder(t);
+    let answersToLose = 0;
+    const wire = await badWire(endpoint, {
+      toClient: () => (bytes) => (answersToLose-- > 0 ? undefined : bytes),
+    });
+    const apiPort = () => Number(new URL(wire).port);
+    const nodes = localNodes({ count: 1, apiPort, peerPort: () => 1, dataDir: () => dataDir });
+    const cluster = new RunningCluster({ configFile: "", dataDir, file: { cluster: "test", nodes } });
+    const { credentials } = await cluster.client("first start");
+    answersToLose = 1;
+    assert.deepEqual(await cluster.client("second start"), { credentials, isNew: false });
+    assert.deepEqual(JSON.parse(readFileSync(join(dataDir, "client.json"), "utf8")), credentials);
+    const renewed = await new DepositoClient({ endpoints: [endpoint], ...credentials }).rotateSecret();
+    assert.deepEqual(await cluster.client("third start", renewed), { credentials: renewed, isNew: false });
+    assert.deepEqual(await cluster.client("as if only this file remembered"), { credentials: renewed, isNew: false });
+  });
+
+  test("a login in the place of another client keeps that one's secret", async (t) => {
+    const environment = { DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json"), LC_ALL: "C" };
+    const run = (...args: string[]) => runDeposito(args, environment, { input: "bytes" });
+    await run("login", endpoint, "--only");
+    await run("put", "-", "--name", "of the first");
+    const { stderr } = await run("login", endpoint, "--only");
+    const [, profile = ""] = /--profile (\S+)/.exec(stderr) ?? [];
+    assert.equal((await run("cat", "of the first", "--profile", profile)).stdout, "bytes", stderr);
+    assert.equal((await run("cat", "of the first")).code, 3);
+  });
+
+  test("of logins at the same moment each keeps its secret", async (t) => {
+    const file = join(temporaryFolder(t), "profiles.json");
+    const environment = { DEPOSITO_PROFILES: file, LC_ALL: "C" };
+    const logins = await Promise.all(
+      Array.from({ length: 6 }, () => runDeposito(["login", endpoint, "--only"], environment)),
+    );
+    for (const { code, stderr } of logins) assert.equal(code, 0, stderr);
+    assert.equal(Object.keys(JSON.parse(readFileSync(file, "utf8")).profiles).length, logins.length);
+  });
+
+  test("a profile that the environment names is the one in use, for every command", async (t) => {
+    const file = join(temporaryFolder(t), "profiles.json");
+    const run = (args: readonly string[], named = "") =>
+      runDeposito(args, { DEPOSITO_PROFILES: file, DEPOSITO_PROFILE: named, LC_ALL: "C" });
+    for (const name of ["mine", "other"]) await run(["login", endpoint, "--only", "--name", name]);
+    const before = JSON.parse(readFileSync(file, "utf8")).profiles;
+    assert.equal((await run(["profile", "rotate"], "mine")).code, 0);
+    const after = JSON.parse(readFileSync(file, "utf8")).profiles;
+    assert.notEqual(after.mine.secret, before.mine.secret);
+    assert.equal(after.other.secret, before.other.secret);
+    assert.match((await run(["profile", "show"], "mine")).stdout, /^profile: mine$/m);
+    assert.match((await run(["profile", "use", "other"], "mine")).stderr, /DEPOSITO_PROFILE still says mine/);
+    assert.equal((await run(["profile", "use", "other"])).stderr, "");
+  });
+
+  test("a login with an address is kept in the profile that the environment names, where the next command looks", async (t) => {
+    const file = join(temporaryFolder(t), "profiles.json");
+    const run = (...args: string[]) =>
+      runDeposito(args, { DEPOSITO_PROFILES: file, DEPOSITO_PROFILE: "mine", LC_ALL: "C" });
+    assert.equal((await run("login", endpoint, "--only")).code, 0);
+    const { code, stderr } = await run("ls");
+    assert.equal(code, 0, stderr);
+  });
+
+  test("a login without an address goes on as the same client, and adds the admin token if it is the cluster's", async (t) => {
+    const file = join(temporaryFolder(t), "profiles.json");
+    const with_ = (token: string, ...args: string[]) =>
+      runDeposito(args, { DEPOSITO_PROFILES: file, DEPOSITO_ADMIN_TOKEN: token, LC_ALL: "C" });
+    const run = (...args: string[]) => with_(adminToken, ...args);
+    assert.equal((await run("login", "--operator")).code, 2);
+    await run("login", endpoint, "--only", "--name", "mine");
+    const { mine } = JSON.parse(readFileSync(file, "utf8")).profiles;
+    assert.equal((await run("login", "--operator", "--only")).code, 0);
+    const kept = { current: "mine", profiles: { mine: { ...mine, adminToken } } };
+    assert.deepEqual(JSON.parse(readFileSync(file, "utf8")), kept);
+    assert.equal(
+      (await with_("", "login", endpoint, "--client-id", mine.clientId, "--name", "mine", "--only")).code,
+      0,
+    );
+    assert.deepEqual(JSON.parse(readFileSync(file, "utf8")), kept, "the token stays with its client");
+    const { code, stderr } = await with_("another cluster's token", "login", "--operator", "--only");
+    assert.equal(code, 4);
+    assert.match(stderr, /not the admin token of the cluster/);
+    assert.deepEqual(JSON.parse(readFileSync(file, "utf8")), kept);
+  });
+
+  test("a login does not bring an old secret back in the place of one that was made meanwhile", async (t) => {
+    const file = join(temporaryFolder(t), "profiles.json");
+    const clientId = randomUUID();
+    let secret = "old";
+    const server = createServer(({ url, headers }, answer) => {
+      const isKnown = headers.authorization === basicAuth({ clientId, secret });
+      if (url === "/v1/cluster") rotate();
+      const problem = { type: "/problems/unauthenticated", title: "Refused", status: 401, detail: "another secret" };
+      answer.setHeader("content-type", isKnown ? "application/json" : "application/problem+json");
+      answer.setHeader("x-request-id", headers["x-request-id"] ?? randomUUID());
+      answer.writeHead(isKnown ? 200 : 401).end(JSON.stringify(isKnown ? { clientId, nodes: [] } : problem));
+    });
+    const endpoints = [`http://127.0.0.1:${await listenOnFreePort(server)}`];
+    const save = () =>
+      writeFileSync(file, JSON.stringify({ current: "mine", profiles: { mine: { endpoints, clientId, secret } } }));
+    const rotate = () => {
+      secret = "new";
+      save();
+    };
+    save();
+    const { code, stderr } = await runDeposito(["login"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
+    assert.equal(JSON.parse(readFileSync(file, "utf8")).profiles.mine.secret, "new");
+    assert.equal(code, 4, stderr);
+  });
+
+  test("a login as a client whose secret was renewed on another machine takes the new one", async (t) => {
+    const file = join(temporaryFolder(t), "profiles.json");
+    const { clientId, secret } = await DepositoClient.register({ endpoints: [endpoint] });
+    const old = { endpoints: [endpoint], clientId, secret };
+    writeFileSync(file, JSON.stringify({ current: "mine", profiles: { mine: old } }));
+    const renewed = await new DepositoClient(old).rotateSecret();
+    const given = `${renewed.secret}\r`; // from a file of Windows
+    const run = (...args: string[]) =>
+      runDeposito(args, { DEPOSITO_PROFILES: file, DEPOSITO_CLIENT_SECRET: given, LC_ALL: "C" });
+    const { code, stderr } = await run("login", endpoint, "--client-id", clientId, "--name", "mine", "--only");
+    assert.equal(code, 0, stderr);
+    assert.equal(JSON.parse(readFileSync(file, "utf8")).profiles.mine.secret, renewed.secret);
+  });
+
+  test("a new secret whose answer was lost for good is had by asking again", async (t) => {
+    const file = join(temporaryFolder(t), "profiles.json");
+    const { clientId, secret } = await DepositoClient.register({ endpoints: [endpoint] });
+    const save = (endpoints: readonly string[]) =>
+      writeFileSync(
+        file,
+        JSON.stringify({ current: "a", profiles: { a: { ...readProfile(), endpoints, clientId, secret } } }),
+      );
+    const readProfile = () => (existsSync(file) ? JSON.parse(readFileSync(file, "utf8")).profiles.a : {});
+    const deaf = await badWire(endpoint, { toClient: () => () => undefined });
+    save([deaf]);
+    const rotate = (...args: string[]) =>
+      runDeposito(["profile", "rotate", ...args], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
+    assert.equal((await rotate()).code, 6);
+    await assert.rejects(new DepositoClient({ endpoints: [endpoint], clientId, secret }).account(), { status: 401 });
+    save([endpoint]);
+    const refused = await runDeposito(["ls"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
+    assert.equal(refused.code, 4);
+    assert.match(refused.stderr, /deposito profile rotate again/, "a new login would be another client");
+    assert.equal((await rotate()).code, 0);
+    const { secret: next } = readProfile();
+    assert.equal(
+      (await new DepositoClient({ endpoints: [endpoint], clientId, secret: next }).account()).clientId,
+      clientId,
+    );
+  });
+
+  test("a secret is not renewed where the new one could not be kept", async (t) => {
+    const folder = join(temporaryFolder(t), "config");
+    mkdirSync(folder);
+    // It can be read, and its successor, which has a longer name at first, not be written.
+    const file = join(folder, "p".repeat(255));
+    const { clientId, secret } = await DepositoClient.register({ endpoints: [endpoint] });
+    const profile = { endpoints: [endpoint], clientId, secret };
+    writeFileSync(file, JSON.stringify({ current: "default", profiles: { default: profile } }));
+    const { code, stderr } = await runDeposito(["profile", "rotate"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
+    assert.equal(code, 1, stderr);
+    assert.equal((await new DepositoClient(profile).account()).clientId, clientId);
+  });
+});

@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { AdaptiveConcurrency } from "../../../cli/transfer/adaptive-concurrency.ts";
+import { inParallel } from "../../../cli/transfer/in-parallel.ts";
+
+/** How many at once it comes to where that many are done in a millisecond. */
+function settled(perMs: (atOnce: number) => number): number {
+  let nowMs = 0;
+  const pace = new AdaptiveConcurrency(() => nowMs);
+  for (let count = 0; count < 10_000; count++) {
+    nowMs += 1 / perMs(pace.limit);
+    pace.recordCompletion();
+  }
+  return pace.limit;
+}
+
+test("Pace: as many at once as bring more, and no more", () => {
+  assert.equal(
+    settled((atOnce) => atOnce),
+    64,
+    "each one more helps",
+  );
+  assert.equal(
+    settled((atOnce) => Math.min(atOnce, 16)),
+    32,
+    "nothing is gained beyond 16",
+  );
+  assert.ok(settled((atOnce) => (atOnce <= 8 ? atOnce : 8 / atOnce)) <= 16, "more than 8 are in each other's way");
+});
+
+test("In parallel: everything is done once, never more at a time than allowed, and the first failure ends it", async () => {
+  const done: number[] = [];
+  let inFlight = 0;
+  let most = 0;
+  const act = async (item: number) => {
+    most = Math.max(most, ++inFlight);
+    await new Promise(setImmediate);
+    inFlight -= 1;
+    if (item === 50) throw new Error("fifty");
+    done.push(item);
+  };
+  await inParallel(
+    Array.from({ length: 20 }, (_, index) => index),
+    3,
+    act,
+  );
+  assert.deepEqual([done.toSorted((one, other) => one - other), most], [Array.from({ length: 20 }, (_, i) => i), 3]);
+  const endless = async function* () {
+    for (let item = 49; ; item++) yield item;
+  };
+  await assert.rejects(inParallel(endless(), 1, act), /fifty/);
+  assert.deepEqual(done.slice(20), [49]);
+});
+
+test("In parallel: of many files no more than 16 MiB are in memory, and a large one counts as a piece", async () => {
+  let inFlight = 0;
+  let most = 0;
+  const act = async () => {
+    most = Math.max(most, ++inFlight);
+    await new Promise(setImmediate);
+    inFlight -= 1;
+  };
+  const mostOf = async (sizeBytes: number) => {
+    most = 0;
+    await inParallel(
+      Array.from({ length: 500 }, () => sizeBytes),
+      400,
+      act,
+      (size) => size,
+    );
+    return most;
+  };
+  assert.deepEqual([await mostOf(1000), await mostOf(64 * 1024), await mostOf(1e12)], [400, 256, 64]);
+});

@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { HttpClient } from "../../api/s3/support/http-client.ts";
+import { DepotCluster } from "../../support/depot-cluster.ts";
+import { environmentOf, runDeposito } from "../../support/run-deposito.ts";
+import { temporaryFolder } from "../../support/serve.ts";
+
+test("Command line: put by a key that only adds deposits what is new, also beside files of another count", async (t) => {
+  const cluster = await DepotCluster.start({ nodes: 2 });
+  const door = await HttpClient.open(cluster, 0);
+  const terms = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
+  const { key, secret } = await cluster.node(0).service.addKey(cluster.grant, terms);
+  const environment = environmentOf([`http://127.0.0.1:${door.port}`], { clientId: key.keyId, secret });
+  const folder = temporaryFolder(t);
+  mkdirSync(join(folder, "backup"));
+  const put = async (name: string, ...more: string[]) => {
+    writeFileSync(join(folder, "backup", name), name);
+    return await runDeposito(["put", "backup", "--parallel", "1", ...more], environment, { folder });
+  };
+  assert.equal((await put("a", "--replicas", "2")).code, 0);
+  const { code, stdout, stderr } = await put("b", "--replicas", "1");
+  assert.deepEqual([code, stdout], [5, "created  backup/b  1 B  1 replica\n"], stderr);
+  assert.match(stderr, /backup\/a: there is a file of this name, and this key only adds/);
+
+  const sync = () => runDeposito(["sync", "./backup", "synced/"], environment, { folder });
+  assert.equal((await sync()).code, 0);
+  utimesSync(join(folder, "backup/a"), 1, 1);
+  const touched = await sync();
+  assert.deepEqual([touched.code, touched.stdout], [0, ""], `the bytes are there\n${touched.stderr}`);
+  const again = await runDeposito(["put", "backup"], environment, { folder });
+  assert.deepEqual([again.code, again.stderr.match(/unchanged files keep their age/g)?.length], [0, 1], again.stderr);
+});

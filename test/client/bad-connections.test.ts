@@ -1,0 +1,127 @@
+import assert from "node:assert/strict";
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createServer, type RequestListener } from "node:http";
+import { join } from "node:path";
+import { after, describe, test } from "node:test";
+import { DepositoClient } from "../../client/index.ts";
+import { startApi } from "../api/support/running-api.ts";
+import { listenOnFreePort } from "../support/listen-on-free-port.ts";
+import { temporaryFolder } from "../support/serve.ts";
+import type { Ended, Job } from "./support/commands-child.ts";
+import type { Fault } from "./support/faulty-connection.ts";
+
+/** Servers that are no nodes, and what they say to everything. */
+const others: Readonly<Record<string, RequestListener>> = {
+  "a login page": (_, answer) => answer.writeHead(200, { "content-type": "text/html" }).end("<h1>Log in</h1>"),
+  "a website without the page": (_, answer) =>
+    answer.writeHead(404, { "content-type": "text/html" }).end("<h1>Oh</h1>"),
+  "a redirection": (_, answer) => answer.writeHead(302, { location: "http://login.example/" }).end(),
+  "a server that says yes to everything": (_, answer) => answer.writeHead(204, { "x-request-id": "1" }).end(),
+  "another program's JSON": (_, answer) => answer.writeHead(200, { "content-type": "application/json" }).end("{}"),
+  "another program's refusal": (_, answer) =>
+    answer.writeHead(404, { "content-type": "application/problem+json" }).end('{ "type": "about:blank" }'),
+};
+
+const half = 500_000;
+const lines: Readonly<Record<string, Fault>> = {
+  "falls silent at a request": { kind: "stall", way: "up", afterBytes: 0 },
+  "falls silent at an answer": { kind: "stall", way: "down", afterBytes: 0 },
+  "falls silent in the middle of a file that is sent": { kind: "stall", way: "up", afterBytes: half },
+  "falls silent in the middle of a file that comes": { kind: "stall", way: "down", afterBytes: half },
+  "is cut at a request": { kind: "cut", way: "up", afterBytes: 0 },
+  "is cut at an answer": { kind: "cut", way: "down", afterBytes: 0 },
+  "is cut in the middle of a file that is sent": { kind: "cut", way: "up", afterBytes: half },
+  "is cut in the middle of a file that comes": { kind: "cut", way: "down", afterBytes: half },
+  "delays each answer by 20 s": { kind: "delay", way: "down", afterBytes: 0, isLasting: true },
+};
+
+const commands: Readonly<Record<string, readonly string[]>> = {
+  put: ["put", "film"],
+  "put in parts": ["parts", "film"],
+  get: ["get", "film", "-o", "back"],
+  rm: ["rm", "film"],
+  check: ["check", "film"],
+};
+
+describe("What commands make of a bad line, and of what is no node", async () => {
+  const api = await startApi();
+  const direct = new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], ...api.client });
+  const folder = temporaryFolder({ after });
+  const bytes = Buffer.alloc(2 * half, "film");
+  writeFileSync(join(folder, "film"), bytes);
+
+  const child = fork(join(import.meta.dirname, "support/commands-child.ts"), {
+    cwd: folder,
+    env: { ...process.env, DEPOSITO_PROFILES: join(folder, "profiles.json"), LC_ALL: "C" },
+  });
+  after(() => child.kill());
+  await once(child, "spawn");
+  const run = async (job: Job): Promise<Ended> => {
+    const ended = once(child, "message");
+    child.send(job);
+    return (await ended)[0] as Ended;
+  };
+
+  /** The node has the file, unless it is to be deposited. */
+  const prepare = async (command: string): Promise<void> => {
+    rmSync(join(folder, "back"), { force: true });
+    if (command.startsWith("put")) await direct.remove("film").catch(() => undefined);
+    else await direct.put("film", bytes);
+  };
+
+  /** Whether a command has done what it says. */
+  const isDone = async (command: string): Promise<boolean> => {
+    if (command === "get") return readFileSync(join(folder, "back")).equals(bytes);
+    const { records } = await direct.page();
+    return records.length === (command === "rm" ? 0 : 1);
+  };
+
+  /** What this server says to a command. */
+  const ask = async (answer: RequestListener, job: Pick<Job, "args" | "fault">): Promise<Ended> => {
+    const server = createServer((request, response) => request.resume().on("end", () => answer(request, response)));
+    return await run({ ...job, port: await listenOnFreePort(server), ...api.client });
+  };
+
+  let begunUploads = 0;
+  api.server.on("request", ({ url }) => (begunUploads += url === "/v1/uploads" ? 1 : 0));
+
+  test("after a silence a large file goes on from where it stood", async () => {
+    await prepare("put");
+    const fault = lines["falls silent in the middle of a file that is sent"];
+    assert.ok(fault !== undefined);
+    begunUploads = 0;
+    const { code } = await run({ args: ["parts", "film"], port: api.port, ...api.client, fault });
+    assert.deepEqual([code, begunUploads], [0, 1]);
+  });
+
+  for (const [command, args] of Object.entries(commands)) {
+    for (const [line, fault] of Object.entries(lines))
+      test(`${command} succeeds where the line ${line}`, async () => {
+        await prepare(command);
+        const { code, stderr } = await run({ args, port: api.port, ...api.client, fault });
+        assert.deepEqual([code, await isDone(command)], [0, true], stderr);
+      });
+
+    for (const [other, answer] of Object.entries(others))
+      test(`${command} fails where the address is that of ${other}`, async () => {
+        const { code, stdout, stderr } = await ask(answer, { args });
+        assert.deepEqual([code, stdout], [1, ""], stderr);
+        assert.match(stderr, /answers \d+, and|redirects to/);
+      });
+
+    test(`${command} ends with 6 where a proxy has no node behind it`, async () => {
+      const fault = { kind: "delay", way: "down", afterBytes: 0, isLasting: true } as const;
+      const answer: RequestListener = (_, response) => response.writeHead(502, { "content-type": "text/html" }).end();
+      const { code, stdout, stderr } = await ask(answer, { args, fault });
+      assert.deepEqual([code, stdout], [6, ""], stderr);
+    });
+
+    test(`${command} ends with 6 where the line carries nothing`, async () => {
+      const fault = { kind: "stall", way: "up", afterBytes: 0, isLasting: true } as const;
+      const { code, stdout } = await run({ args, port: api.port, ...api.client, fault });
+      assert.deepEqual([code, stdout], [6, ""]);
+    });
+  }
+});

@@ -1,0 +1,192 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import type { PutManyOptions } from "../../../client/batch/batch-puts.ts";
+import { DepositoClient, DepositoProblem, type FileToPut } from "../../../client/index.ts";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { HttpClient } from "../../api/s3/support/http-client.ts";
+import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+
+/** Requests of the client, by method and path. */
+let asked: string[] = [];
+/** Interferes with a request that was carried out. */
+let onAnswer: (path: string) => void = () => undefined;
+let isOld = false;
+const cluster = await DepotCluster.start({ nodes: 3 });
+const api = await HttpClient.open(cluster, 0);
+
+function client(): DepositoClient {
+  asked = [];
+  onAnswer = () => undefined;
+  isOld = false;
+  const fetch: typeof globalThis.fetch = async (input, init) => {
+    const url = new URL(input as string);
+    const { pathname } = url;
+    asked.push(`${init?.method} ${pathname}`);
+    const isNew = /^\/v1\/(archive|changes)/.test(pathname);
+    if (isOld && isNew) url.pathname = "/v1/none";
+    const answer = await globalThis.fetch(url, init);
+    onAnswer(pathname);
+    return answer;
+  };
+  const { client: clientId, secret } = cluster;
+  return new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], clientId, secret, fetch });
+}
+
+const files = (folder: string, count: number): FileToPut[] =>
+  Array.from({ length: count }, (_, at) => ({ name: `${folder}/${at}`, source: `${folder} ${at}` }));
+
+async function all<T>(results: AsyncIterable<T>): Promise<T[]> {
+  const list = [];
+  for await (const result of results) list.push(result);
+  return list;
+}
+
+const outcomes = (results: readonly object[]) =>
+  results.map((result) => {
+    if ("outcome" in result) return result.outcome;
+    return "error" in result && result.error instanceof DepositoProblem ? result.error.slug : result;
+  });
+
+test("Library: many small files go in, come back, are edited and removed by few requests", async () => {
+  const own = client();
+  const large = someBytes(200_000);
+  const put = await all(own.putMany([...files("few", 300), { name: "few/large", source: large }], { replicas: 2 }));
+  assert.deepEqual(new Set(outcomes(put)), new Set(["created"]));
+  assert.deepEqual(
+    put.map(({ name }) => name),
+    [...files("few", 300).map(({ name }) => name), "few/large"],
+  );
+  assert.deepEqual(asked.toSorted(), ["POST /v1/archive", "POST /v1/changes", "PUT /v1/files/few/large"]);
+
+  const records = await all(own.list({ prefix: "few/" }));
+  asked = [];
+  const got = await all(own.getMany(records));
+  assert.equal(asked.length, 1);
+  for (const file of got) {
+    assert.ok("bytes" in file);
+    const { name, bytes } = file;
+    assert.ok(name === "few/large" ? large.equals(bytes) : Buffer.from(bytes).toString() === name.replace("/", " "));
+  }
+
+  asked = [];
+  const edited = await all(
+    own.editMany(records.map(({ name, etag }) => ({ name, ifMatch: etag, change: { replicas: 1 } }))),
+  );
+  assert.ok(edited.every((result) => "replicas" in result && result.replicas === 1));
+  const removed = await all(own.removeMany(records));
+  assert.deepEqual(new Set(outcomes(removed)), new Set(["removed"]));
+  assert.deepEqual(asked, ["POST /v1/changes", "POST /v1/changes"]);
+  assert.deepEqual(await all(own.list({ prefix: "few/" })), []);
+});
+
+test("Library: of many files only those are sent that are not there", async () => {
+  const own = client();
+  await all(own.putMany(files("known", 20)));
+  asked = [];
+  const again = await all(own.putMany(files("known", 20)));
+  assert.deepEqual(new Set(outcomes(again)), new Set(["unchanged"]));
+  assert.deepEqual(asked, ["POST /v1/changes"]);
+});
+
+test("Library: what is said of one of many files holds for it, and what is refused for it alone", async () => {
+  const own = client();
+  await own.put("said/there", "old");
+  const results = await all(
+    own.putMany(
+      [
+        { name: "said/plain", source: "a", replicas: 1, contentType: "text/x-own", description: "s\u00fc\u00df" },
+        { name: "said/there", source: "new" },
+        { name: "said/../up", source: "a" },
+        { name: "said/there", source: "newer", ifNoneMatch: undefined, ifMatch: '"other"' },
+        { name: "said/late", source: "late" },
+      ],
+      { ifNoneMatch: "*" },
+    ),
+  );
+  assert.deepEqual(outcomes(results), [
+    "created",
+    "precondition-failed",
+    "invalid-name",
+    "precondition-failed",
+    "created",
+  ]);
+  const { replicas, contentType, description } = await own.stat("said/plain");
+  assert.deepEqual([replicas, contentType, description], [1, "text/x-own", "s\u00fc\u00df"]);
+});
+
+test("Library: many files count once where the answer was lost, whatever came in between", async () => {
+  const own = client();
+  const other = client();
+  let lost = 0;
+  onAnswer = (path) => {
+    if (path !== "/v1/archive" || lost++ > 0) return;
+    throw new TypeError("the connection broke");
+  };
+  const results = await all(own.putMany(files("once", 10), { ifNoneMatch: "*" }));
+  assert.deepEqual(new Set(outcomes(results)), new Set(["created"]));
+  assert.equal(lost, 2);
+  assert.equal((await all(other.list({ prefix: "once/" }))).length, 10);
+});
+
+test("Library: of many files with one name the last stays, whichever the cluster had, and however large they are", async () => {
+  const own = client();
+  const large = "large".repeat(20_000);
+  for (const [name, sources] of Object.entries({
+    "twice/known": ["other", "there"],
+    "twice/large": [large, "small"],
+  })) {
+    await own.put(name, "there");
+    await all(own.putMany(sources.map((source) => ({ name, source }))));
+    assert.equal(String(await cluster.retrieve(0, name)), sources.at(-1));
+  }
+});
+
+test("Library: a request for many files waits for one under way that changes the same", async () => {
+  const events: string[] = [];
+  const fetch: typeof globalThis.fetch = async (_, init) => {
+    const { changes } = JSON.parse(init?.body as string) as { changes: { name: string }[] };
+    events.push(`asked ${changes.length}`);
+    await setImmediate();
+    events.push(`answered ${changes.length}`);
+    return Response.json({ results: changes.map(({ name }) => ({ name, outcome: "edited" })) });
+  };
+  const own = new DepositoClient({ endpoints: ["http://127.0.0.1"], clientId: "id", secret: "secret", fetch });
+  const older = Array.from({ length: 1000 }, (_, at) => ({ name: `log/${at}`, change: { name: `old/${at}` } }));
+  await all(own.editMany([...older, { name: "next", change: { name: "log/999" } }]));
+  assert.deepEqual(events, ["asked 1000", "answered 1000", "asked 1", "answered 1"]);
+});
+
+test("Library: calls for one file that travel with others each count, also where a node could not go on", async (t) => {
+  const { service } = cluster.node(0);
+  const depositMany = service.depositBatch.bind(service);
+  let calls = 0;
+  t.mock.method(service, "depositBatch", (...asked: Parameters<typeof depositMany>) =>
+    (calls += 1) === 2 ? Promise.reject(new DepositoError("no-quorum", "no majority answered")) : depositMany(...asked),
+  );
+  const together = client().together();
+  const answers = await Promise.all(["one", "two"].map((text) => together.put("at-once", text)));
+  assert.deepEqual(new Set(outcomes(answers)), new Set(["created", "replaced"]));
+});
+
+test("Library: with nodes of an earlier release each file goes by itself", async () => {
+  const own = client();
+  isOld = true;
+  assert.deepEqual(new Set(outcomes(await all(own.putMany(files("old", 5))))), new Set(["created"]));
+  const records = await all(own.list({ prefix: "old/" }));
+  assert.ok((await all(own.getMany(records))).every((file) => "bytes" in file));
+  assert.deepEqual(new Set(outcomes(await all(own.removeMany(records)))), new Set(["removed"]));
+});
+
+test("Library: what a file leaves undefined is as it is said for all, whatever way the file goes", async () => {
+  const unsaid = { description: undefined, ifNoneMatch: undefined };
+  const both = (text: string) => [
+    { name: "unsaid/small", source: text, ...unsaid },
+    { name: "unsaid/large", source: text.repeat(70_000), ...unsaid },
+  ];
+  const put = (text: string, options: PutManyOptions) => all(client().putMany(both(text), options));
+  for (const description of ["first", "second"])
+    for (const result of await put("1", { description }))
+      assert.equal("description" in result && result.description, description, result.name);
+  assert.deepEqual(outcomes(await put("2", { ifNoneMatch: "*" })), ["precondition-failed", "precondition-failed"]);
+});

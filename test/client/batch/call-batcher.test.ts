@@ -1,0 +1,22 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { CallBatcher } from "../../../client/batch/call-batcher.ts";
+
+test("Library: calls that travel together fill requests of 2 MiB, and a larger one goes alone", async () => {
+  const sent: (readonly number[])[] = [];
+  const kib = 1024;
+  const gathered = new CallBatcher(
+    async (calls: readonly { readonly name: string; readonly size: number }[]) => {
+      sent.push(calls.map(({ size }) => size));
+      return calls;
+    },
+    ({ size }) => size * kib,
+  );
+  const sizes = [1000, 1000, 48, 1, 3000, 2];
+  const answers = await Promise.all(sizes.map((size, at) => gathered.submit({ name: String(at), size })));
+  assert.deepEqual(
+    answers.map(({ size }) => size),
+    sizes,
+  );
+  assert.deepEqual(sent, [[1000, 1000, 48], [1], [3000], [2]]);
+});

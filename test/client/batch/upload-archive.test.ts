@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoClient } from "../../../client/index.ts";
+import { startApi } from "../../api/support/running-api.ts";
+
+interface Said {
+  readonly sourceModifiedAt?: string | undefined;
+  readonly sourceMode?: string | undefined;
+}
+
+test("Library: what many files say of their originals arrives as it does for each alone", async () => {
+  const api = await startApi();
+  const client = new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], ...api.client });
+  const said: readonly Said[] = [
+    { sourceModifiedAt: "2026-03-01T12:00:00.123Z", sourceMode: "0640" },
+    { sourceModifiedAt: "2026-03-01T12:00:00.000Z", sourceMode: "0000" },
+    { sourceModifiedAt: "1969-12-31T23:59:59.500Z", sourceMode: "0755" },
+    { sourceModifiedAt: "2026-03-01T12:00:00.000Z" },
+    { sourceMode: "0600" },
+    {},
+  ];
+  const told = ({ sourceModifiedAt, sourceMode }: Said) => [sourceModifiedAt, sourceMode];
+  for (const common of [{}, { sourceMode: "0444" }]) {
+    const files = said.map((each, at) => ({ ...each, name: `${at}`, source: `bytes of ${at} ${common.sourceMode}` }));
+    for await (const result of client.putMany(files, common)) assert.ok("outcome" in result);
+    const expected = said.map((each) => told({ ...common, ...each }));
+    assert.deepEqual((await Array.fromAsync(client.list())).map(told), expected);
+  }
+});

@@ -1,0 +1,122 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
+import { DepositoClient, type RetryOptions } from "../../../client/index.ts";
+import { hangsMs } from "../../support/cluster-options.ts";
+
+// What is aborted or left ends at once, and keeps no connection; no node is needed for that, only what it would answer.
+
+type Body = NonNullable<RequestInit["body"]>;
+type Answer = (request: {
+  readonly method: string;
+  readonly path: string;
+  readonly signal: AbortSignal;
+  readonly body: Body;
+}) => unknown;
+
+function clientOf(answer: Answer, retry: RetryOptions = {}): DepositoClient {
+  const fetch = async (url: unknown, { method = "GET", signal, body }: RequestInit = {}) =>
+    (await answer({
+      method,
+      path: new URL(String(url)).pathname,
+      signal: signal as AbortSignal,
+      body: body as Body,
+    })) as Response;
+  return new DepositoClient({ endpoints: ["http://one"], clientId: "id", secret: "secret", fetch, retry });
+}
+
+/** A body that sends `text` and then nothing more, and tells when it is let go. */
+function openBody(text: string) {
+  const { promise: isLetGo, resolve } = Promise.withResolvers<boolean>();
+  const start = (controller: ReadableStreamDefaultController<Uint8Array>) =>
+    controller.enqueue(new TextEncoder().encode(text));
+  return { body: new ReadableStream({ start, cancel: () => resolve(true) }), isLetGo };
+}
+
+/** Longer than any test lasts: what waits for as long hangs. */
+const hourMs = 3_600_000;
+const tooLate = async () => await delay(hangsMs, false, { ref: false });
+
+test("Library: who aborts while it is told of a retry does not wait for it", async () => {
+  const stop = new AbortController();
+  const reason = new Error("enough");
+  const busy = () => new Response(null, { status: 503, headers: { "retry-after": "3600" } });
+  const client = clientOf(busy, { limitMs: 2 * hourMs, onRetry: () => stop.abort(reason) });
+  const ended = client.account({ signal: stop.signal }).catch((error: unknown) => error);
+  assert.equal(await Promise.race([ended, tooLate()]), reason);
+});
+
+test("Library: who stops to follow events at the first one keeps no connection", async () => {
+  const { body, isLetGo } = openBody("");
+  const headers = { "content-type": "text/event-stream" };
+  for await (const { type } of clientOf(() => new Response(body, { headers })).events())
+    if (type === "connected") break;
+  assert.ok(await Promise.race([isLetGo, tooLate()]));
+});
+
+test("Library: a file that is not wanted any more while another node is asked for its rest is not begun there", async () => {
+  const ofFile = { "deposito-version": "1", "repr-digest": `sha-256=:${"A".repeat(43)}=:` };
+  const headers = { "content-length": "10", ...ofFile };
+  const rest = openBody("6789");
+  const { promise: asked, resolve: isAsked } = Promise.withResolvers<void>();
+  const { promise: answered, resolve: answerIt } = Promise.withResolvers<void>();
+  let asks = 0;
+  const client = clientOf(async () => {
+    if (asks++ === 0) return new Response("012345", { headers });
+    isAsked();
+    await answered;
+    return new Response(rest.body, { status: 206, headers: { "content-range": "bytes 6-9/10", ...ofFile } });
+  });
+  const reader = (await client.get("file")).stream.getReader();
+  await reader.read();
+  const more = reader.read();
+  await asked;
+  await reader.cancel();
+  answerIt();
+  await more;
+  assert.ok(await Promise.race([rest.isLetGo, tooLate()]));
+});
+
+test("Library: an aborted deposit in parts does not wait for a node that is silent", async () => {
+  const stop = new AbortController();
+  const reason = new Error("enough");
+  const client = clientOf(
+    ({ method, signal }) => {
+      if (method === "POST") return new Response(null, { status: 201, headers: { location: "/v1/uploads/1" } });
+      if (method === "PATCH") setImmediate(() => stop.abort(reason));
+      return new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
+    },
+    { silenceMs: hourMs },
+  );
+  const ended = client
+    .put("file", new Blob(["bytes"]), { inParts: true, signal: stop.signal })
+    .catch((error: unknown) => error);
+  assert.equal(await Promise.race([ended, tooLate()]), reason);
+});
+
+test("Library: a deposit in parts whose answer was lost with its node is done when the file has its bytes", async () => {
+  const sha256 = "277089d91c0bdf4f2e6862ba7e4a07605119431f5d13f726dd352b06f1b206a9"; // of "bytes"
+  let beginnings = 0;
+  const problem = (status: number, slug: string) =>
+    Response.json(
+      { type: `/problems/${slug}`, title: slug, detail: "" },
+      { status, headers: { "content-type": "application/problem+json" } },
+    );
+  const client = clientOf(async ({ method, path, body }) => {
+    if (path === "/v1/records/file") return Response.json({ name: "file", sha256, state: "safe" });
+    if (path === "/v1/uploads")
+      return beginnings++ === 0
+        ? new Response(null, { status: 201, headers: { location: "/v1/uploads/1" } })
+        : problem(412, "precondition-failed");
+    if (method === "PATCH") {
+      await new Response(body).bytes();
+      throw new TypeError("fetch failed");
+    }
+    return problem(404, "upload-not-found");
+  });
+  const put = (bytes: string) => client.put("file", new Blob([bytes]), { inParts: true, ifNoneMatch: "*" });
+  assert.equal((await put("bytes")).outcome, "created");
+  beginnings = 0;
+  await assert.rejects(put("others"), { slug: "precondition-failed" });
+  await assert.rejects(put("bytes"), { slug: "precondition-failed" }, "no attempt was lost");
+});

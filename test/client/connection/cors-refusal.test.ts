@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import { DepositoClient, NodesUnreachable } from "../../../client/index.ts";
+import { startApi } from "../../api/support/running-api.ts";
+import { freePorts } from "../../support/free-ports.ts";
+
+const origin = "http://app.example";
+
+/** Lets this process be a page of that origin: a browser hides what a server does not allow it to read. */
+function bePage(t: TestContext, isBroken: () => boolean = () => false): void {
+  const { fetch } = globalThis;
+  t.mock.method(globalThis, "fetch", async (asked: string | URL | Request, init?: RequestInit) => {
+    if (isBroken() && init?.mode !== "no-cors") throw new TypeError("Failed to fetch");
+    const headers = new Headers(init?.headers);
+    headers.set("origin", origin);
+    const answer = await fetch(asked, { ...init, headers });
+    const allowed = answer.headers.get("access-control-allow-origin");
+    if (init?.mode !== "no-cors" && allowed !== origin && allowed !== "*") throw new TypeError("Failed to fetch");
+    return answer;
+  });
+  Object.assign(globalThis, { location: { origin } });
+  t.after(() => Reflect.deleteProperty(globalThis, "location"));
+}
+
+describe("Library: in a page of another origin", async () => {
+  const [closed, open] = [await startApi(), await startApi({ corsOrigins: [origin] })];
+  const clientOf = ({ port, client }: typeof open) =>
+    new DepositoClient({ endpoints: [`http://127.0.0.1:${port}`], ...client, retry: { limitMs: 0 } });
+
+  test("it is said that the nodes do not allow the origin, and what would", async (t) => {
+    bePage(t);
+    await assert.rejects(clientOf(closed).account(), {
+      slug: "forbidden",
+      detail: /http:\/\/app\.example.*corsOrigins/,
+    });
+    assert.equal((await clientOf(open).account()).clientId, open.client.clientId);
+  });
+
+  test("the next node is asked, which may allow it", async (t) => {
+    bePage(t);
+    const endpoints = [closed, open].map(({ port }) => `http://127.0.0.1:${port}`);
+    assert.equal((await new DepositoClient({ endpoints, ...open.client }).account()).clientId, open.client.clientId);
+  });
+
+  test("a line that breaks now and then is no refusal by a node that has answered before", async (t) => {
+    let isBroken = false;
+    bePage(t, () => isBroken);
+    const client = clientOf(open);
+    await client.account();
+    isBroken = true;
+    await assert.rejects(client.account(), NodesUnreachable);
+  });
+
+  test("a node that is down is no refusal", async (t) => {
+    bePage(t);
+    const [port = 0] = await freePorts(1);
+    await assert.rejects(clientOf({ ...closed, port }).account(), NodesUnreachable);
+  });
+});

@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { DepositoClient } from "../../../client/index.ts";
+import { startApi } from "../../api/support/running-api.ts";
+
+describe("Library: a removal, whose answer has no body", async () => {
+  const api = await startApi();
+  const asked: string[] = [];
+  const clientWith = (change: (answer: Response) => Response) =>
+    new DepositoClient({
+      endpoints: [`http://127.0.0.1:${api.port}`],
+      ...api.client,
+      fetch: async (url, init) => {
+        asked.push(`${init?.method} ${new URL(url instanceof Request ? url.url : url).pathname}`);
+        return change(await fetch(url, init));
+      },
+    });
+
+  test("takes one request where a node's header fields come with the answer", async () => {
+    const client = clientWith((answer) => answer);
+    await client.put("old", "bytes");
+    asked.splice(0);
+    await client.remove("old");
+    assert.deepEqual(asked, ["DELETE /v1/files/old"]);
+  });
+
+  test("is believed without them, too, once the same address knows the client", async () => {
+    const client = clientWith((answer) => (answer.status === 204 ? new Response(null, { status: 204 }) : answer));
+    await client.put("old", "bytes");
+    asked.splice(0);
+    await client.remove("old");
+    assert.deepEqual(asked, ["DELETE /v1/files/old", "GET /v1/clients/me"]);
+  });
+});

@@ -1,0 +1,156 @@
+import assert from "node:assert/strict";
+import { createServer } from "node:net";
+import { describe, test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
+import { DepositoClient } from "../../../client/index.ts";
+import { KeepAliveStream } from "../../../client/upload/keep-alive-stream.ts";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { startApi } from "../../api/support/running-api.ts";
+import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
+import { badWire } from "../support/bad-wire.ts";
+import { pseudoBytes } from "../support/pseudo-bytes.ts";
+
+/** A node that hangs: connections are taken, and nothing is ever said. */
+async function hungNode(): Promise<string> {
+  const server = createServer((socket) => socket.on("error", () => undefined));
+  return `http://127.0.0.1:${await listenOnFreePort(server)}`;
+}
+
+describe("Library: nodes that hang, and sources that are slow", async () => {
+  const uploadIdleMs = 3000;
+  const api = await startApi({ uploadIdleMs, maxFileBytes: 1e9 });
+  const endpoint = `http://127.0.0.1:${api.port}`;
+  const client = new DepositoClient({ endpoints: [endpoint], ...api.client });
+
+  test("with the default settings a node that hangs is left for another, and remembered", async () => {
+    const hung = await hungNode();
+    const left: string[] = [];
+    const retry = { onRetry: (failed: { readonly endpoint: string }) => left.push(failed.endpoint) };
+    const both = new DepositoClient({ endpoints: [hung, endpoint], ...api.client, retry });
+    assert.equal((await both.put("hung", "bytes")).outcome, "created");
+    assert.equal(await (await both.get("hung")).text(), "bytes");
+    await both.remove("hung");
+    assert.deepEqual(left, [hung]);
+  });
+
+  test("a large deposit is not given up for a node that hangs", async () => {
+    const both = new DepositoClient({ endpoints: [await hungNode(), endpoint], ...api.client });
+    const bytes = Buffer.alloc(3_000_000, "x");
+    const source = async function* () {
+      yield bytes;
+    };
+    assert.equal((await both.put("large", source)).size, bytes.length);
+  });
+
+  test("a removal whose answer was lost does not remove what came in between", async () => {
+    await client.put("raced", "old");
+    let answers = 0;
+    const wire = await badWire(endpoint, { toClient: () => (bytes) => (answers++ === 0 ? undefined : bytes) });
+    let newer: Promise<unknown> | undefined;
+    // The retry waits for the other program's deposit.
+    const meanwhile = async (...asked: Parameters<typeof fetch>) => {
+      if (answers > 0) await (newer ??= client.put("raced", "newer", { ifNoneMatch: "*" }));
+      return await fetch(...asked);
+    };
+    await new DepositoClient({ endpoints: [wire], ...api.client, fetch: meanwhile }).remove("raced");
+    assert.equal(await (await client.get("raced")).text(), "newer");
+  });
+
+  test("what is read again after a break is read before the node is asked", async () => {
+    const sizeBytes = 4 * 1024 * 1024;
+    let connections = 0;
+    const wire = await badWire(endpoint, {
+      toNode: () => {
+        let left = ++connections === 2 ? sizeBytes / 2 : Number.POSITIVE_INFINITY;
+        return (bytes) => ((left -= bytes.length) < 0 ? undefined : bytes);
+      },
+    });
+    let readings = 0;
+    const source = async function* () {
+      if (++readings > 1) await delay(2 * uploadIdleMs);
+      yield* pseudoBytes(sizeBytes);
+    };
+    const through = new DepositoClient({ endpoints: [wire], ...api.client });
+    assert.equal((await through.put("again", source, { inParts: true, size: sizeBytes })).outcome, "created");
+    assert.equal(readings, 2);
+  });
+
+  test("a source may read into one buffer, as Node's own `read` does", async () => {
+    const sizeBytes = 4 * 1024 * 1024;
+    const source = async function* () {
+      const buffer = Buffer.alloc(16 * 1024);
+      for (let at = 0; at < sizeBytes; at += buffer.length) yield buffer.fill(at / buffer.length);
+    };
+    const { sha256 } = await client.put("buffer", source, { size: sizeBytes });
+    assert.equal((await client.stat("buffer")).sha256, sha256);
+  });
+
+  test("while a source is silent, what was held back leaves byte by byte, and the last byte only when it has ended", async (t) => {
+    t.mock.timers.enable({ apis: ["setTimeout"] });
+    const end = Promise.withResolvers<void>();
+    const slow = async function* () {
+      yield Buffer.from("abc");
+      await end.promise;
+    };
+    const pieces = new KeepAliveStream(slow())[Symbol.asyncIterator]();
+    const next = async () => {
+      const piece = pieces.next();
+      for (let turn = 0; turn < 20; turn++) await Promise.resolve();
+      t.mock.timers.tick(5000);
+      return Buffer.from((await piece).value ?? []).toString();
+    };
+    assert.deepEqual([await next(), await next()], ["a", "b"]);
+    const last = next();
+    t.mock.timers.tick(60_000);
+    end.resolve();
+    assert.equal(await last, "c");
+  });
+});
+
+describe("Library: what a deposit in parts leaves and answers", async () => {
+  const api = await startApi();
+  const endpoint = `http://127.0.0.1:${api.port}`;
+  const other = new DepositoClient({ endpoints: [endpoint], ...api.client });
+
+  /** A client whose request for the record comes after a change by another. */
+  function overtakenBy(act: () => Promise<unknown>): DepositoClient {
+    let done: Promise<unknown> | undefined;
+    const overtaken = async (asked: string | URL | Request, init?: RequestInit) => {
+      const { pathname } = new URL(asked instanceof Request ? asked.url : asked);
+      if (pathname.startsWith("/v1/records/")) await (done ??= act());
+      return await fetch(asked, init);
+    };
+    return new DepositoClient({ endpoints: [endpoint], ...api.client, fetch: overtaken });
+  }
+
+  test("it answers with its own tag, not with that of a file that has replaced it since", async () => {
+    const client = overtakenBy(() => other.put("own", "another's, never seen here"));
+    const mine = await client.put("own", new Blob(["mine"]), { inParts: true });
+    assert.deepEqual([mine.outcome, mine.size], ["created", 4]);
+    await assert.rejects(client.put("own", "more", { ifMatch: mine.etag }), { slug: "precondition-failed" });
+  });
+
+  test("it is a success also when the file was removed since", async () => {
+    const client = overtakenBy(() => other.remove("gone"));
+    assert.equal((await client.put("gone", new Blob(["mine"]), { inParts: true })).outcome, "created");
+  });
+
+  test("a refused one leaves nothing on the node", async () => {
+    const begun: string[] = [];
+    const noting = async (...asked: Parameters<typeof fetch>) => {
+      const answer = await fetch(...asked);
+      begun.push(answer.headers.get("location") ?? "");
+      return answer;
+    };
+    const client = new DepositoClient({ endpoints: [endpoint], ...api.client, fetch: noting });
+    api.cluster.onCall = () => {
+      throw new DepositoError("not-enough-space", "no node has room");
+    };
+    const refused = client.put("refused", new Blob([Buffer.alloc(1_000_000)]), { inParts: true });
+    await assert.rejects(refused, { slug: "not-enough-space" });
+    const [path] = begun.filter((location) => location !== "");
+    const headers = { authorization: api.client.basic, "tus-resumable": "1.0.0" };
+    assert.ok(path !== undefined);
+    assert.equal((await fetch(`${endpoint}${path}`, { method: "HEAD", headers })).status, 404);
+  });
+});

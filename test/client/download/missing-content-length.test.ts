@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { DepositoClient } from "../../../client/index.ts";
+import { startApi } from "../../api/support/running-api.ts";
+
+describe("Library: behind a proxy that removes Content-Length", async () => {
+  const api = await startApi();
+  const endpoints = [`http://127.0.0.1:${api.port}`];
+
+  /** The proxy; `answers` are what nodes say that are not of this release. */
+  function clientBehind(answers?: (request: Headers) => Response | undefined): DepositoClient {
+    const withoutLength: typeof fetch = async (input, init) => {
+      const answer = answers?.(new Headers(init?.headers)) ?? (await fetch(input, init));
+      const headers = new Headers(answer.headers);
+      headers.delete("content-length");
+      return new Response(answer.body, { status: answer.status, headers });
+    };
+    return new DepositoClient({ endpoints, ...api.client, fetch: withoutLength });
+  }
+
+  for (const [title, text] of Object.entries({ "a file": "hello", "an empty file": "" })) {
+    test(`${title} comes whole, with its size`, async () => {
+      const client = clientBehind();
+      await client.put(title, text);
+      const got = await client.get(title);
+      assert.deepEqual([got.size, got.range], [text.length, { start: 0, end: text.length }]);
+      assert.equal(await got.text(), text);
+    });
+  }
+
+  test("an empty file comes from nodes, too, that have no range of one", async () => {
+    await clientBehind().put("old", "");
+    const unsatisfiable = JSON.stringify({
+      type: "/problems/range-not-satisfiable",
+      title: "No such range",
+      status: 416,
+    });
+    const headers = { "content-type": "application/problem+json", "content-range": "bytes */0" };
+    const old = clientBehind((request) =>
+      request.has("range") ? new Response(unsatisfiable, { status: 416, headers }) : undefined,
+    );
+    const got = await old.get("old");
+    assert.deepEqual([got.size, await got.text()], [0, ""]);
+  });
+
+  test("a range comes with the size of the whole file", async () => {
+    const client = clientBehind();
+    await client.put("part", "hello");
+    const got = await client.get("part", { range: { start: 1, end: 3 } });
+    assert.deepEqual([got.size, await got.text()], [5, "el"]);
+  });
+});

@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { DepositoClient } from "../../../client/index.ts";
+import { startApi } from "../../api/support/running-api.ts";
+import { badWire } from "../support/bad-wire.ts";
+
+describe("Library: what changes in a cluster", async () => {
+  const api = await startApi();
+  const direct = `http://127.0.0.1:${api.port}`;
+
+  test("a stream that ends is followed by another node's, and both ends are told, until it is aborted", async () => {
+    const first = await badWire(direct, {});
+    const client = new DepositoClient({ endpoints: [first, direct], ...api.client });
+    const stop = new AbortController();
+    const events = client.events({ signal: stop.signal });
+    /** Passes over what each stream says of the nodes, after the leader. */
+    const next = async () => {
+      for (;;) {
+        const { value } = await events.next();
+        if (value?.type !== "node" && value?.type !== "member") return value;
+      }
+    };
+    const leader = { type: "leader", leader: "n1", term: 1 };
+
+    assert.deepEqual(await next(), { type: "connected", endpoint: first });
+    assert.deepEqual(await next(), leader);
+    api.endStreams();
+    assert.deepEqual(await next(), { type: "disconnected", endpoint: first });
+    assert.deepEqual(await next(), { type: "connected", endpoint: direct });
+    assert.deepEqual(await next(), leader);
+    const waiting = next();
+    stop.abort();
+    assert.equal(await waiting, undefined);
+  });
+
+  test("who may not follow it is told so", async () => {
+    const wrongSecret = new DepositoClient({ endpoints: [direct], ...api.client, secret: "another" });
+    await assert.rejects(wrongSecret.events().next(), { slug: "unauthenticated" });
+  });
+});

@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoClient } from "../../../client/index.ts";
+
+/** What a link is good for, made by the client `mine`. */
+async function secondsOf(keys: () => Response): Promise<string | null> {
+  const answers: Readonly<Record<string, () => Response>> = {
+    "/v1/records/a": () => Response.json({ name: "a", sha256: "0", placement: [], state: "safe" }),
+    "/v1/cluster": () => Response.json({ nodes: [], s3: "http://n1:4201" }),
+    "/v1/keys": keys,
+  };
+  const fetch: typeof globalThis.fetch = async (asked) => {
+    const { pathname } = new URL(new Request(asked).url);
+    return answers[pathname]?.() ?? assert.fail(pathname);
+  };
+  const client = new DepositoClient({ endpoints: ["http://n1:4001"], clientId: "mine", secret: "secret", fetch });
+  return new URL(await client.share("a", { seconds: 7 * 86_400 })).searchParams.get("X-Amz-Expires");
+}
+
+test("Client: a link is promised for no longer than the key that it is made with", async () => {
+  const inMinutes = (minutes: number) => new Date(Date.now() + 60_000 * minutes + 500).toISOString();
+  const [mine, other] = [
+    { keyId: "mine", endsAt: inMinutes(60) },
+    { keyId: "other", endsAt: inMinutes(1) },
+  ];
+  const seconds = Number(await secondsOf(() => Response.json({ keys: [other, mine] })));
+  assert.ok(seconds > 60 && seconds <= 3600, `${seconds}`);
+  assert.equal(await secondsOf(() => Response.json({ keys: [other, { ...mine, endsAt: null }] })), "604800");
+  assert.equal(await secondsOf(() => Response.json({ keys: [other] })), "604800");
+});
+
+test("Client: nodes of a release without keys make links, too", async () => {
+  const problem = { type: "/problems/not-found", title: "Not found", status: 404, detail: "" };
+  const headers = { "content-type": "application/problem+json" };
+  assert.equal(await secondsOf(() => new Response(JSON.stringify(problem), { status: 404, headers })), "604800");
+});

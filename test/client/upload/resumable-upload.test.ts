@@ -1,0 +1,204 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { toReadableStream } from "../../../client/base/source.ts";
+import {
+  DepositoClient,
+  DepositoProblem,
+  type PausedUpload,
+  type PutOptions,
+  type Retry,
+  type Source,
+} from "../../../client/index.ts";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { startApi } from "../../api/support/running-api.ts";
+import { badWire } from "../support/bad-wire.ts";
+import { pseudoBytes } from "../support/pseudo-bytes.ts";
+
+const sizeBytes = 8 * 1024 * 1024;
+const open = () => pseudoBytes(sizeBytes);
+const inParts = { inParts: true, size: sizeBytes };
+
+describe("Library: deposits in parts", async () => {
+  const api = await startApi({ maxFileBytes: 2 * sizeBytes });
+  const direct = `http://127.0.0.1:${api.port}`;
+  const retries: Retry[] = [];
+  const clientOf = (endpoint: string) =>
+    new DepositoClient({
+      endpoints: [endpoint],
+      ...api.client,
+      retry: { onRetry: (retry) => retries.push(retry) },
+    });
+  const client = clientOf(direct);
+
+  test("a broken connection costs only the rest", async () => {
+    // No connection carries more than a third: who began anew each time would never end.
+    const breaking = await badWire(direct, {
+      toNode: () => {
+        let passed = 0;
+        return (bytes) => ((passed += bytes.length) > sizeBytes / 3 ? undefined : bytes);
+      },
+    });
+    const seen: number[] = [];
+    const record = await clientOf(breaking).put("broken", open, {
+      ...inParts,
+      replicas: 2,
+      contentType: "text/plain",
+      onProgress: ({ bytes }) => seen.push(bytes),
+    });
+    assert.deepEqual(
+      [record.outcome, record.size, record.replicas, record.contentType],
+      ["created", sizeBytes, 2, "text/plain"],
+    );
+    assert.equal(seen.at(-1), sizeBytes);
+    assert.ok(retries.length >= 3, `${retries.length} breaks`);
+    assert.deepEqual(await (await client.get("broken")).bytes(), await new Response(toReadableStream(open())).bytes());
+  });
+
+  test("a network that is away for longer than a request is repeated costs only the rest, too", async () => {
+    let passed = 0;
+    let isAway = false;
+    const breaking = await badWire(direct, {
+      toNode: () => (bytes) => {
+        const before = passed;
+        passed += bytes.length;
+        isAway ||= before < sizeBytes / 2 && passed >= sizeBytes / 2;
+        return isAway ? undefined : bytes;
+      },
+    });
+    let begun = 0;
+    api.server.on("request", ({ url }) => (begun += url === "/v1/uploads" ? 1 : 0));
+    let lastPauseMs = 0;
+    const onRetry = ({ pauseMs }: Retry) => {
+      // Pauses grow until a request is given up. The next one finds the network back.
+      if (lastPauseMs >= 200 && pauseMs <= 100) isAway = false;
+      lastPauseMs = pauseMs;
+    };
+    const away = new DepositoClient({ endpoints: [breaking], ...api.client, retry: { limitMs: 1000, onRetry } });
+    assert.equal((await away.put("away", open, inParts)).outcome, "created");
+    assert.equal(begun, 1);
+  });
+
+  test("what was interrupted is gone on with by a later call, if the source begins as it did, and the same is wished for", async () => {
+    const interrupted = async (name: string): Promise<PausedUpload> => {
+      let passed = 0;
+      const interruption = new AbortController();
+      const half = await badWire(direct, {
+        toNode: () => (bytes) => {
+          if ((passed += bytes.length) <= sizeBytes / 2) return bytes;
+          interruption.abort();
+          return Buffer.alloc(0);
+        },
+      });
+      const paused = Promise.withResolvers<PausedUpload>();
+      const ended = clientOf(half).put(name, open, {
+        ...inParts,
+        signal: interruption.signal,
+        onPaused: paused.resolve,
+      });
+      await assert.rejects(ended, { name: "AbortError" });
+      return JSON.parse(JSON.stringify(await paused.promise)) as PausedUpload;
+    };
+    let sent = 0;
+    const counting = await badWire(direct, { toNode: () => (bytes) => ((sent += bytes.length), bytes) });
+    const put = async (name: string, source: Source, options: PutOptions) => {
+      sent = 0;
+      const { outcome } = await clientOf(counting).put(name, source, { ...inParts, ...options });
+      return { outcome, isRest: sent < 0.7 * sizeBytes };
+    };
+    const other = async function* () {
+      for await (const piece of open()) yield piece.map((byte) => ~byte);
+    };
+    assert.deepEqual(await put("rest", open, { paused: await interrupted("rest") }), {
+      outcome: "created",
+      isRest: true,
+    });
+    assert.deepEqual(await (await client.get("rest")).bytes(), await new Response(toReadableStream(open())).bytes());
+    const anew = { outcome: "created", isRest: false };
+    assert.deepEqual(await put("other bytes", other, { paused: await interrupted("other bytes") }), anew);
+    assert.deepEqual(
+      await (await client.get("other bytes")).bytes(),
+      await new Response(toReadableStream(other())).bytes(),
+    );
+    const paused = await interrupted("other name");
+    assert.deepEqual(await put("another", open, { paused }), anew);
+    assert.deepEqual(await put("other name", open, { paused, replicas: 2 }), anew);
+    const early = await interrupted("twice");
+    const interruption = new AbortController();
+    const kept: PausedUpload[] = [];
+    const ended = async function* () {
+      interruption.abort();
+      interruption.signal.throwIfAborted(); // as a file does that is read with the same signal
+      yield* open();
+    };
+    const again = put("twice", ended, {
+      paused: early,
+      signal: interruption.signal,
+      onPaused: (upload) => kept.push(upload),
+    });
+    await assert.rejects(again, { name: "AbortError" });
+    assert.deepEqual(kept, [early], "an interruption before anything was sent leaves it as it was");
+    assert.deepEqual(await put("twice", open, { paused: early }), { outcome: "created", isRest: true });
+  });
+
+  test("a source that has other bytes when it is read again is not deposited as a mixture", async () => {
+    let connections = 0;
+    const breaking = await badWire(direct, {
+      toNode: () => {
+        let left = ++connections > 3 ? Number.POSITIVE_INFINITY : sizeBytes / 3;
+        return (bytes) => ((left -= bytes.length) < 0 ? undefined : bytes);
+      },
+    });
+    let readings = 0;
+    const changing = async function* () {
+      const isOther = ++readings > 1;
+      for await (const piece of open()) yield isOther ? piece.map((byte) => ~byte) : piece;
+    };
+    await assert.rejects(clientOf(breaking).put("changing", changing, inParts), /other bytes when it was read again/);
+    assert.ok(readings > 2, `${readings} readings`);
+    await assert.rejects(client.stat("changing"), { slug: "file-not-found" });
+  });
+
+  test("refusals and outcomes are those of a whole deposit", async () => {
+    const { etag } = await client.put("standing", "x");
+    retries.splice(0);
+    await assert.rejects(client.put("standing", open, { ...inParts, ifNoneMatch: "*" }), {
+      slug: "precondition-failed",
+    });
+    await assert.rejects(client.put("standing", open, { ...inParts, replicas: 99 }), { slug: "replicas-out-of-range" });
+    const tooLarge = { inParts: true, size: 3 * sizeBytes };
+    await assert.rejects(
+      client.put("standing", () => pseudoBytes(3 * sizeBytes), tooLarge),
+      DepositoProblem,
+    );
+    assert.equal(retries.length, 0);
+    assert.equal((await client.put("standing", open, { ...inParts, ifMatch: etag })).outcome, "replaced");
+    assert.equal((await client.put("standing", open, { ...inParts, waitSeconds: 5 })).outcome, "unchanged");
+  });
+
+  test("a source that fails, or has another size than it said, is no node's fault", async () => {
+    const failing = async function* () {
+      yield new Uint8Array(1000);
+      throw new Error("the disk broke");
+    };
+    await assert.rejects(client.put("failing", failing, inParts), /the disk broke/);
+    await assert.rejects(
+      client.put("short", () => pseudoBytes(sizeBytes - 1), inParts),
+      RangeError,
+    );
+    await assert.rejects(client.put("once", open(), inParts), TypeError);
+  });
+});
+
+test("Library: a large file for which its node has room, but not for its parts besides, is deposited at once", async () => {
+  const api = await startApi();
+  const size = 64 * 1024 * 1024;
+  api.service.uploads.create = () => Promise.reject(new DepositoError("not-enough-space", "no room for its parts"));
+  const put = (options: { readonly inParts?: boolean }) =>
+    new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], ...api.client }).put(
+      "large",
+      () => pseudoBytes(size),
+      { size, replicas: 1, ...options },
+    );
+  assert.equal((await put({})).outcome, "created");
+  await assert.rejects(put({ inParts: true }), { slug: "not-enough-space" }, "who wants parts is told");
+});

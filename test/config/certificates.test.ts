@@ -1,0 +1,237 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { copyFileSync, mkdtempSync, readFileSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
+import { Agent, type RequestOptions, request } from "node:https";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { after, describe, type TestContext, test } from "node:test";
+import type { TLSSocket } from "node:tls";
+import { loadCaCertificates } from "../../cli/profile/certificate-authority.ts";
+import { english } from "../../cli/texts/english.ts";
+import { defaultApiLimits } from "../../node/api/options.ts";
+import { parseNodeId } from "../../node/base/ids.ts";
+import { createMetrics } from "../../node/base/telemetry/metrics.ts";
+import { type CertificateFiles, readCertificate } from "../../node/config/certificate.ts";
+import { CertificateWatcher, registerCertificateMetrics } from "../../node/config/certificate-watcher.ts";
+import { systemNetwork } from "../../node/startup/network.ts";
+import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
+import { freePorts } from "../support/free-ports.ts";
+import { ManualClock } from "../support/manual-clock.ts";
+import { recordedLog } from "../support/recorded-log.ts";
+import { temporaryFolder } from "../support/serve.ts";
+
+const folder = temporaryFolder({ after });
+
+describe("Certificates", { skip: lacksOpenssl }, () => {
+  const authority = lacksOpenssl === false ? new TestAuthority(folder) : undefined;
+  const issue = (days?: number) => authority?.issue({ days }) as CertificateFiles;
+
+  /** A port of a node that starts, which answers every request over TLS; its files are replaced by tests. */
+  async function serving(t: TestContext, first = issue()) {
+    const place = mkdtempSync(join(folder, "node-"));
+    const files = { certificate: join(place, "fullchain.pem"), key: join(place, "privkey.pem") };
+    copyFileSync(first.certificate, files.certificate);
+    copyFileSync(first.key, files.key);
+    const { logger, said } = recordedLog("warn");
+    const clock = Object.assign(new ManualClock(), { wallMs: () => Date.now() });
+    const certificate = new CertificateWatcher({ files, clock, logger });
+    t.after(() => certificate.close());
+    const [port = 0] = await freePorts(1);
+    const self = parseNodeId("n1");
+    assert.ok(self !== undefined);
+    const config = {
+      adminToken: "t".repeat(16),
+      registration: "open",
+      limits: { maxFileBytes: 1, uploadIdleMs: 1000 },
+    } as const;
+    const room = { self, config, metrics: createMetrics(), logger, clock, limits: defaultApiLimits, certificate };
+    const options = {
+      ...room,
+      onFatal: (error: unknown) => assert.fail(String(error)),
+      reasons: () => ["it is a test"],
+    };
+    const close = await systemNetwork.openStartupServer({ host: "127.0.0.1", port }, options);
+    t.after(() => close(0));
+    /** The serial number of the certificate that a request met, which the node answered. */
+    const ask = async (more: RequestOptions = {}): Promise<string> => {
+      const ca = readFileSync(authority?.caFile ?? "");
+      const sent = request({ host: "localhost", port, path: "/livez", ca, agent: false, ...more }).end();
+      const [answer] = (await once(sent, "response")) as [IncomingMessage];
+      const { serialNumber } = (answer.socket as TLSSocket).getPeerCertificate();
+      assert.equal(answer.statusCode, 200);
+      await text(answer);
+      return serialNumber;
+    };
+    return { files, certificate, said, port, close, ask, clock };
+  }
+
+  test("a client that knows the root alone is served, because the chain is sent", async (t) => {
+    const { ask } = await serving(t);
+    assert.match(await ask(), /^[0-9A-F]+$/);
+  });
+
+  test("renewed files take effect, however they came, and connections go on with what they began with", async (t) => {
+    const { files, certificate, ask, said } = await serving(t);
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+    t.after(() => agent.destroy());
+    const first = await ask({ agent });
+    const written = issue();
+    writeFileSync(files.certificate, readFileSync(written.certificate));
+    writeFileSync(files.key, readFileSync(written.key));
+    certificate.reload();
+    const second = await ask();
+    assert.notEqual(second, first);
+    const renamed = issue();
+    renameSync(renamed.certificate, files.certificate);
+    renameSync(renamed.key, files.key);
+    certificate.reload();
+    const third = await ask();
+    assert.notEqual(third, second);
+    const linked = issue();
+    for (const name of ["certificate", "key"] as const) {
+      symlinkSync(linked[name], `${files[name]}.new`);
+      renameSync(`${files[name]}.new`, files[name]);
+    }
+    certificate.reload();
+    assert.notEqual(await ask(), third);
+    assert.equal(await ask({ agent }), first);
+    assert.deepEqual(said, []);
+  });
+
+  test("a pair that is half written or does not match changes nothing, and the log says so once", async (t) => {
+    const { files, certificate, ask, said } = await serving(t);
+    const first = await ask();
+    const next = issue();
+    writeFileSync(files.certificate, readFileSync(next.certificate).subarray(0, 300));
+    certificate.reload();
+    certificate.reload();
+    assert.equal(said.length, 1);
+    assert.match(said[0] ?? "", /^the former certificate stays in use, .*fullchain\.pem has no whole certificate/);
+    copyFileSync(next.certificate, files.certificate);
+    certificate.reload();
+    assert.match(said[1] ?? "", /privkey\.pem belongs to another certificate than the one in .*fullchain\.pem/);
+    assert.equal(await ask(), first);
+    copyFileSync(next.key, files.key);
+    certificate.reload();
+    assert.notEqual(await ask(), first);
+    assert.equal(said.length, 2);
+  });
+
+  test("no request fails while certificates are renewed under load", async (t) => {
+    const { files, certificate, ask } = await serving(t);
+    const pairs = [issue(), issue()].map((pair) => [readFileSync(pair.certificate), readFileSync(pair.key)] as const);
+    const agent = new Agent({ keepAlive: true });
+    t.after(() => agent.destroy());
+    const met = new Set([await ask()]);
+    let renewals = 0;
+    const client = async (options: RequestOptions): Promise<void> => {
+      while (renewals < 10) met.add(await ask(options));
+    };
+    const clients = [{}, {}, {}, { agent }, { agent }].map(client);
+    while (renewals < 10) {
+      const [cert = "", key = ""] = pairs[renewals % 2] ?? [];
+      writeFileSync(files.certificate, cert);
+      writeFileSync(files.key, key);
+      certificate.reload();
+      met.add(await ask());
+      renewals++;
+    }
+    await Promise.all(clients);
+    assert.equal(met.size, 3);
+  });
+
+  test("the node looks at its files by itself", async (t) => {
+    const { files, clock, certificate } = await serving(t);
+    const before = certificate.current;
+    const next = issue();
+    copyFileSync(next.certificate, files.certificate);
+    copyFileSync(next.key, files.key);
+    clock.advance(10_000);
+    certificate.reload();
+    assert.notEqual(certificate.current.cert, before.cert);
+  });
+
+  for (const [days, quietDays, lateDays] of [
+    [90, 75, 77],
+    [6, 4, 5],
+  ] as const)
+    test(`the log warns of a certificate of ${days} days after ${lateDays}, not after ${quietDays}, and once a day`, async (t) => {
+      const { said, clock, certificate } = await serving(t, issue(days));
+      const lookAfter = (passedDays: number): number => {
+        clock.wallMs = () => Date.now() + passedDays * 86_400_000;
+        certificate.reload();
+        return said.length;
+      };
+      assert.deepEqual([quietDays, lateDays, lateDays].map(lookAfter), [0, 1, 1]);
+      assert.match(said[0] ?? "", /fullchain\.pem ends at .*: renew it/);
+      const metrics = createMetrics();
+      registerCertificateMetrics(metrics, certificate);
+      assert.ok((await metrics.metrics()).includes(`deposito_tls_certificate_lifetime_seconds ${days * 86_400}\n`));
+    });
+
+  test("PEM files are read as Windows saves them: with byte-order marks, or in UTF-16", async (t) => {
+    const encodings: readonly ((text: string) => Buffer)[] = [
+      (pem) => Buffer.from(pem.replaceAll("-----BEGIN", "\ufeff-----BEGIN")),
+      (pem) => Buffer.from(`\ufeff${pem}`, "utf16le"),
+      (pem) => Buffer.from(`\ufeff${pem}`, "utf16le").swap16(),
+      (pem) => Buffer.from(`friendlyName: Zürich\r\n${pem}`, "latin1"),
+    ];
+    for (const encode of encodings) {
+      const files = issue();
+      for (const path of [files.certificate, files.key])
+        writeFileSync(path, encode(readFileSync(path, "utf8").replaceAll("\n", "\r\n")));
+      assert.match(await (await serving(t, files)).ask(), /^[0-9A-F]+$/);
+      assert.equal(loadCaCertificates(files.certificate, {}, english)?.match(/BEGIN/g)?.length, 2);
+    }
+  });
+
+  test("an expired certificate, and one for other names, are refused by clients with the cause", async (t) => {
+    const expired = await serving(t, issue(-1));
+    await assert.rejects(expired.ask(), { code: "CERT_HAS_EXPIRED" });
+    assert.match(expired.said[0] ?? "", /has ended at .*, so clients refuse this node/);
+    const other = await serving(t, authority?.issue({ names: "DNS:n1.example.org" }));
+    await assert.rejects(other.ask(), { code: "ERR_TLS_CERT_ALTNAME_INVALID" });
+  });
+
+  test("a request without TLS is told how to ask", async (t) => {
+    const { port } = await serving(t);
+    for (const method of ["GET", "PUT", "DELETE"]) {
+      const socket = connect(port, "127.0.0.1");
+      socket.write(`${method} /livez HTTP/1.1\r\nHost: n1\r\n\r\n`);
+      assert.match(await text(socket), /^HTTP\/1\.1 400 .*begin its address with https:\/\//s);
+    }
+  });
+
+  test("a connection that never begins its handshake does not keep the node from ending", async (t) => {
+    const { port, close } = await serving(t);
+    const socket = connect(port, "127.0.0.1");
+    t.after(() => socket.destroy());
+    await once(socket, "connect");
+    await close(0);
+  });
+
+  test("what cannot be used is refused with what to do", async () => {
+    const good = issue();
+    const other = issue();
+    const path = (name: string, content: string | Buffer): string => {
+      const file = join(folder, name);
+      writeFileSync(file, content);
+      return file;
+    };
+    const [own = "", chain = ""] = readFileSync(good.certificate, "latin1").split(/(?<=-----END CERTIFICATE-----\n)/);
+    const encrypted = "-----BEGIN ENCRYPTED PRIVATE KEY-----\nMIIB\n-----END ENCRYPTED PRIVATE KEY-----\n";
+    const cases: [CertificateFiles, RegExp][] = [
+      [{ ...good, key: join(folder, "none.pem") }, /cannot read .*none\.pem/],
+      [{ ...good, key: path("locked.pem", encrypted) }, /locked\.pem is encrypted.*openssl pkey -in/],
+      [{ ...good, key: other.key }, /belongs to another certificate/],
+      [{ ...good, certificate: good.key }, /has a key, where the certificate belongs/],
+      [{ ...good, key: good.certificate }, /has no whole key/],
+      [{ ...good, certificate: path("der.cer", Buffer.from([0x30, 0x82, 1])) }, /has no whole certificate in PEM/],
+      [{ ...good, certificate: path("turned.pem", chain + own) }, /turned\.pem must begin with the server's own/],
+    ];
+    for (const [files, message] of cases)
+      assert.throws(() => readCertificate(files), { code: "config-invalid", message });
+  });
+});

@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { readEnvironmentFile, readJsonFile } from "../../node/config/settings-file.ts";
+import { temporaryFolder } from "../support/serve.ts";
+
+function saved(t: TestContext, bytes: string | Uint8Array): string {
+  const path = join(temporaryFolder(t), "settings");
+  writeFileSync(path, bytes);
+  return path;
+}
+
+const marked = (bytes: Buffer, ...mark: number[]) => Buffer.concat([Buffer.from(mark), bytes]);
+
+test("Settings: a file means the same however an editor saved it", (t) => {
+  const text = '{\r\n  "cluster": "São João // 2",\r\n  "nodes": ["a,]", "b"]\r\n}\r\n';
+  const utf16 = Buffer.from(text, "utf16le");
+  const forms = {
+    plain: text,
+    "byte-order mark": marked(Buffer.from(text), 0xef, 0xbb, 0xbf),
+    "UTF-16": marked(utf16, 0xff, 0xfe),
+    "UTF-16, big-endian": marked(Buffer.from(utf16).swap16(), 0xfe, 0xff),
+    "UTF-16 without a mark": utf16,
+    "line ends of old": text.replaceAll("\r\n", "\r"),
+    comments: text.replace("{", "/* of\n ours, */ { // here: }").replace('"b"', '"b", // last\n'),
+    "blanks of a web page": text.replaceAll("  ", "\u00a0 "),
+  };
+  for (const [form, bytes] of Object.entries(forms))
+    assert.deepEqual(readJsonFile(saved(t, bytes)), { cluster: "São João // 2", nodes: ["a,]", "b"] }, form);
+});
+
+test("Settings: what cannot be read as it was meant is refused, with the cause and its line", (t) => {
+  const refused = (bytes: string | Uint8Array, message: RegExp) =>
+    assert.throws(() => readJsonFile(saved(t, bytes)), { code: "config-invalid", message });
+  refused(Buffer.from('{\n"cluster": "São João" }', "latin1"), /, line 2: .*Windows-1252; save the file as UTF-8$/);
+  refused(" \n", /it is empty$/);
+  refused('{\n  // a comment\n  "a" 1 }', /line 3 column 7/);
+});
+
+test("Settings: lines of names and values are read as Node reads them", (t) => {
+  const text = "# secrets\r\nexport A='one two' \r\n B = three\t# and why\r\n";
+  const path = saved(t, marked(Buffer.from(text, "utf16le"), 0xff, 0xfe));
+  assert.deepEqual({ ...readEnvironmentFile(path) }, { A: "one two", B: "three" });
+});
+
+test("Settings: a secret is never cut off at a #", (t) => {
+  const path = saved(t, "# ours\nA=of-two#parts\n");
+  assert.throws(() => readEnvironmentFile(path), { code: "config-invalid", message: /, line 2: .* # in quotes$/ });
+  const quoted = saved(t, "A='of-two#parts'\nB=b #2#\nC=#3\n#D=d#4\nE=\"e#5\"");
+  assert.deepEqual({ ...readEnvironmentFile(quoted) }, { A: "of-two#parts", B: "b", C: "", E: "e#5" });
+});

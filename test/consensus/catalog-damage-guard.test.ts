@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoError } from "../../node/base/errors.ts";
+import { withDamageGuard } from "../../node/consensus/catalog-damage-guard.ts";
+import type { CatalogStore } from "../../node/storage/types.ts";
+
+const key = Buffer.of(1);
+const bounds = { from: key, before: Buffer.of(2), limit: 1 };
+
+function failing(error: Error): CatalogStore {
+  const reader = {
+    get: () => {
+      throw error;
+    },
+    range: () => Promise.reject(error),
+  };
+  const snapshot = async () => ({ ...reader, close: async () => undefined });
+  return { ...reader, put: () => undefined, write: async () => undefined, snapshot };
+}
+
+test("Watched catalog: damage is told by whichever read meets it, and thrown all the same", async () => {
+  const damage = new DepositoError("catalog-damaged", "a wrong checksum");
+  const told: unknown[] = [];
+  const catalog = withDamageGuard(failing(damage), (error) => told.push(error));
+  const snapshot = await catalog.snapshot();
+  assert.throws(() => catalog.get(key), damage);
+  await assert.rejects(catalog.range(bounds), damage);
+  assert.throws(() => snapshot.get(key), damage);
+  await assert.rejects(snapshot.range(bounds), damage);
+  await snapshot.close();
+  assert.deepEqual(told, [damage, damage, damage, damage]);
+});
+
+test("Watched catalog: a disk that takes no more is told of, also where a frozen view was asked for", async () => {
+  const full = new DepositoError("storage-failed", "no space left on device");
+  const told: unknown[] = [];
+  const refusing = { ...failing(full), snapshot: () => Promise.reject(full) };
+  const catalog = withDamageGuard(refusing, (error) => told.push(error));
+  await assert.rejects(catalog.range(bounds), full);
+  await assert.rejects(catalog.snapshot(), full);
+  assert.deepEqual(told, [full, full]);
+});
+
+test("Watched catalog: any other failure is only thrown", async () => {
+  const told: unknown[] = [];
+  const closed = new DepositoError("no-quorum", "closed");
+  const catalog = withDamageGuard(failing(closed), (error) => told.push(error));
+  assert.throws(() => catalog.get(key), closed);
+  await assert.rejects(catalog.range(bounds), closed);
+  assert.deepEqual(told, []);
+});
+
+test("Watched catalog: what is read and written passes through", async () => {
+  const rows = [{ key, value: Buffer.of(9) }];
+  const written: unknown[] = [];
+  const reader = { get: () => Buffer.of(9), range: async () => rows };
+  const catalog = withDamageGuard(
+    {
+      ...reader,
+      put: (writes) => void written.push(writes),
+      write: async (writes, options) => void written.push(writes, options),
+      snapshot: async () => ({ ...reader, close: async () => undefined }),
+    },
+    (error) => assert.fail(String(error)),
+  );
+  assert.deepEqual(catalog.get(key), Buffer.of(9));
+  assert.deepEqual(await catalog.range(bounds), rows);
+  catalog.put(rows);
+  await catalog.write([], { sync: true });
+  assert.deepEqual(written, [rows, [], { sync: true }]);
+});

@@ -1,0 +1,131 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { NodeId } from "../../node/base/ids.ts";
+import { parseFileName } from "../../node/catalog/model/names.ts";
+import type { FileCommand } from "../../node/catalog/model/types.ts";
+import { readFile } from "../../node/catalog/tables/read-rows.ts";
+import { clusterClock, withLaterTimestamps } from "../../node/consensus/cluster-clock.ts";
+import { ann, deposit, edit, n1, n2, n3, nodes, refusal, remove, TestCatalog } from "../catalog/support/fixture.ts";
+import { ManualClock } from "../support/manual-clock.ts";
+import { nodeStatus } from "../support/node-status.ts";
+import { register } from "./support/clients.ts";
+import { ReplicationGroup } from "./support/replication-group.ts";
+
+const yearMs = 365 * 86_400_000;
+
+/** How far the time by which files end is from that of the first node, where the others are so far from it. */
+function aheadOf(others: ReadonlyMap<NodeId, number | undefined>): number {
+  const clock = new ManualClock();
+  const gossipOf = (node: NodeId) => {
+    const ahead = node === n1 ? 0 : others.get(node);
+    const wallMs = ahead === undefined ? undefined : clock.wallMs() + ahead;
+    return {
+      status: nodeStatus(node, { wallMs }),
+      lastSeenWallMs: clock.wallMs(),
+      alive: others.has(node) || node === n1,
+    };
+  };
+  const members = nodes(others.size + 1).map((id) => ({ id })) as never;
+  return clusterClock({ cluster: { members: () => members }, gossipOf, clock }).wallMs() - clock.wallMs();
+}
+
+test("Rules: a leader whose clock is years ahead ends no file before the others would", () => {
+  assert.equal(
+    aheadOf(
+      new Map([
+        [n2, -yearMs],
+        [n3, -yearMs + 5],
+      ]),
+    ),
+    -yearMs + 5,
+  );
+  assert.equal(aheadOf(new Map([[n2, -yearMs]])), -yearMs);
+});
+
+test("Rules: the leader's clock counts beside one that is wrong, about the same, or not told", () => {
+  assert.equal(
+    aheadOf(
+      new Map([
+        [n2, -yearMs],
+        [n3, yearMs],
+      ]),
+    ),
+    0,
+  );
+  assert.equal(
+    aheadOf(
+      new Map([
+        [n2, -900],
+        [n3, -1000],
+      ]),
+    ),
+    0,
+  );
+  assert.equal(
+    aheadOf(
+      new Map([
+        [n2, undefined],
+        [n3, undefined],
+      ]),
+    ),
+    0,
+  );
+  assert.equal(aheadOf(new Map()), 0);
+});
+
+test("Rules: a clock that is set years ahead counts at no moment, also before the next frame of a peer", () => {
+  const clock = new ManualClock();
+  const rightMs = clock.wallMs();
+  const gossipOf = (node: NodeId) => {
+    const wallMs = node === n1 ? clock.wallMs() : rightMs;
+    return { status: nodeStatus(node, { wallMs }), lastSeenWallMs: wallMs, alive: true };
+  };
+  const agreed = clusterClock({ cluster: { members: () => nodes(3).map((id) => ({ id })) as never }, gossipOf, clock });
+  assert.equal(agreed.wallMs(), rightMs);
+  clock.wallMs = () => rightMs + yearMs;
+  assert.equal(agreed.wallMs(), rightMs);
+  clock.advance(1000);
+  assert.equal(agreed.wallMs(), rightMs);
+});
+
+test("Clocks: with one node down and one clock 40 days behind, a new file has the later time", async (t) => {
+  const group = await ReplicationGroup.start(t, 3);
+  const node = await group.leader();
+  const [behind] = group.nodes.filter(({ id }) => id !== node.id);
+  assert.ok(behind !== undefined);
+  const fortyDaysMs = 40 * 86_400_000;
+  group.clockOffsets.set(node.id, 0).set(behind.id, -fortyDaysMs);
+  const clientId = await register(node);
+  const beganMs = group.clock.wallMs();
+  const at = beganMs - fortyDaysMs;
+  const inBatch = deposit("b", 2, [node.id], { clientId, name: "b", at }) as FileCommand;
+  await node.replicated.propose(deposit("a", 1, [node.id], { clientId, name: "a", at }));
+  await node.replicated.propose({ type: "batch", commands: [inBatch] });
+  for (const name of ["a", "b"].map(parseFileName)) {
+    const { createdAt = 0 } = readFile(node.replicated.catalog, clientId, name) ?? {};
+    assert.ok(createdAt >= beganMs, `${name} is ${beganMs - createdAt} ms old`);
+  }
+});
+
+test("Clocks: a later stamp ends no lock and expires no file", () => {
+  const catalog = new TestCatalog();
+  const nowMs = 5000;
+  const apply = (command: Parameters<TestCatalog["apply"]>[0]) => catalog.apply(withLaterTimestamps(command, yearMs));
+  const locked = { retention: { mode: "compliance", until: nowMs + 1 } } as const;
+  const shorter = { retention: { mode: "compliance", until: nowMs } } as const;
+  catalog.deposited(deposit("one", 1, [n1], { attributes: locked }));
+  for (const command of [
+    remove({ at: nowMs, isPermanent: true }),
+    edit({ at: nowMs, newName: parseFileName("moved") }),
+    edit({ at: nowMs, attributes: shorter }),
+  ])
+    assert.equal(refusal(apply(command)), "forbidden");
+
+  apply(deposit("one", 2, [n1], { at: nowMs, attributes: shorter }));
+  apply(deposit("two", 3, [n1], { at: nowMs }));
+  assert.deepEqual([catalog.holder(n1, 1), catalog.file()?.updatedAt], ["present", yearMs]);
+
+  catalog.deposited(deposit("young", 4, [n1], { name: "young" }));
+  catalog.apply({ type: "set-rules", clientId: ann, folder: "", removeAfterMs: 60_000 });
+  assert.equal(refusal(apply(remove({ name: "young", at: nowMs, agesFrom: nowMs }))), "precondition-failed");
+});

@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { setImmediate as turn } from "node:timers/promises";
+import { type NodeId, term } from "../../../node/base/ids.ts";
+import { acknowledgement, entry, envelope } from "../support/scripted-core.ts";
+import { buildDriver } from "../support/scripted-driver.ts";
+
+describe("driver: bounded memory", () => {
+  test("while the catalog has no room, entries are not written nor acknowledged; what promises nothing leaves", async () => {
+    const { log, step, sent, parts, driver } = buildDriver();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    parts.room = promise;
+    step({
+      append: [entry(2, 1, Buffer.alloc(100))],
+      messages: [envelope(1)],
+      messagesAfterSync: [acknowledgement(2)],
+    });
+    await turn();
+    assert.deepEqual([log.begun, sent], [[], [envelope(1)]]);
+    assert.deepEqual(driver.unwritten, { count: 1, sizeBytes: 100 });
+    parts.room = undefined;
+    resolve();
+    assert.equal(await log.finishNext(), "persist 2@1");
+    await turn();
+    assert.deepEqual(sent, [envelope(1), acknowledgement(2)]);
+    assert.deepEqual(driver.unwritten, { count: 0, sizeBytes: 0 });
+  });
+
+  test("votes do not wait for the catalog", async () => {
+    const { log, step, parts } = buildDriver();
+    parts.room = new Promise(() => undefined);
+    step({ hardState: { term: term(2), votedFor: undefined }, messagesAfterSync: [envelope(1)] });
+    assert.equal(await log.finishNext(), "persist term 2 vote -");
+  });
+
+  test("a vote is written and told while entries before it, and with it, wait for the catalog; acknowledgements wait", async () => {
+    const { log, step, sent, parts } = buildDriver();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    parts.room = promise;
+    step({ append: [entry(2)], messagesAfterSync: [acknowledgement(2)] });
+    step({ hardState: { term: term(2), votedFor: "n2" as NodeId }, messagesAfterSync: [envelope(2)] });
+    step({ hardState: { term: term(3), votedFor: undefined }, append: [entry(3, 3)] });
+    assert.equal(await log.finishNext(), "persist term 3 vote -");
+    await turn();
+    assert.deepEqual(sent, [envelope(2)]);
+    step({ messagesAfterSync: [envelope(3)] });
+    await turn();
+    assert.deepEqual(sent, [envelope(2), envelope(3)]);
+    assert.equal(log.begun.length, 1, "no entry was written");
+    parts.room = undefined;
+    resolve();
+    assert.equal(await log.finishNext(), "persist 2@1 3@3");
+    await turn();
+    assert.deepEqual(sent, [envelope(2), envelope(3), acknowledgement(2)]);
+  });
+
+  test("what needs no room does not wait behind entries that come after it", async () => {
+    const { log, step, sent, parts } = buildDriver();
+    parts.room = new Promise(() => undefined);
+    step({ hardState: { term: term(2), votedFor: undefined }, messagesAfterSync: [acknowledgement(1)] });
+    step({ append: [entry(2)], messagesAfterSync: [acknowledgement(2)] });
+    assert.equal(await log.finishNext(), "persist term 2 vote -");
+    await turn();
+    assert.deepEqual([sent, log.begun.length], [[acknowledgement(1)], 1]);
+  });
+
+  test("each time there is room again, all that waits is written, whatever was queued meanwhile", async () => {
+    const { log, step, parts } = buildDriver();
+    for (const index of [2, 4, 6]) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      parts.room = promise;
+      step({ append: [entry(index)] });
+      await turn();
+      step({ append: [entry(index + 1)] });
+      parts.room = undefined;
+      resolve();
+      assert.equal(await log.finishNext(), `persist ${index}@1 ${index + 1}@1`);
+      await turn();
+    }
+  });
+
+  test("while a disk stands still, the same answer to each beat of the leader waits once", async () => {
+    const { log, step, sent } = buildDriver();
+    step({ append: [entry(2)] });
+    for (let beat = 0; beat < 1000; beat++) step({ messagesAfterSync: [acknowledgement(2)] });
+    step({ append: [entry(3)], messagesAfterSync: [acknowledgement(3)] });
+    await log.finishNext();
+    await log.finishNext();
+    await turn();
+    assert.deepEqual(sent, [acknowledgement(2), acknowledgement(3)]);
+  });
+
+  test("a node that stops while it waits for room writes nothing more", async () => {
+    const { log, step, parts, driver } = buildDriver();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    parts.room = promise;
+    step({ append: [entry(2)] });
+    const stopped = driver.stop();
+    resolve();
+    await stopped;
+    assert.deepEqual(log.begun, []);
+  });
+
+  test("proposals are refused while too much waits for the own disk, and taken again afterwards", async () => {
+    const { core, log, step, driver } = buildDriver();
+    step({ append: [entry(2, 1, Buffer.alloc(64 << 20))] });
+    const propose = () => driver.step({ type: "propose", commands: [Buffer.from("x")] }).refusedProposals;
+    assert.equal(propose(), "too-many-uncommitted");
+    assert.equal(core.inputs.length, 1, "the core was not asked");
+    await log.finishNext();
+    await turn();
+    assert.equal(propose(), undefined);
+  });
+});

@@ -1,0 +1,363 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { setImmediate as turn } from "node:timers/promises";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { logIndex, type NodeId, term } from "../../../node/base/ids.ts";
+import { InvariantError } from "../../../node/base/invariant.ts";
+import { ConsensusDriver } from "../../../node/consensus/log/driver.ts";
+import { Raft } from "../../../node/raft/raft.ts";
+import type { Envelope, RaftMessage } from "../../../node/raft/types.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { GatedLog } from "../support/gated-log.ts";
+import { entry, envelope, numbersOf, tick } from "../support/scripted-core.ts";
+import { buildDriver, noEvents } from "../support/scripted-driver.ts";
+
+describe("driver: persist, then send", () => {
+  test("a message that depends on a write leaves only after its sync, any other at once", async () => {
+    const { log, step, sent } = buildDriver();
+    step({ append: [entry(2)], messages: [envelope(1)], messagesAfterSync: [envelope(2)] });
+    await turn();
+    assert.deepEqual(numbersOf(sent), [1]);
+    assert.equal(await log.finishNext(), "persist 2@1");
+    await turn();
+    assert.deepEqual(numbersOf(sent), [1, 2]);
+  });
+
+  test("a message after sync waits for the writes of every earlier step, though its own step wrote nothing", async () => {
+    const { log, step, sent } = buildDriver();
+    step({ hardState: { term: term(2), votedFor: undefined } });
+    step({ messagesAfterSync: [envelope(1)] });
+    await turn();
+    assert.deepEqual(sent, []);
+    assert.equal(await log.finishNext(), "persist term 2 vote -");
+    await turn();
+    assert.deepEqual(numbersOf(sent), [1]);
+  });
+
+  test("the commit index is written with what comes next, and alone only after a second", async () => {
+    const { core, log, clock, step } = buildDriver();
+    step({ append: [entry(2)] });
+    await log.finishNext();
+    core.commitIndex = logIndex(2);
+    step({ committed: [entry(2)], commitIndex: core.commitIndex });
+    clock.advance(999);
+    await turn();
+    assert.deepEqual(log.begun, ["persist 2@1"]);
+    clock.advance(1);
+    assert.equal(await log.finishNext(), "persist commit 2");
+  });
+
+  test("the core is told what was synced, after the sync, and before later writes begin", async () => {
+    const { core, log, step } = buildDriver();
+    step({ append: [entry(2), entry(3)] });
+    await turn();
+    assert.deepEqual(core.inputs, [tick]);
+    await log.finishNext();
+    await turn();
+    assert.deepEqual(core.inputs.at(-1), { type: "log-persisted", last: { index: 3, term: 1 } });
+  });
+
+  test("what is stepped while a sync is under way is written by one sync: newest term, all entries, all messages", async () => {
+    const { log, step, sent, synced } = buildDriver();
+    step({ append: [entry(2)] });
+    step({ append: [entry(3)], messagesAfterSync: [envelope(1)] });
+    step({ hardState: { term: term(2), votedFor: undefined } });
+    step({
+      hardState: { term: term(3), votedFor: undefined },
+      append: [entry(4, 3)],
+      messagesAfterSync: [envelope(2)],
+    });
+    await log.finishNext();
+    const second = await log.next();
+    assert.equal(second.what, "persist term 3 vote - 3@1 4@3");
+    assert.deepEqual(sent, []);
+    second.finish();
+    await turn();
+    assert.deepEqual(numbersOf(sent), [1, 2]);
+    assert.deepEqual(synced, [1, 2]);
+  });
+
+  test("writes are never merged across a rewrite: what was to be acknowledged is written first", async () => {
+    const { log, step, sent } = buildDriver();
+    step({ hardState: { term: term(1), votedFor: undefined } });
+    step({ append: [entry(2), entry(3)], messagesAfterSync: [envelope(1)] });
+    step({ append: [entry(3, 2)], messagesAfterSync: [envelope(2)] });
+    await log.finishNext();
+    assert.equal(await log.finishNext(), "persist 2@1 3@1");
+    const rewrite = await log.next();
+    assert.equal(rewrite.what, "persist 3@2");
+    assert.deepEqual(numbersOf(sent), [1]);
+    rewrite.finish();
+    await turn();
+    assert.deepEqual(numbersOf(sent), [1, 2]);
+  });
+
+  test("a gap between merged writes is a bug, and ends the process", async () => {
+    const { log, step, fatal } = buildDriver();
+    step({ hardState: { term: term(1), votedFor: undefined } });
+    step({ append: [entry(2)] });
+    step({ append: [entry(4)] });
+    await log.finishNext();
+    await turn();
+    assert.ok(fatal[0] instanceof InvariantError);
+  });
+
+  for (const turns of [0, 1, 2, 3, 4])
+    test(`what is queued ${turns} turns after a write was synced is written, too`, async () => {
+      const { core, log, driver, step } = buildDriver();
+      core.onStep = (input) => {
+        if (input.type !== "log-persisted" || input.last.index !== 2) return;
+        // Some of these come after the driver found nothing more to write, and before it noted that it has stopped writing.
+        const stepLater = (left: number): void =>
+          queueMicrotask(() => {
+            if (left > 0) return stepLater(left - 1);
+            core.script.push({ append: [entry(3)] });
+            driver.step(tick);
+          });
+        stepLater(turns);
+      };
+      step({ append: [entry(2)] });
+      await log.finishNext();
+      await turn();
+      assert.deepEqual(log.begun, ["persist 2@1", "persist 3@1"]);
+    });
+});
+
+describe("driver: failures", () => {
+  test("after a failed write nothing is sent, stepped or written, and it is told once", async () => {
+    const { core, log, driver, step, sent, fatal } = buildDriver();
+    step({ append: [entry(2)], messagesAfterSync: [envelope(1)] });
+    step({ append: [entry(3)], messagesAfterSync: [envelope(2)] });
+    const failure = new DepositoError("storage-failed", "no space left");
+    (await log.next()).fail(failure);
+    await turn();
+    assert.deepEqual(fatal, [failure]);
+    step({ messages: [envelope(3)], append: [entry(4)] });
+    assert.equal(driver.step({ type: "propose", commands: [] }).refusedProposals, "not-leader");
+    await turn();
+    assert.deepEqual([sent, core.inputs.length, log.begun.length, fatal.length], [[], 2, 1, 1]);
+  });
+
+  test("a write that fails while the node stops is told as well", async () => {
+    const { log, driver, step, sent, fatal } = buildDriver();
+    step({ append: [entry(2)], messagesAfterSync: [envelope(1)] });
+    const stopped = driver.stop();
+    const failure = new DepositoError("storage-failed", "no space left");
+    (await log.next()).fail(failure);
+    await stopped;
+    assert.deepEqual([fatal, sent], [[failure], []]);
+  });
+
+  test("once stopped, a write that succeeds lets nothing out", async () => {
+    const { core, log, driver, step, sent } = buildDriver();
+    step({ append: [entry(2)], messagesAfterSync: [envelope(1)] });
+    step({ append: [entry(3)] });
+    const stopped = driver.stop();
+    await log.finishNext();
+    await stopped;
+    assert.deepEqual([sent, core.inputs.length, log.begun.length], [[], 2, 1]);
+  });
+
+  test("a broken invariant of the core ends the process", () => {
+    const { core, driver, fatal } = buildDriver();
+    const bug = new InvariantError("two leaders");
+    core.script.push(bug);
+    driver.step(tick);
+    assert.deepEqual(fatal, [bug]);
+  });
+
+  test("a failed read of the log ends the process, unless the node has stopped and closed it", async () => {
+    const running = buildDriver();
+    const stopped = buildDriver();
+    for (const { log, step } of [running, stopped]) {
+      log.reading = () => Promise.reject(new DepositoError("storage-failed", "closed"));
+      step({ loads: [{ to: "n2" as NodeId, from: logIndex(2), maxBytes: 1 }] });
+    }
+    await stopped.driver.stop();
+    await turn();
+    assert.deepEqual([running.fatal.length, stopped.fatal.length], [1, 0]);
+  });
+});
+
+describe("driver: the rest of a step", () => {
+  test("entries that were asked for come back as an input", async () => {
+    const { core, log, step } = buildDriver();
+    log.reading = async () => [entry(2)];
+    step({ loads: [{ to: "n2" as NodeId, from: logIndex(2), maxBytes: 1 }] });
+    await turn();
+    assert.deepEqual(core.inputs.at(-1), { type: "entries-loaded", to: "n2", entries: [entry(2)] });
+  });
+
+  test("trimming waits its turn between writes, and the core is told afterwards", async () => {
+    const { core, log, driver, step } = buildDriver();
+    step({ append: [entry(2)] });
+    const trimmed = driver.trim({ index: logIndex(1), term: term(1) });
+    step({ append: [entry(3)] });
+    for (const what of ["persist 2@1", "trim 1", "persist 3@1"]) assert.equal(await log.finishNext(), what);
+    await trimmed;
+    assert.ok(core.inputs.some((input) => input.type === "trimmed" && input.through === 1));
+  });
+
+  test("once all is there again that was promised, the log is told, behind what was written before", async () => {
+    const heard: string[] = [];
+    const { core, log, step } = buildDriver({
+      lostPromises: true,
+      events: { acksRecovered: () => heard.push("refilled") },
+    });
+    step({ append: [entry(2)] });
+    core.lostPromises = false;
+    for (const what of ["persist 2@1", "refilled"]) assert.equal(await log.finishNext(), what);
+    step({});
+    assert.deepEqual(heard, ["refilled"]);
+  });
+
+  test("each kind of news goes to its event", () => {
+    const heard: string[] = [];
+    const { step } = buildDriver({
+      events: {
+        committed: (entries) => heard.push(`committed ${entries.length}`),
+        readsConfirmed: ([read]) => heard.push(`confirmed ${read?.position}`),
+        readsRefused: (positions) => heard.push(`refused ${positions.join()}`),
+        leadership: ({ role }) => heard.push(role),
+        snapshotNeeded: ({ from }) => heard.push(`snapshot of ${from}`),
+      },
+    });
+    step({
+      committed: [entry(2)],
+      confirmedReads: [{ position: 7, readIndex: logIndex(2) }],
+      refusedReads: [8],
+      leadership: { role: "leader", term: term(1), leader: undefined },
+      snapshotNeeded: { from: "n3" as NodeId, position: { index: logIndex(9), term: term(1) } },
+    });
+    assert.deepEqual(heard, ["committed 1", "confirmed 7", "snapshot of n3", "leader", "refused 8"]);
+  });
+
+  test("the core is ticked at its deadline, as it stands then, and never after the end", async () => {
+    const { core, clock, driver } = buildDriver();
+    core.deadlineMs = clock.monotonicMs() + 100;
+    driver.start();
+    clock.advance(50);
+    core.deadlineMs += 50; // it heard of its leader meanwhile
+    clock.advance(60);
+    assert.deepEqual(core.inputs, []);
+    core.onStep = () => {
+      core.deadlineMs = clock.monotonicMs() + 100;
+    };
+    clock.advance(40);
+    assert.deepEqual(core.inputs, [tick]);
+    core.deadlineMs = clock.monotonicMs() + 5; // sooner than the timer that runs
+    core.onStep = ({ type }) => {
+      if (type === "tick") core.deadlineMs = Number.POSITIVE_INFINITY;
+    };
+    driver.step({ type: "propose", commands: [] });
+    clock.advance(5);
+    assert.deepEqual(core.inputs.at(-1), tick);
+    driver.step({ type: "propose", commands: [] });
+    clock.advance(1000);
+    assert.equal(core.inputs.filter(({ type }) => type === "tick").length, 2);
+    core.deadlineMs = clock.monotonicMs() + 5;
+    driver.step({ type: "propose", commands: [] });
+    await driver.stop();
+    clock.advance(1000);
+    assert.equal(core.inputs.filter(({ type }) => type === "tick").length, 2);
+  });
+});
+
+const [n1, n2, n3] = ["n1", "n2", "n3"] as NodeId[] as [NodeId, NodeId, NodeId];
+
+/** A clock whose process is busy for `busyMs`, in which no timer fires. */
+class BusyClock extends ManualClock {
+  busyMs = 0;
+
+  override monotonicMs(): number {
+    return super.monotonicMs() + this.busyMs;
+  }
+}
+
+/** n1 with the real core, one of three voters. */
+function driverOfThree() {
+  const [log, clock] = [new GatedLog(), new BusyClock()];
+  const sent: Envelope[] = [];
+  const driver = new ConsensusDriver({
+    core: new Raft({
+      id: n1,
+      hardState: { term: term(1), votedFor: undefined },
+      configuration: { voters: [n1, n2, n3], outgoing: [], learners: [], learnersNext: [] },
+      logBase: { index: logIndex(1), term: term(1) },
+      termRuns: [],
+      entries: [],
+      lastIndex: logIndex(1),
+      applied: logIndex(1),
+      commitIndex: logIndex(1),
+      lostAcks: false,
+      acknowledged: { index: logIndex(1), term: term(1) },
+      electionTimeoutMs: 500,
+      heartbeatMs: 50,
+      maxAppendBytes: 1 << 20,
+      maxInflightAppends: 8,
+      termFloor: term(0),
+      maxUncommittedBytes: 1 << 20,
+      maxCachedBytes: 1 << 20,
+      random: () => 0.5,
+    }),
+    log,
+    clock,
+    send: (each) => sent.push(each),
+    events: noEvents,
+    onFatal: (error) => assert.fail(String(error)),
+    backpressure: () => undefined,
+    onSynced: () => undefined,
+    maxProposalBatchBytes: 1 << 20,
+  });
+  return { log, clock, sent, driver };
+}
+
+describe("driver with the Raft core", () => {
+  test("a leader that was busy for long takes in what has arrived meanwhile, before it counts who has answered", async () => {
+    const { log, clock, driver } = driverOfThree();
+    const hear = (message: RaftMessage) => driver.step({ type: "message", from: n2, message });
+    driver.start();
+    clock.advance(2000);
+    hear({ type: "pre-vote-response", term: term(2), granted: true });
+    await log.finishNext();
+    hear({ type: "vote-response", term: term(2), granted: true });
+    await log.finishNext();
+    await turn();
+
+    clock.busyMs += 600;
+    clock.advance(50); // the heartbeat is due, and the answers to the last one lie in the socket
+    hear({ type: "heartbeat-response", term: term(2), round: 0 });
+    await turn();
+    assert.equal(driver.core.status().role, "leader");
+
+    for (let beat = 0; beat < 12; beat += 1) {
+      clock.advance(50);
+      await turn();
+    }
+    assert.equal(driver.core.status().role, "follower", "no answer has come");
+  });
+
+  test("a vote leaves only after it is synced; a leader's appends leave while its own disk writes (§5.2, dissertation §10.2.1)", async () => {
+    const { log, clock, sent, driver } = driverOfThree();
+    const appends = () => sent.filter(({ to, message }) => to === n3 && message.type === "append-request");
+    const last = { index: logIndex(1), term: term(1) };
+    const voteRequest = { type: "vote-request", term: term(2), last, transfer: false } as const;
+    driver.step({ type: "message", from: n2, message: voteRequest });
+    await turn();
+    assert.deepEqual(sent, []);
+    assert.equal(await log.finishNext(), "persist term 2 vote n2");
+    await turn();
+    assert.deepEqual(sent, [{ to: n2, message: { type: "vote-response", term: term(2), granted: true } }]);
+
+    clock.advance(2000); // no node is heard: it stands for election itself
+    driver.step({ type: "message", from: n3, message: { type: "pre-vote-response", term: term(3), granted: true } });
+    assert.equal(await log.finishNext(), "persist term 3 vote n1");
+    await turn();
+    driver.step({ type: "message", from: n3, message: { type: "vote-response", term: term(3), granted: true } });
+    const noop = await log.next();
+    assert.equal(noop.what, "persist 2@3");
+    assert.equal(appends().length, 1);
+    noop.finish();
+    await driver.stop();
+  });
+});

@@ -1,0 +1,150 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { logIndex, type NodeId, term } from "../../../node/base/ids.ts";
+import {
+  appliedByOthers,
+  type LogDemand,
+  LogRetention,
+  logDemandsOf,
+  type RetentionLimits,
+} from "../../../node/consensus/log/log-retention.ts";
+import type { Gossip } from "../../../node/consensus/types.ts";
+import { nodeStatus, quietFollower } from "../../support/node-status.ts";
+
+const at = (index: number) => ({ index: logIndex(index), term: term(1) });
+
+/** A retention that has seen `through` entries of 100 bytes applied, one at a time, beside a catalog of 4,000. */
+function retention(through: number, limits: Partial<RetentionLimits> = {}) {
+  const needs: LogDemand[] = [];
+  const disk = { catalogBytes: 4000, freeBytes: 1 << 30 };
+  const kept = new LogRetention({
+    demands: () => needs,
+    diskUsage: async () => disk,
+    keepEntries: 10,
+    activePeerBytes: 1 << 20,
+    activePeerCatalogRatio: 4,
+    awayPeerCatalogRatio: 0.5,
+    ...limits,
+  });
+  for (let index = 1; index <= through; index += 1) kept.applied(at(index), 100);
+  return { disk, needs, kept };
+}
+
+const present = (after: number): LogDemand => ({ after: logIndex(after), isActive: true });
+const away = (after: number): LogDemand => ({ after: logIndex(after), isActive: false });
+
+test("Log retention: the last entries are kept for followers that are a little behind", async () => {
+  const { kept } = retention(100);
+  assert.deepEqual(await kept.trimThrough(logIndex(100)), at(90));
+  assert.equal(await kept.trimThrough(logIndex(100)), undefined, "once");
+});
+
+test("Log retention: only what is durable in the catalog is trimmed, though more is applied", async () => {
+  const { kept } = retention(100);
+  assert.deepEqual(await kept.trimThrough(logIndex(50)), at(40));
+});
+
+test("Log retention: what a node that is there will need is kept, and no more", async () => {
+  const { kept, needs } = retention(100);
+  needs.push(present(70), present(30));
+  assert.deepEqual(await kept.trimThrough(logIndex(100)), at(30));
+  needs.pop();
+  assert.deepEqual(await kept.trimThrough(logIndex(100)), at(70));
+});
+
+test("Log retention: for a node that is there the log may outgrow the catalog some times over, and always has some room", async () => {
+  const small = retention(400, { activePeerBytes: 10_000 });
+  small.needs.push(present(0));
+  assert.deepEqual(await small.kept.trimThrough(logIndex(400)), at(240), "16,000 bytes");
+  const least = retention(400, { activePeerBytes: 30_000 });
+  least.needs.push(present(0));
+  assert.deepEqual(await least.kept.trimThrough(logIndex(400)), at(100));
+});
+
+test("Log retention: for a node that is away the log is kept up to a share of the catalog, which it would pull instead", async () => {
+  const { kept, needs, disk } = retention(100);
+  needs.push(away(0));
+  assert.deepEqual(await kept.trimThrough(logIndex(100)), at(80));
+  disk.catalogBytes = 1 << 20;
+  for (let index = 101; index <= 200; index += 1) kept.applied(at(index), 100);
+  assert.equal(await kept.trimThrough(logIndex(200)), undefined);
+});
+
+test("Log retention: the log never takes more room than it leaves free", async () => {
+  const { kept, needs, disk } = retention(100);
+  needs.push(present(0));
+  disk.freeBytes = 3000;
+  assert.deepEqual(await kept.trimThrough(logIndex(100)), at(70));
+  disk.freeBytes = 500;
+  assert.deepEqual(await kept.trimThrough(logIndex(100)), at(95), "not even for those that are a little behind");
+});
+
+test("Log retention: while the disk cannot say what is free, nothing is trimmed", async () => {
+  const { kept } = retention(100);
+  const blind = new LogRetention({
+    demands: () => [],
+    diskUsage: () => Promise.reject(new Error("EIO")),
+    keepEntries: 0,
+    activePeerBytes: 0,
+    activePeerCatalogRatio: 0,
+    awayPeerCatalogRatio: 0,
+  });
+  blind.applied(at(1), 100);
+  assert.equal(await blind.trimThrough(logIndex(1)), undefined);
+  assert.notEqual(await kept.trimThrough(logIndex(100)), undefined);
+});
+
+test("Log retention: much to trim is trimmed in several goes", async () => {
+  const { kept } = retention(100_000);
+  assert.deepEqual(await kept.trimThrough(logIndex(100_000)), at(32_769));
+  assert.deepEqual(await kept.trimThrough(logIndex(100_000)), at(65_538));
+});
+
+test("Log retention: with many entries to keep not every batch is remembered", async () => {
+  const { kept } = retention(1000, { keepEntries: 640 });
+  assert.deepEqual(await kept.trimThrough(logIndex(1000)), at(360), "every tenth");
+});
+
+test("Log retention: every node knows what the others lack, also who pulls a catalog elsewhere, or starts on one", () => {
+  const [n2, n3, n4, n5, n6] = ["n2", "n3", "n4", "n5", "n6"] as [NodeId, NodeId, NodeId, NodeId, NodeId];
+  const nowMs = 1_000_000;
+  const said = (node: NodeId, silentMs: number, serving = 0): ReturnType<Gossip["of"]> => ({
+    status: nodeStatus(node, {
+      applied: logIndex(7),
+      consensus: { ...quietFollower, snapshots: { serving, installing: false } },
+    }),
+    lastSeenWallMs: nowMs - silentMs,
+    alive: silentMs < 1000,
+  });
+  const heard = new Map([
+    [n2, said(n2, 0)],
+    [n3, said(n3, 0, 1)],
+    [n4, said(n4, 59_000)],
+    [n5, said(n5, 61_000, 1)],
+  ]);
+  assert.deepEqual(
+    logDemandsOf([n2, n3, n4, n5, n6], (node) => heard.get(node), { wallMs: () => nowMs }),
+    [present(7), present(0), present(7), away(7), away(0)],
+  );
+});
+
+test("Held by others: what a majority has applied without this node, of those that are there", () => {
+  const [n1, n2, n3, n4, n5] = ["n1", "n2", "n3", "n4", "n5"] as [NodeId, NodeId, NodeId, NodeId, NodeId];
+  const applied = new Map([
+    [n1, 90],
+    [n2, 50],
+    [n3, 70],
+    [n4, 60],
+  ]);
+  const heldAmong = (voters: readonly NodeId[]) =>
+    appliedByOthers(n1, { voters, outgoing: [], learners: [], learnersNext: [] }, (node) => {
+      const status = nodeStatus(node, { applied: logIndex(applied.get(node) ?? 99) });
+      return { status, lastSeenWallMs: 0, alive: node !== n5 };
+    });
+  assert.equal(heldAmong([n1, n2, n3]), 50);
+  assert.equal(heldAmong([n1, n2, n3, n4, n5]), 50);
+  assert.equal(heldAmong([n1, n2, n3, n4]), 50);
+  assert.equal(heldAmong([n2, n3, n4]), 60, "a learner");
+  assert.equal(heldAmong([n1, n2]), 0);
+  assert.equal(heldAmong([n1, n2, n5]), 0);
+});

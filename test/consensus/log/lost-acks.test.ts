@@ -1,0 +1,203 @@
+import assert from "node:assert/strict";
+import { cpSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, type TestContext, test } from "node:test";
+import { type NodeId, newClientId } from "../../../node/base/ids.ts";
+import { readClient } from "../../../node/catalog/tables/read-rows.ts";
+import { damage, levelFolder } from "../../support/disk-faults.ts";
+import { registerClient, temporaryFolder } from "../support/node-disk.ts";
+import { ReplicationGroup, type RunningNode } from "../support/replication-group.ts";
+
+const [n1, n2, n3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
+
+/**
+ * Stops the nodes, remembers their catalogs, and starts them again. What is returned is called once they are stopped for good:
+ * as after a power cut the catalogs have lost all that came since, and the logs that have it are gone.
+ */
+async function willForget(t: TestContext, group: ReplicationGroup, ids: readonly NodeId[]): Promise<() => void> {
+  const earlier = temporaryFolder(t);
+  const catalogOf = (id: NodeId) => levelFolder(group.folderOf(id), "catalog");
+  for (const id of ids) {
+    await group.stop(id);
+    cpSync(catalogOf(id), join(earlier, id), { recursive: true });
+    await group.startNode(id);
+  }
+  return () => {
+    for (const id of ids) {
+      const catalog = catalogOf(id);
+      rmSync(catalog, { recursive: true });
+      cpSync(join(earlier, id), catalog, { recursive: true });
+      writeFileSync(join(levelFolder(group.folderOf(id), "log"), "CURRENT"), "");
+    }
+  };
+}
+
+/** A stopped group whose `lost` nodes have forgotten all that was acknowledged, a client among it. */
+async function stoppedGroup(t: TestContext, lost: readonly NodeId[]) {
+  const group = await ReplicationGroup.start(t, 3);
+  const forget = await willForget(t, group, lost);
+  const leader = await group.leader();
+  const clientId = newClientId();
+  for (let count = 0; count < 30; count++) await leader.replicated.propose(registerClient());
+  await leader.replicated.propose(registerClient(clientId));
+  await group.caughtUp(leader.id);
+  for (const id of group.ids) await group.stop(id);
+  forget();
+  return { group, clientId };
+}
+
+/** Resolves when `voter` has refused so many pre-votes. */
+function refusals(group: ReplicationGroup, voter: NodeId, count: number): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  let seen = 0;
+  group.onWire = (from, _to, frame) => {
+    if (frame.type === "raft" && frame.message.type === "pre-vote-response" && from === voter) {
+      assert.equal(frame.message.granted, false);
+      if (++seen === count) resolve();
+    }
+    return [0];
+  };
+  return promise;
+}
+
+async function registers(node: RunningNode): Promise<void> {
+  assert.equal((await node.replicated.propose(registerClient())).type, "done");
+}
+
+describe("a voter whose log lost promised entries, on real stores", () => {
+  test("votes for no node that lacks one of them, is refilled by one that has all, and counts again", async (t) => {
+    const group = await ReplicationGroup.start(t, 3);
+    const leader = await group.leader();
+    const [damagedId, lackingId] = group.ids.filter((id) => id !== leader.id) as [NodeId, NodeId];
+    const forget = await willForget(t, group, [damagedId]);
+    await group.caughtUp(leader.id);
+    await group.stop(lackingId);
+    const clientId = newClientId();
+    await leader.replicated.propose(registerClient(clientId));
+    await group.caughtUp(leader.id);
+    for (const id of [leader.id, damagedId]) await group.stop(id);
+    forget();
+
+    const refused = refusals(group, damagedId, 5);
+    const lacking = await group.startNode(lackingId);
+    const damaged = await group.startNode(damagedId);
+    assert.equal(damaged.replicated.raft().lostAcks, true);
+    await refused;
+    group.onWire = () => [0];
+    assert.equal(lacking.replicated.raft().leader, undefined);
+
+    await group.startNode(leader.id);
+    await group.until("it is refilled", () => !damaged.replicated.raft().lostAcks);
+    await damaged.replicated.barrier();
+    assert.ok(readClient(damaged.replicated.catalog, clientId));
+    await group.stop((await group.leader()).id);
+    await registers(await group.leader());
+  });
+
+  test("and another one: the third, which has all of them, leads with their votes and refills both", async (t) => {
+    const { group, clientId } = await stoppedGroup(t, [n2, n3]);
+    for (const id of group.ids) await group.startNode(id);
+    assert.equal((await group.leader()).id, n1);
+    await group.until("both are refilled", () => group.nodes.every((each) => !each.replicated.raft().lostAcks));
+    await group.stop(n1);
+    const next = await group.leader();
+    await registers(next);
+    assert.ok(readClient(next.replicated.catalog, clientId));
+  });
+
+  test("in a quiet group: entries that it alone had keep it from nothing once it has one of a later term", async (t) => {
+    const group = await ReplicationGroup.start(t, 3);
+    const former = await group.leader();
+    await registers(former);
+    await group.caughtUp(former.id);
+    const others = group.nodes.filter(({ id }) => id !== former.id);
+    group.onWire = (from, to) => (from === former.id || to === former.id ? [] : [0]);
+    const before = former.replicated.raft().last.index;
+    for (let count = 0; count < 40; count++) former.replicated.propose(registerClient()).catch(() => undefined);
+    await group.until("it has what no other node has", () => former.stores.log.size.entries > before + 20);
+    const leads = ({ replicated }: RunningNode) => replicated.raft().role === "leader";
+    await group.until("another leads", () => others.some(leads));
+    const leader = others.find(leads) ?? assert.fail();
+    await group.stop(former.id);
+    writeFileSync(join(levelFolder(group.folderOf(former.id), "log"), "CURRENT"), "");
+
+    // It hears of the new term, and is restarted before an entry of that arrives.
+    group.onWire = (_from, to, frame) =>
+      to === former.id && frame.type === "raft" && frame.message.type === "append-request" ? [] : [0];
+    const first = await group.startNode(former.id);
+    const { term } = leader.replicated.raft();
+    await group.until("it hears the leader", () => first.replicated.raft().leader === leader.id);
+    assert.equal(first.replicated.raft().lostAcks, true);
+    await group.stop(former.id);
+    group.onWire = () => [0];
+    const second = await group.startNode(former.id);
+    await group.until("it is refilled", () => !second.replicated.raft().lostAcks);
+    assert.equal(leader.replicated.raft().term, term, "and no leader was deposed for it");
+    await group.stop(leader.id);
+    await registers(await group.leader());
+  });
+
+  test("with a damaged slot of its hard state: its leader goes on, and says how much it can have promised", async (t) => {
+    const group = await ReplicationGroup.start(t, 3);
+    const leader = await group.leader();
+    await registers(leader);
+    const id = leader.id === n3 ? n2 : n3;
+    await group.stop(id);
+    const { term } = leader.replicated.raft();
+    damage(join(group.folderOf(id), "hard-state"), 100);
+    const damaged = await group.startNode(id);
+    await group.until("it counts again", () => !damaged.replicated.raft().lostAcks);
+    assert.deepEqual([leader.replicated.raft().role, leader.replicated.raft().term], ["leader", term]);
+    await group.stop(id);
+    assert.equal((await group.startNode(id)).replicated.raft().lostAcks, false, "the disk remembers");
+  });
+
+  test("is in doubt still when it is restarted before all is refilled, and never again after that", async (t) => {
+    const group = await ReplicationGroup.start(t, 3);
+    const leader = await group.leader();
+    const id = n3 === leader.id ? n2 : n3;
+    const forget = await willForget(t, group, [id]);
+    for (let count = 0; count < 30; count++) await registers(leader);
+    await group.caughtUp(leader.id);
+    await group.stop(id);
+    forget();
+
+    // The first entry of what it lacks arrives, and no other.
+    const refilling = Promise.withResolvers<void>();
+    let from = 0;
+    group.onArrival = (to, frame) => {
+      if (to !== id || frame.type !== "raft" || frame.message.type !== "append-request") return frame;
+      const { entries } = frame.message;
+      from ||= entries[0]?.index ?? 0;
+      if (entries.length > 0) refilling.resolve();
+      return { ...frame, message: { ...frame.message, entries: entries.filter(({ index }) => index === from) } };
+    };
+    const before = await group.startNode(id);
+    await refilling.promise;
+    assert.equal(before.replicated.raft().lostAcks, true);
+    await group.stop(id);
+    const after = await group.startNode(id);
+    assert.equal(after.replicated.raft().lostAcks, true, "the disk remembers");
+    group.onArrival = (_to, frame) => frame;
+    await group.until("it is refilled", () => !after.replicated.raft().lostAcks);
+    const clientId = newClientId();
+    await leader.replicated.propose(registerClient(clientId));
+    await after.replicated.barrier();
+    assert.ok(readClient(after.replicated.catalog, clientId));
+    await group.stop(id);
+    assert.equal((await group.startNode(id)).replicated.raft().lostAcks, false);
+  });
+
+  test("and with it a majority, while the node that has all is away: none is elected, and both say so and what to do", async (t) => {
+    const { group } = await stoppedGroup(t, [n2, n3]);
+    for (const id of [n2, n3]) await group.startNode(id);
+    const says = ({ replicated }: RunningNode) => replicated.readiness().reasons.join();
+    await group.until("both say it", () =>
+      group.nodes.every((node) => /no node can be elected: n2, n3 lost entries.*docs\/operations\.md/.test(says(node))),
+    );
+    for (const { replicated } of group.nodes) {
+      assert.equal(replicated.operatorAlert(), replicated.readiness().reasons[0]);
+      assert.equal(replicated.raft().leader, undefined);
+    }
+  });
+});

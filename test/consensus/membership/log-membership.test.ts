@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { logIndex, type NodeId } from "../../../node/base/ids.ts";
+import { foundingWrites, readMeta } from "../../../node/catalog/apply/apply.ts";
+import type { Command, MemberInfo } from "../../../node/catalog/model/types.ts";
+import { readMembers } from "../../../node/catalog/tables/read-rows.ts";
+import { LogMembership } from "../../../node/consensus/membership/log-membership.ts";
+import { encodeConfiguration } from "../../../node/raft/configuration.ts";
+import type { Entry } from "../../../node/raft/types.ts";
+import { MapCatalog } from "../../support/map-catalog.ts";
+import { commandEntry, groupOf, member } from "../support/node-disk.ts";
+
+const founding = groupOf("n1", "n2", "n3");
+const catalog = new MapCatalog();
+catalog.write(foundingWrites(founding).writes);
+const { configuration } = readMeta(catalog);
+const members = readMembers(catalog);
+const founded = { applied: logIndex(1), members, configuration };
+const [n1, n2] = ["n1", "n2"] as [NodeId, NodeId];
+const reborn = member("n3");
+const n3 = reborn.id;
+
+function configured(index: number, voters: readonly NodeId[]): Entry {
+  const data = encodeConfiguration({ voters, outgoing: [], learners: [], learnersNext: [] });
+  return { ...commandEntry(index), kind: "configuration", data };
+}
+const add = (facts: MemberInfo): Command => ({ type: "add-member", member: facts });
+/** n3 is removed, and added again with entry 7; other entries in between. */
+const away: readonly Entry[] = [
+  commandEntry(2, { type: "remove-member", node: n3, acceptLoss: false }),
+  configured(3, [n1, n2]),
+  commandEntry(4),
+  commandEntry(5, { type: "forget-member", node: n3, life: logIndex(1) }),
+  commandEntry(6),
+];
+const back: readonly Entry[] = [commandEntry(7, add(reborn)), configured(8, [n1, n2, n3])];
+
+function foreseen(unapplied: readonly Entry[] = []): LogMembership {
+  return new LogMembership(founded, unapplied, () => false);
+}
+/** The life of n3 by the log, over what the catalog says. */
+function life(roster: LogMembership, applied = 1): string | undefined {
+  const { incarnation } = roster.overlay({ applied: logIndex(applied), members }).find(({ id }) => id === n3) ?? {};
+  return incarnation === reborn.incarnation ? "reborn" : incarnation && "former";
+}
+
+describe("foreseen roster", () => {
+  test("a life that the log ended and began anew counts from its append on, found there at the start or appended later", () => {
+    assert.equal(life(foreseen([...away, ...back])), "reborn");
+    const roster = foreseen(away);
+    assert.equal(life(roster), "former");
+    roster.appended(back);
+    assert.equal(life(roster), "reborn");
+  });
+
+  test("what is truncated from the log counts no more", () => {
+    const roster = foreseen([...away, ...back]);
+    roster.appended([commandEntry(7)]);
+    assert.equal(life(roster), "former");
+    roster.appended(back);
+    assert.equal(life(roster), "reborn");
+  });
+
+  test("a roster that is as new as the log's word goes by itself", () => {
+    const roster = foreseen([...away, ...back]);
+    assert.equal(life(roster, 6), "reborn");
+    assert.equal(life(roster, 7), "former");
+  });
+
+  test("once the catalog has come as far, the log adds nothing", () => {
+    const roster = foreseen([...away, ...back]);
+    roster.applied({
+      applied: logIndex(6),
+      members: members.slice(0, 2),
+      configuration: { ...configuration, voters: [n1, n2] },
+    });
+    assert.equal(life(roster), "reborn");
+    const now = { ...reborn, state: "member", away: false, life: logIndex(7), collectionFence: 0 as never } as const;
+    roster.applied({ applied: logIndex(8), members: [...members.slice(0, 2), now], configuration });
+    assert.equal(roster.overlay(founded), members);
+  });
+
+  test("an addition that the catalog will refuse adds no node", () => {
+    assert.equal(foreseen([commandEntry(2, add(reborn))]).overlay(founded), members);
+  });
+});

@@ -1,0 +1,102 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { logIndex, type NodeId, term } from "../../../node/base/ids.ts";
+import { QuorumMonitor } from "../../../node/consensus/membership/quorum-monitor.ts";
+import type { Configuration, RaftStatus } from "../../../node/raft/types.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+import { recordedLog } from "../../support/recorded-log.ts";
+
+const ids = ["n1", "n2", "n3", "n4", "n5"] as NodeId[];
+const [n1, n2, n3, n4, n5] = ids as [NodeId, NodeId, NodeId, NodeId, NodeId];
+
+/** The health of a group as n1 sees it: whose log lost promises, and who leads. */
+function watched(configuration: Partial<Configuration>, lost: readonly NodeId[]) {
+  const clock = new ManualClock();
+  const { logger, said } = recordedLog("error");
+  const group = {
+    lost: new Set(lost),
+    leader: undefined as NodeId | undefined,
+    refusal: undefined as string | undefined,
+  };
+  const raft = (): RaftStatus => ({
+    role: "follower",
+    term: term(1),
+    leader: group.leader,
+    commitIndex: logIndex(1),
+    applied: logIndex(1),
+    last: { index: logIndex(1), term: term(1) },
+    configuration: { voters: [n1, n2, n3], outgoing: [], learners: [], learnersNext: [], ...configuration },
+    lostAcks: group.lost.has(n1),
+    progress: new Map(),
+  });
+  const health = new QuorumMonitor({
+    self: n1,
+    refusal: () => group.refusal,
+    clock,
+    logger,
+    raft,
+    gossipOf: (node) => {
+      if (node === n5) return undefined;
+      return { status: nodeStatus(node, { lostPromises: group.lost.has(node) }), lastSeenWallMs: 0, alive: true };
+    },
+  });
+  health.start();
+  return { clock, said, group, health };
+}
+
+test("Group health: where a majority lost promises no node can be elected, and this node says what to do", () => {
+  const { clock, said, health } = watched({}, [n1, n3]);
+  clock.advance(5000);
+  assert.equal(health.operatorAlert, undefined, "a leader may be there and not be heard of yet");
+  clock.advance(1000);
+  assert.match(health.operatorAlert ?? "", /no node can be elected: n1, n3 lost entries .*docs\/operations\.md/);
+  assert.deepEqual(said, [health.operatorAlert]);
+  clock.advance(60_000);
+  assert.equal(said.length, 2, "once a minute");
+  health.stop();
+  clock.advance(600_000);
+  assert.equal(said.length, 2);
+});
+
+test("Group health: a node that all others refuse says so, and why, until a leader is known", () => {
+  const { clock, said, group, health } = watched({}, []);
+  group.refusal = "n2 did not prove to be it (is the cluster secret the same on both nodes?)";
+  clock.advance(6000);
+  assert.match(health.operatorAlert ?? "", /refuse this one: n2 .*is the cluster secret the same on both nodes/);
+  assert.deepEqual(said, [health.operatorAlert]);
+  group.leader = n2;
+  clock.advance(1000);
+  assert.equal(health.operatorAlert, undefined);
+  health.stop();
+});
+
+test("Group health: a voter that was not heard of may be sound, and a learner does not count", () => {
+  const five = watched({ voters: ids }, [n2, n3]);
+  five.clock.advance(60_000);
+  assert.equal(five.health.operatorAlert, undefined);
+  const learners = watched({ learners: [n4] }, [n2, n4]);
+  learners.clock.advance(60_000);
+  assert.equal(learners.health.operatorAlert, undefined);
+});
+
+test("Group health: in a joint configuration each majority must be sound", () => {
+  const { clock, health } = watched({ voters: [n1, n2, n3, n4, n5], outgoing: [n1, n2, n3] }, [n1, n2]);
+  clock.advance(60_000);
+  assert.match(health.operatorAlert ?? "", /n1, n2/);
+});
+
+test("Group health: a leader mends it, however many lost promises; the word is taken back", () => {
+  const { clock, group, health } = watched({}, [n1, n2, n3]);
+  clock.advance(10_000);
+  assert.ok(health.operatorAlert !== undefined);
+  group.leader = n2;
+  clock.advance(1000);
+  assert.equal(health.operatorAlert, undefined);
+});
+
+test("Group health: a node on its own that lost promises has no other to refill it", () => {
+  const { clock, health } = watched({ voters: [n1] }, [n1]);
+  clock.advance(10_000);
+  assert.match(health.operatorAlert ?? "", /n1 lost entries/);
+});

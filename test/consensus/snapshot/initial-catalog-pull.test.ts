@@ -1,0 +1,182 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoError, hasCode } from "../../../node/base/errors.ts";
+import { logIndex, type NodeId, term } from "../../../node/base/ids.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import { applyEntries, foundingWrites, readMeta } from "../../../node/catalog/apply/apply.ts";
+import { commandWindowEntries } from "../../../node/catalog/model/limits.ts";
+import { InitialCatalogPull, lastCommittedCommand } from "../../../node/consensus/snapshot/initial-catalog-pull.ts";
+import { SnapshotServer } from "../../../node/consensus/snapshot/snapshot-server.ts";
+import type { Entry } from "../../../node/raft/types.ts";
+import type { CatalogStore } from "../../../node/storage/types.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { MapCatalog } from "../../support/map-catalog.ts";
+import { recordedLog } from "../../support/recorded-log.ts";
+import { commandEntries, commandEntry, groupOf, member } from "../support/node-disk.ts";
+
+const [n2, n3] = ["n2", "n3"] as [NodeId, NodeId];
+
+/** A node without a catalog, whose peers answer as `answers` say. */
+function seeking(answers: Map<NodeId, DepositoError>, atLeast = 5) {
+  const clock = new ManualClock();
+  const { logger, said } = recordedLog(atLeast === 0 ? "info" : "error");
+  const asked: NodeId[] = [];
+  const stop = new AbortController();
+  const first = new InitialCatalogPull({
+    self: member("n1"),
+    peers: {
+      snapshotChunk: (from) => {
+        asked.push(from);
+        return Promise.reject(answers.get(from) ?? new Error("not asked"));
+      },
+    },
+    sources: () => [...answers.keys()],
+    createInstaller: () => Promise.reject(new Error("nothing to write")),
+    minIndex: () => logIndex(atLeast),
+    clock,
+    logger,
+    signal: stop.signal,
+  });
+  const pulled = first.pull();
+  pulled.catch(() => undefined);
+  const ended = async () => {
+    stop.abort(new Error("enough"));
+    await assert.rejects(pulled, /enough/);
+  };
+  return { clock, said, asked, first, ended };
+}
+
+const turn = () => new Promise((resolve) => setImmediate(resolve));
+
+test("First catalog: a node that may still get one waits, and tells what the others answered", async () => {
+  const none = new DepositoError("no-catalog", "node n2 has none itself");
+  const { first, said, clock, ended } = seeking(
+    new Map([
+      [n2, none],
+      [n3, new DepositoError("peer-unreachable", "node n3 does not answer")],
+    ]),
+  );
+  await turn();
+  assert.deepEqual(first.reasons, [
+    "this node has no usable catalog and waits for one from a peer",
+    "node n2 has none itself",
+  ]);
+  clock.advance(5000);
+  await turn();
+  assert.deepEqual(first.reasons.slice(1), ["node n2 has none itself", "node n3 does not answer"]);
+  assert.deepEqual(said, []);
+  await ended();
+});
+
+test("First catalog: where every other node has said that it has none, this one says so and what to do", async () => {
+  const answers = new Map([n2, n3].map((id) => [id, new DepositoError("no-catalog", `node ${id} has none itself`)]));
+  const { first, said, asked, clock, ended } = seeking(answers);
+  await turn();
+  assert.deepEqual(said, []);
+  clock.advance(5000);
+  await turn();
+  assert.match(said.join("\n"), /^no node of the group has a usable catalog\. .*docs\/operations\.md$/);
+  assert.deepEqual(first.reasons.slice(1), ["node n2 has none itself", "node n3 has none itself"]);
+  for (let round = 0; round < 10; round += 1) {
+    clock.advance(5000);
+    await turn();
+  }
+  assert.equal(said.length, 1, "once a minute, though it goes on asking");
+  assert.ok(asked.length > 5);
+  answers.set(n3, new DepositoError("peer-unreachable", "node n3 does not answer"));
+  for (let round = 0; round < 4; round += 1) {
+    clock.advance(5000);
+    await turn();
+  }
+  assert.match(first.reasons[0] ?? "", /waits for one from a peer/);
+  await ended();
+});
+
+test("First catalog: a node that was removed before it had one says that it must be added; one that had one waits on", async () => {
+  const nonMember = new DepositoError("not-a-member", "this incarnation of node n1 is not a member");
+  const answers = new Map([
+    [n2, nonMember],
+    [n3, new DepositoError("peer-unreachable", "node n3 does not answer")],
+  ]);
+  const blank = seeking(answers, 0);
+  await turn();
+  assert.match(blank.first.reasons[0] ?? "", /^not in the group any more: add this node with POST .*"id":"n1"/);
+  assert.ok(blank.said.some((line) => line.includes("add this node with POST")));
+  await blank.ended();
+  const former = seeking(answers, 5);
+  await turn();
+  assert.match(
+    former.first.reasons[0] ?? "",
+    /waits for one from a peer/,
+    "for one that took part there is no way back",
+  );
+  await former.ended();
+});
+
+test("First catalog: a node without peers has no node to ask", async () => {
+  const { first, said, ended } = seeking(new Map());
+  assert.match(first.reasons[0] ?? "", /no node of the group has a usable catalog/);
+  assert.equal(said.length, 1);
+  await ended();
+});
+
+/** Pulls the catalog of a group that has applied `applied`, for a node whose log has `logged`, all of it committed. */
+async function pullWith(
+  logged: readonly Entry[],
+  applied: readonly Entry[],
+  { signal } = new AbortController(),
+): Promise<unknown> {
+  const founding = groupOf("n1", "n2");
+  const [self] = founding.members;
+  assert.ok(self);
+  const catalog = new MapCatalog();
+  catalog.write(foundingWrites(founding).writes);
+  catalog.write(applyEntries(catalog, readMeta(catalog), applied).writes);
+  const clock = new ManualClock();
+  const source = new SnapshotServer({
+    store: () => ({ snapshot: async () => catalog.snapshot() }) as Partial<CatalogStore> as CatalogStore,
+    term: () => term(1),
+    clock,
+    random: systemRandom,
+    limits: { chunkBytes: 1 << 20, pageRows: 100 },
+    onChunk: () => undefined,
+  });
+  const recovered = { base: { index: logIndex(1), term: term(1) }, commitIndex: logIndex(logged.length + 1) };
+  return new InitialCatalogPull({
+    self,
+    peers: { snapshotChunk: (_from, at) => source.chunk(self.id, at) },
+    sources: () => [n2],
+    createInstaller: () => Promise.reject(new Error("it is written")),
+    minIndex: () => logIndex(1),
+    lastCommand: await lastCommittedCommand({ recovered, read: async () => logged }, commandWindowEntries),
+    clock,
+    logger: silentLogger,
+    signal,
+  }).pull();
+}
+
+test("First catalog: of a group that lacks the last command in this node's log, none is taken", async () => {
+  const entries = commandEntries(2, 9);
+  const last = commandEntry(10);
+  await assert.rejects(pullWith([...entries, last], [...entries, commandEntry(10)]), (error) =>
+    hasCode(error, "data-directory-foreign"),
+  );
+  await assert.rejects(pullWith([...entries, last], [...entries, last, commandEntry(11)]), /it is written/);
+});
+
+test("First catalog: a node that has not applied as much yet has lost nothing, and is asked again", async () => {
+  const entries = commandEntries(2, 9);
+  const stop = new AbortController();
+  const pulled = pullWith([...entries, commandEntry(10)], entries, stop);
+  pulled.catch(() => undefined);
+  for (let turns = 0; turns < 20; turns += 1) await turn();
+  stop.abort(new Error("enough"));
+  await assert.rejects(pulled, /enough/);
+});
+
+test("First catalog: a command that stands in the log twice counts where it was decided", async () => {
+  const entries = commandEntries(2, 9);
+  const last = { ...(entries[7] as Entry), index: logIndex(10) };
+  await assert.rejects(pullWith([...entries, last], [...entries, last]), /it is written/);
+});

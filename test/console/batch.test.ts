@@ -1,0 +1,96 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Page, until } from "./support/page.ts";
+
+test("Console: something happens to several files at once", async (t) => {
+  const page = await Page.open();
+  const { signInClient, signOut } = await import("../../console/state/session.ts");
+  const { readListing, rows } = await import("../../console/state/files/listing.ts");
+  const { setSelection, selectRangeTo, selectedEntries, moveCursor } = await import(
+    "../../console/state/files/selection.ts"
+  );
+  const { runBatch, isBatchRunning, stopBatch, batchProgress } = await import("../../console/state/files/batch.ts");
+  const names = () => selectedEntries.value.map(({ name }) => name);
+  const left = () => [...page.files.keys()].map((key) => key.slice("ann ".length));
+  const remove = () =>
+    runBatch(selectedEntries.value, { type: "remove", canUndo: false }, selectedEntries.value.length);
+  /** Ten files in the list, all of them chosen. */
+  const chooseTen = async () => {
+    page.files.clear();
+    for (let at = 0; at < 10; at += 1) page.store("ann", `f${at}`, `${at}`);
+    await readListing();
+    setSelection(rows.value, true);
+    batchProgress.value = undefined;
+  };
+  await signInClient({ clientId: "ann", secret: page.secret });
+
+  await t.test("chosen from the one that was reached last to another one, as with Shift, however often", async () => {
+    await chooseTen();
+    const file = (at: number) => rows.value[at] as (typeof rows.value)[number];
+    moveCursor(file(4));
+    selectRangeTo(file(6));
+    assert.deepEqual(names(), ["f4", "f5", "f6"]);
+    selectRangeTo(file(3));
+    assert.deepEqual(names(), ["f3", "f4"]);
+  });
+
+  await t.test(
+    "all but those that were replaced after they had been chosen; the others' deletion by others is none's fault",
+    async () => {
+      await chooseTen();
+      page.store("ann", "f3", "another");
+      page.files.delete("ann f5");
+      await remove();
+      assert.partialDeepStrictEqual(batchProgress.value, {
+        total: 10,
+        done: 9,
+        refused: ["f3"],
+        error: undefined,
+        isFinished: true,
+      });
+      assert.deepEqual(left(), ["f3"]);
+      await readListing();
+      assert.deepEqual(names(), [], "nobody chose the new one");
+    },
+  );
+
+  await t.test("a folder is all that is in it, at any depth", async () => {
+    page.files.clear();
+    for (const name of ["a/1", "a/b/2", "ab", "c"]) page.store("ann", name, name);
+    await readListing();
+    setSelection(rows.value.slice(0, 1), true);
+    await remove();
+    assert.deepEqual(left(), ["ab", "c"]);
+    await until(() => rows.value.length === 2);
+  });
+
+  await t.test("what would hinder the others too ends it, is told, and leaves the rest chosen", async () => {
+    await chooseTen();
+    let asked = 0;
+    page.refuses = (method) => method === "DELETE" && ++asked > 4;
+    await remove();
+    page.refuses = () => false;
+    assert.ok(batchProgress.value?.error instanceof Error);
+    assert.deepEqual([batchProgress.value.done, batchProgress.value.isFinished], [4, true]);
+    await until(() => names().join() === left().join());
+  });
+
+  await t.test("it can be stopped, and stops when its client signs out: what is under way is still done", async () => {
+    for (const end of [stopBatch, signOut]) {
+      page.files.clear();
+      for (let at = 0; at < 5000; at += 1) page.store("ann", `f${at}`, "");
+      await readListing();
+      setSelection(rows.value, true);
+      const held = Promise.withResolvers<void>();
+      page.before = (method) => (method === "POST" ? held.promise : undefined);
+      const removing = remove();
+      await until(() => isBatchRunning.value);
+      end();
+      held.resolve();
+      await removing;
+      assert.ok(left().length >= 2000, `${left().length} are left`);
+    }
+    await until(() => batchProgress.value === undefined);
+    assert.deepEqual(names(), []);
+  });
+});

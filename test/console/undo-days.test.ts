@@ -1,0 +1,21 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { undoDays } from "../../console/state/files/undo-days.ts";
+
+test("Console: what is deleted can be had back for as long as the rules of all that is in it say", () => {
+  const rules = [
+    { folder: "", keepVersionsDays: 7 },
+    { folder: "logs/", keepVersionsDays: 1 },
+    { folder: "logs/old/", keepVersionsDays: 0 },
+    { folder: "photos/", replicas: 3 },
+  ];
+  const daysOf = (...names: readonly string[]) =>
+    undoDays(
+      names.map((name) => ({ name })),
+      rules,
+    );
+  assert.deepEqual([daysOf("a"), daysOf("photos/a"), daysOf("logs/a"), daysOf("logs/old/a")], [7, 7, 1, 0]);
+  assert.deepEqual([daysOf("photos/"), daysOf("logs/"), daysOf("a", "logs/a")], [7, 0, 1]);
+  assert.equal(undoDays([{ name: "a" }], []), 0);
+  assert.equal(undoDays([{ name: "a" }], undefined), undefined, "nobody knows");
+});

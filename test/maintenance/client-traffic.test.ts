@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ClientTraffic } from "../../node/maintenance/client-traffic.ts";
+import { ManualClock } from "../support/manual-clock.ts";
+
+const never = new AbortController().signal;
+const pieceMs = 4;
+
+test("Spare time of a node: little of it right after the start and beside clients, most of it otherwise", async () => {
+  const clock = new ManualClock();
+  const clients = new ClientTraffic(clock);
+  /** How many pieces are done in a second. */
+  const inASecond = async (each: () => void = () => undefined, pace = clients.backgroundThrottle) => {
+    const stopping = new AbortController();
+    let pieces = 0;
+    const working = (async () => {
+      for (;;)
+        await pace.run(stopping.signal, async () => {
+          pieces += 1;
+          clock.advance(pieceMs);
+        });
+    })();
+    const endMs = clock.monotonicMs() + 1000;
+    while (clock.monotonicMs() < endMs) {
+      clock.advance(1);
+      each();
+      for (let turn = 0; turn < 2; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+    }
+    stopping.abort(new Error("enough"));
+    await assert.rejects(working, /enough/);
+    return pieces;
+  };
+  await clients.backgroundThrottle.run(never, async () => clock.advance(pieceMs));
+  const starting = await inASecond();
+  clock.advance(60_000);
+  const quiet = await inASecond();
+  const unhurried = await inASecond(undefined, clients.slowThrottle);
+  assert.ok(unhurried <= 15, `${unhurried} of a comparison of the disk, though clients want nothing`);
+  const beside = await clients.track(() => inASecond());
+  assert.ok(starting <= 15 && beside <= 15, `${starting} right after the start, ${beside} beside clients`);
+  clock.advance(1000);
+  const elsewhere = await inASecond(() => clients.noteRemoteActivity());
+  assert.ok(elsewhere <= 15, `${elsewhere} while clients of other doors wait for this node`);
+  assert.ok(quiet >= 150, `${quiet} while clients want nothing`);
+});

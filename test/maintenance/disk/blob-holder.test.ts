@@ -1,0 +1,437 @@
+import assert from "node:assert/strict";
+import { after, before, beforeEach, describe, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { sleep } from "../../../node/base/flow/abort.ts";
+import { type NodeId, newBlobId, type Sha256, staged } from "../../../node/base/ids.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import { BlobHolder, type BlobHolderOptions } from "../../../node/maintenance/disk/blob-holder.ts";
+import type { PeerClient } from "../../../node/peers/types.ts";
+import type { BlobStore, StoredBlob } from "../../../node/storage/types.ts";
+import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { type BlobHarness, blobHarness } from "../../storage/blobs/blob-harness.ts";
+import { blobOf, openFilesBelow, readBack, rejectsWith, type TestBlob } from "../../storage/blobs/builders.ts";
+import { type SpyDisk, spyDisk } from "../../storage/spy-disk.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+
+const self = "n1" as NodeId;
+const peer = "n2" as NodeId;
+const MiB = 1024 * 1024;
+
+let disk: SpyDisk;
+let harness: BlobHarness;
+
+/** The only thing a holder asks of its peers: bytes, of a large blob or of many small ones. */
+function peersThatServe(serve: PeerClient["readBlob"], serveMany?: PeerClient["readBlobs"]): PeerClient {
+  const refuse = () => Promise.reject(new DepositoError("peer-unreachable", "not in this test"));
+  return {
+    hello: refuse,
+    storeSmall: refuse,
+    openSink: refuse,
+    requestPull: refuse,
+    requestCopy: refuse,
+    linkParts: refuse,
+    verify: refuse,
+    discard: refuse,
+    snapshotChunk: refuse,
+    uploads: () => assert.fail("uploads are not asked for"),
+    abortCalls: () => undefined,
+    close: async () => undefined,
+    readBlob: serve,
+    readBlobs: serveMany ?? (() => assert.fail("small ones are not asked for")),
+  };
+}
+
+const noPeers = peersThatServe(() => Promise.reject(new DepositoError("peer-unreachable", "no node is there")));
+
+function holder(options: Partial<BlobHolderOptions> = {}): BlobHolder {
+  return new BlobHolder({
+    self,
+    blobs: harness.store,
+    peers: noPeers,
+    freeBytes: () => 1000 * MiB,
+    minFreeBytes: 100 * MiB,
+    collectionFence: () => staged(0),
+    clock: new ManualClock(),
+    logger: silentLogger,
+    ...options,
+  });
+}
+
+async function deposit(target: BlobHolder, { info, bytes }: TestBlob) {
+  const sink = await target.openSink(info.blobId, info.sizeBytes);
+  await sink.write([bytes]);
+  return await sink.commit(info);
+}
+
+async function* cut(bytes: Buffer, chunkBytes = 64_000): AsyncGenerator<Uint8Array> {
+  for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
+}
+
+before(async () => {
+  disk = spyDisk();
+  harness = await blobHarness({ disk });
+});
+after(() => harness.close());
+beforeEach(() => {
+  disk.before = () => undefined;
+  disk.done.length = 0;
+});
+
+describe("Local holder: sinks", () => {
+  test("a committed sink gives the staged number of the stored blob", async () => {
+    const blob = blobOf(200_000);
+    const staged = await deposit(holder(), blob);
+    const [listed] = (await harness.store.list(undefined, 1000)).filter(({ blobId }) => blobId === blob.info.blobId);
+    assert.equal(listed?.staged, staged);
+  });
+
+  test("wrong facts, or abort at any time, keep nothing", async () => {
+    const blob = blobOf(1000);
+    const wrong = await holder().openSink(blob.info.blobId, undefined);
+    await wrong.write([blob.bytes]);
+    await rejectsWith("digest-mismatch", wrong.commit({ ...blob.info, sha256: "0".repeat(64) as Sha256 }));
+    await wrong.abort();
+    const given = await holder().openSink(blob.info.blobId, undefined);
+    await Promise.all([given.write([blob.bytes]), given.abort()]);
+    await given.abort();
+    await rejectsWith("blob-not-found", harness.store.open(blob.info.blobId));
+    assert.equal(await harness.stagesOnDisk(), 0);
+  });
+});
+
+describe("Local holder: the low-water mark", () => {
+  test("below it nothing is begun", async () => {
+    const full = holder({ freeBytes: () => 100 * MiB });
+    await rejectsWith("not-enough-space", full.openSink(newBlobId(), undefined));
+    await rejectsWith("not-enough-space", full.storeSmall([blobOf(1)]));
+    assert.deepEqual(disk.done, []);
+  });
+
+  test("a known size must fit above it, beside what other sinks still expect", async () => {
+    const target = holder({ freeBytes: () => 110 * MiB });
+    await rejectsWith("not-enough-space", target.openSink(newBlobId(), 11 * MiB));
+    const first = await target.openSink(newBlobId(), 6 * MiB);
+    await rejectsWith("not-enough-space", target.openSink(newBlobId(), 6 * MiB));
+    await first.abort();
+    await (await target.openSink(newBlobId(), 6 * MiB)).abort();
+  });
+
+  test("an upload of unknown size leaves the room that was set aside for another", async () => {
+    const target = holder({ freeBytes: () => 103 * MiB });
+    const known = await target.openSink(newBlobId(), 2 * MiB);
+    const unknown = await target.openSink(newBlobId(), undefined);
+    await unknown.write([Buffer.alloc(MiB)]);
+    await rejectsWith("not-enough-space", unknown.write([Buffer.alloc(1)]));
+    await known.write([Buffer.alloc(2 * MiB)]);
+    await Promise.all([known.abort(), unknown.abort()]);
+  });
+
+  test("an upload of unknown size ends when it is reached, even before the disk is measured again", async () => {
+    let freeBytes = 102 * MiB;
+    const target = holder({ freeBytes: () => freeBytes });
+    const sink = await target.openSink(newBlobId(), undefined);
+    await sink.write([Buffer.alloc(MiB)]);
+    await sink.write([Buffer.alloc(MiB)]);
+    await rejectsWith("not-enough-space", sink.write([Buffer.alloc(1)]));
+    freeBytes = 99 * MiB;
+    await sink.write([]); // asks for no room
+    freeBytes = 103 * MiB;
+    await sink.write([Buffer.alloc(1)]);
+    await sink.abort();
+  });
+});
+
+describe("Local holder: small blobs", () => {
+  test("calls at the same time each get their own results", async () => {
+    const target = holder();
+    const calls = Array.from({ length: 20 }, (_, at) => [blobOf(at), { ...blobOf(5), bytes: Buffer.alloc(5) }]);
+    const results = await Promise.all(calls.map((call) => target.storeSmall(call)));
+    for (const [at, [kept, refused]] of results.entries()) {
+      assert.equal((kept as StoredBlob).blobId, calls[at]?.[0]?.info.blobId);
+      assert.deepEqual(refused, { failed: "digest-mismatch" });
+    }
+  });
+
+  test("with too much waiting for the disk more is refused, and taken again afterwards", async () => {
+    const gate = Promise.withResolvers<void>();
+    const target = holder({
+      blobs: watched({ store: (group) => gate.promise.then(() => group.map(() => ({ failed: "digest-mismatch" }))) }),
+    });
+    const large = blobOf(40 * MiB);
+    const waiting = target.storeSmall([large]);
+    await rejectsWith("too-many-requests", target.storeSmall([large]));
+    gate.resolve();
+    await waiting;
+    await target.storeSmall([large]);
+  });
+});
+
+describe("Local holder: reading", () => {
+  test("a range comes back, a missing blob and a range beyond the end are told at once, and no file stays open", async () => {
+    const blob = blobOf(500_000);
+    await deposit(holder(), blob);
+    const openBefore = openFilesBelow(harness.dataDir);
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of await holder().read(blob.info.blobId, { start: 7, end: 400_000 })) chunks.push(chunk);
+    assert.ok(Buffer.concat(chunks).equals(blob.bytes.subarray(7, 400_000)));
+    await rejectsWith("blob-not-found", holder().read(newBlobId(), { start: 0, end: 1 }));
+    await rejectsWith("range-not-satisfiable", holder().read(blob.info.blobId, { start: 0, end: 500_001 }));
+    assert.equal(openFilesBelow(harness.dataDir), openBefore);
+  });
+});
+
+describe("Local holder: pulling", () => {
+  /** Too much to be pulled together with others. */
+  const largeBytes = 3_000_000;
+
+  /** A peer that serves one blob, and how often it was asked. */
+  function serving(blob: TestBlob) {
+    const asked: { start: number; end: number }[] = [];
+    const peers = peersThatServe(async (from, blobId, range) => {
+      assert.deepEqual([from, blobId], [peer, blob.info.blobId]);
+      asked.push(range);
+      return cut(blob.bytes);
+    });
+    return { asked, target: holder({ peers }) };
+  }
+
+  test("a blob is copied whole; pulls of the same blob at once share one copy", async () => {
+    const blob = blobOf(largeBytes);
+    const { asked, target } = serving(blob);
+    const [first, second] = await Promise.all([target.pull(peer, blob.info), target.pull(peer, blob.info)]);
+    assert.equal(first, second);
+    assert.deepEqual(asked, [{ start: 0, end: largeBytes }]);
+    assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
+  });
+
+  test("small ones are copied with one read, and one that is here damaged is replaced by it", async () => {
+    const blobs = [0, 1, 1000, 256 * 1024, 2 * 1024 * 1024].map(blobOf);
+    const asked: number[] = [];
+    const peers = peersThatServe(
+      () => assert.fail("one by one"),
+      async function* (_from, wanted) {
+        asked.push(wanted.length);
+        for (const { blobId } of wanted) {
+          yield { bytes: blobs.find(({ info }) => info.blobId === blobId)?.bytes ?? Buffer.alloc(0) };
+        }
+      },
+    );
+    const target = holder({ peers });
+    const whole = blobOf(500);
+    const [staged, damaged] = [await deposit(target, whole), await deposit(target, blobs[2] as TestBlob)];
+    await harness.damage((blobs[2] as TestBlob).info.blobId, "bytes");
+    const all = await Promise.all([...blobs, whole].map(({ info }) => target.pull(peer, info)));
+    assert.deepEqual(asked, [5]);
+    assert.equal(all[5], staged);
+    assert.ok((all[2] ?? 0) > damaged);
+    for (const { info, bytes } of blobs) assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
+  });
+
+  test("a blob that is here already is not copied again", async () => {
+    const blob = blobOf(largeBytes);
+    const { asked, target } = serving(blob);
+    const staged = await deposit(target, blob);
+    assert.equal(await target.pull(peer, blob.info), staged);
+    assert.deepEqual(asked, []);
+  });
+
+  test("a blob that is here, but behind the fence, is copied anew under a number that can be named", async () => {
+    const blob = blobOf(largeBytes);
+    const staged = await deposit(holder(), blob);
+    const peers = peersThatServe(async () => cut(blob.bytes));
+    const fenced = holder({ peers, collectionFence: () => staged });
+    const anew = await fenced.pull(peer, blob.info);
+    assert.ok(anew > staged);
+    assert.equal((await fenced.collect([blob.info.blobId], staged)).files, 0);
+    assert.equal(await fenced.pull(peer, blob.info), anew);
+  });
+
+  test("a blob that another request is storing is not called here before it is durable", async () => {
+    const blob = blobOf(largeBytes); // a file: what lies in a segment is seen only once it is synced
+    const { target } = serving(blob);
+    const renamed = Promise.withResolvers<void>();
+    const mayEnd = Promise.withResolvers<void>();
+    const ended: string[] = [];
+    disk.before = async ({ operation, path }) => {
+      if (operation !== "sync-directory" || !path.endsWith(blob.info.blobId.slice(0, 2))) return;
+      renamed.resolve();
+      await mayEnd.promise;
+      ended.push("synced");
+    };
+    const storing = target.storeSmall([blob]);
+    await renamed.promise;
+    const pulling = target.pull(peer, blob.info).then(() => ended.push("pulled"));
+    await readBack(harness.store, blob.info.blobId); // it can be read already
+    await readBack(harness.store, blob.info.blobId);
+    mayEnd.resolve();
+    await Promise.all([storing, pulling]);
+    assert.deepEqual(ended, ["synced", "pulled"]);
+  });
+
+  test("a blob that is deleted while a pull reads it is not here any more: it is copied", async () => {
+    const blob = blobOf(largeBytes);
+    const { asked, target } = serving(blob);
+    await deposit(target, blob);
+    const [opened, deleted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    disk.before = async ({ operation, path }) => {
+      if (operation !== "read" || !path.endsWith(blob.info.blobId)) return;
+      opened.resolve();
+      await deleted.promise;
+    };
+    const pulling = target.pull(peer, blob.info);
+    await opened.promise;
+    await target.discard([blob.info.blobId]);
+    deleted.resolve();
+    await pulling;
+    assert.equal(asked.length, 1);
+    assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
+  });
+
+  for (const where of ["header", "bytes", "table"] as const)
+    test(`a replica with a damaged ${where} does not count as being here: it is replaced`, async () => {
+      const blob = blobOf(largeBytes);
+      const { asked, target } = serving(blob);
+      const damaged = await deposit(target, blob);
+      await harness.damage(blob.info.blobId, where);
+      assert.ok((await target.pull(peer, blob.info)) > damaged);
+      assert.equal(asked.length, 1);
+      assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
+    });
+
+  for (const sizeBytes of [57, largeBytes]) {
+    for (const where of ["header", "table"] as const)
+      test(`${sizeBytes} right bytes with a damaged ${where} are stored anew from this node's own disk`, async () => {
+        const blob = blobOf(sizeBytes);
+        const target = holder();
+        const damaged = await deposit(target, blob);
+        await harness.damage(blob.info.blobId, where);
+        assert.ok((await target.pull(self, blob.info)) > damaged);
+        assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
+      });
+
+    test(`${sizeBytes} wrong bytes get no new checksums, and none that are not there`, async () => {
+      const blob = blobOf(sizeBytes);
+      const target = holder();
+      await rejectsWith("blob-not-found", target.pull(self, blob.info));
+      await deposit(target, blob);
+      await harness.damage(blob.info.blobId, "bytes");
+      await rejectsWith("blob-damaged", target.pull(self, blob.info));
+      await rejectsWith("blob-damaged", readBack(harness.store, blob.info.blobId));
+      assert.equal(await harness.stagesOnDisk(), 0);
+    });
+  }
+
+  test("a connection that breaks again and again costs only what was on its way", async () => {
+    const blob = blobOf(largeBytes);
+    const starts: number[] = [];
+    const breaking = async function* (rest: Buffer): AsyncGenerator<Uint8Array> {
+      yield rest.subarray(0, MiB);
+      if (rest.length > MiB) throw new DepositoError("peer-unreachable", "broken in the middle");
+    };
+    const peers = peersThatServe(async (_from, _blobId, { start }) => {
+      starts.push(start);
+      return breaking(blob.bytes.subarray(start));
+    });
+    await holder({ peers }).pull(peer, blob.info);
+    assert.deepEqual(starts, [0, MiB, 2 * MiB]);
+    assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
+  });
+
+  test("a source that is started again is waited for, but no longer than the copy has taken so far", async () => {
+    for (const [backMs, starts] of [
+      [15_000, [0, MiB]],
+      [25_000, [0]],
+    ] as const) {
+      const blob = blobOf(largeBytes);
+      const clock = new SelfWindingClock();
+      const served: number[] = [];
+      const ended = () => new DepositoError("peer-unreachable", "its process has ended");
+      const slow = async function* (start: number, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+        await sleep(clock, 10_000, signal);
+        yield blob.bytes.subarray(start, start + MiB);
+        if (start === 0) throw ended();
+        yield blob.bytes.subarray(start + MiB);
+      };
+      const peers = peersThatServe(async (_from, _blobId, { start }, signal) => {
+        if (start > 0 && clock.monotonicMs() < backMs) throw ended();
+        served.push(start);
+        return slow(start, signal);
+      });
+      const pulled = holder({ peers, clock }).pull(peer, blob.info);
+      await (starts.length === 1 ? rejectsWith("peer-unreachable", pulled) : pulled);
+      assert.deepEqual(served, starts);
+    }
+  });
+
+  test("wrong bytes, a broken connection and a refusal keep nothing, and the next pull starts anew", async () => {
+    const blob = blobOf(largeBytes);
+    const failures: (() => AsyncIterable<Uint8Array>)[] = [
+      () => cut(Buffer.alloc(largeBytes)),
+      () => cut(blob.bytes.subarray(0, 1000)),
+      async function* () {
+        yield blob.bytes.subarray(0, 100_000);
+        throw new DepositoError("peer-unreachable", "broken in the middle");
+      },
+      () => {
+        throw new DepositoError("peer-unreachable", "and gone");
+      },
+    ];
+    let at = 0;
+    const target = holder({ peers: peersThatServe(async () => failures[at++]?.() ?? cut(blob.bytes)) });
+    for (const code of ["digest-mismatch", "size-mismatch", "peer-unreachable"] as const)
+      await rejectsWith(code, target.pull(peer, blob.info));
+    assert.equal(await harness.stagesOnDisk(), 0);
+    await rejectsWith("blob-not-found", harness.store.open(blob.info.blobId));
+    await target.pull(peer, blob.info);
+    assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
+  });
+
+  test("closing ends a pull under way through its signal", async () => {
+    const blob = blobOf(largeBytes);
+    const asked = Promise.withResolvers<void>();
+    const peers = peersThatServe((_from, _blobId, _range, signal) => {
+      asked.resolve();
+      return new Promise((_, reject) =>
+        signal.addEventListener("abort", () => reject(new DepositoError("peer-unreachable", "aborted"))),
+      );
+    });
+    const target = holder({ peers });
+    const pulled = rejectsWith("peer-unreachable", target.pull(peer, blob.info));
+    await asked.promise;
+    await target.close();
+    await pulled;
+    assert.equal(await harness.stagesOnDisk(), 0);
+  });
+});
+
+/** The store under test with some calls of its own. */
+function watched(calls: Partial<BlobStore>): BlobStore {
+  const { store } = harness;
+  return {
+    stage: (blobId, expectedBytes) => store.stage(blobId, expectedBytes),
+    stageLinked: (blobId) => store.stageLinked(blobId),
+    smallBytes: store.smallBytes,
+    store: (blobs) => store.store(blobs),
+    open: (blobId) => store.open(blobId),
+    readUnverified: (...which) => store.readUnverified(...which),
+    ensureDurable: (blobId) => store.ensureDurable(blobId),
+    remove: (blobIds) => store.remove(blobIds),
+    list: (after, limit) => store.list(after, limit),
+    blobIds: (after) => store.blobIds(after),
+    missingIds: () => store.missingIds(),
+    get lastStaged() {
+      return store.lastStaged;
+    },
+    collect: (blobIds, upTo) => store.collect(blobIds, upTo),
+    reclaimSpace: (freeBytes) => store.reclaimSpace(freeBytes),
+    get isCounted() {
+      return store.isCounted;
+    },
+    get hasUnknownBlobs() {
+      return store.hasUnknownBlobs;
+    },
+    usage: () => store.usage(),
+    close: () => store.close(),
+    ...calls,
+  };
+}

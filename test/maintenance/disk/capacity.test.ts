@@ -1,0 +1,87 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  logIndex,
+  type NodeId,
+  newBlobId,
+  newClientId,
+  type ReplicaCount,
+  type Sha256,
+} from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
+import { noNodeTotals } from "../../../node/catalog/tables/totals.ts";
+import { SpaceBudget } from "../../../node/maintenance/disk/space-budget.ts";
+import { rankCandidates } from "../../../node/maintenance/replica-ranking.ts";
+import type { ServiceOptions } from "../../../node/service/options.ts";
+import { chooseNodes } from "../../../node/service/placement/choose-nodes.ts";
+import { DepotCluster, minFreeBytes, someBytes } from "../../support/depot-cluster.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+
+const [n1, n2] = ["n1", "n2"] as NodeId[] as [NodeId, NodeId];
+const limits = { minFreeBytes: 1000 };
+const member = { id: n2, life: logIndex(1), zone: "a", role: "voter", state: "member", away: false };
+const members = [member] as unknown as readonly MemberRecord[];
+
+interface Case {
+  readonly sizeBytes: number;
+  readonly freeBytes: number;
+  /** What the node is still to make. */
+  readonly missingBytes?: number;
+}
+
+/** Who says that n2 has room for a file: the disk itself, a door that deposits it, and the leader that has it repaired. */
+function verdicts({ sizeBytes, freeBytes, missingBytes = 0 }: Case): readonly boolean[] {
+  const gossipOf = () => ({ status: nodeStatus(n2, { freeBytes }), lastSeenWallMs: 0, alive: true });
+  const totals = { nodes: new Map([[n2, { ...noNodeTotals, missingBytes }]]) };
+  const budget = new SpaceBudget({ freeBytes: () => freeBytes - missingBytes, ...limits });
+  const takes = () => {
+    try {
+      budget.reserve(sizeBytes).release();
+      return true;
+    } catch {
+      return false;
+    }
+  };
+  const replication = { members: () => members, totals: () => totals };
+  const options = { self: n1, replication, gossip: { of: gossipOf }, limits, freeBytes: () => 0 };
+  const blob = { blobId: newBlobId(), sizeBytes, sha256: "ab".repeat(32) as Sha256 };
+  const chosen = chooseNodes(options as unknown as ServiceOptions, blob.blobId, sizeBytes, () => missingBytes);
+  const record = { clientId: newClientId(), name: parseFileName("f"), blob, replicas: 1 as ReplicaCount, holders: [] };
+  const known = { gossipOf, limits, totals } as unknown as Parameters<typeof rankCandidates>[2];
+  const { fit } = rankCandidates(record as unknown as FileRecord, members, known);
+  return [takes(), chosen.candidates.includes(n2), fit.includes(n2)];
+}
+
+test("Room: disks, doors and the leader agree on who can take a replica", () => {
+  const cases: readonly (readonly [Case, boolean])[] = [
+    [{ sizeBytes: 50, freeBytes: 1050 }, true],
+    [{ sizeBytes: 51, freeBytes: 1050 }, false],
+    [{ sizeBytes: 500, freeBytes: 900 }, false],
+    [{ sizeBytes: 0, freeBytes: 1001 }, true],
+    [{ sizeBytes: 0, freeBytes: 1000 }, false],
+    [{ sizeBytes: 50, freeBytes: 1100, missingBytes: 50 }, true],
+    [{ sizeBytes: 50, freeBytes: 1100, missingBytes: 51 }, false],
+  ];
+  for (const [one, expected] of cases)
+    assert.deepEqual(verdicts(one), [expected, expected, expected], JSON.stringify(one));
+});
+
+test("Room: of two deposits that do not both fit on another node, the second is refused while the first is still on its way", async () => {
+  const cluster = await DepotCluster.start({ nodes: 2 });
+  cluster.freeBytes.set(cluster.node(1).id, minFreeBytes + 1_000_000);
+  const bytes = someBytes(600_000);
+  const [begun, over] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  async function* slowly() {
+    yield bytes.subarray(0, 100_000);
+    begun.resolve();
+    await over.promise;
+    yield bytes.subarray(100_000);
+  }
+  const first = cluster.deposit(0, "first", bytes, { replicas: 2, body: slowly() });
+  await begun.promise;
+  const second = cluster.deposit(0, "second", bytes, { replicas: 2 });
+  await assert.rejects(second, { code: "not-enough-space" });
+  over.resolve();
+  assert.equal((await first).outcome, "created");
+});

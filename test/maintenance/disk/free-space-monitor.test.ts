@@ -1,0 +1,164 @@
+import assert from "node:assert/strict";
+import { statfsSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { test } from "node:test";
+import { setImmediate as turn } from "node:timers/promises";
+import type { Clock } from "../../../node/base/clock.ts";
+import { type Logger, silentLogger } from "../../../node/base/telemetry/logger.ts";
+import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
+import { lowSpaceWarning } from "../../../node/maintenance/disk/capacity.ts";
+import { FreeSpaceMonitor } from "../../../node/maintenance/disk/free-space-monitor.ts";
+import { systemDisk } from "../../../node/storage/system/system-disk.ts";
+import { DepotCluster } from "../../support/depot-cluster.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+
+/** A clock whose timers are fired by hand. */
+function handClock() {
+  const timers = new Set<() => void>();
+  const scheduled: PromiseWithResolvers<void>[] = [];
+  const clock: Clock = {
+    monotonicMs: () => 0,
+    wallMs: () => 0,
+    after(_delayMs, task) {
+      timers.add(task);
+      scheduled.shift()?.resolve();
+      return () => timers.delete(task);
+    },
+    defer: (task) => setImmediate(task),
+  };
+  /** Fires what is due; resolves when the next timer is set. */
+  const fire = async () => {
+    const next = Promise.withResolvers<void>();
+    scheduled.push(next);
+    const due = [...timers];
+    timers.clear();
+    for (const task of due) task();
+    await next.promise;
+  };
+  return { clock, timers, fire };
+}
+
+const quiet = {
+  disk: systemDisk,
+  logger: silentLogger,
+  metrics: undefined,
+  minFreeBytes: 0,
+  usedBytes: () => 0,
+};
+
+test("Free space: is measured before open resolves, again at each tick, and no more once closed", async () => {
+  const { clock, timers, fire } = handClock();
+  const measured: number[] = [];
+  const onMeasured = (bytes: number) => measured.push(bytes);
+  const space = await FreeSpaceMonitor.open({ ...quiet, folders: { data: tmpdir() }, clock, onMeasured });
+  const { bavail, bsize } = statfsSync(tmpdir());
+  assert.ok(Math.abs(space.bytes() - bavail * bsize) < 2 ** 30);
+  await fire();
+  assert.deepEqual(measured, [space.bytes()]);
+  assert.equal(timers.size, 1);
+  space.close();
+  assert.equal(timers.size, 0);
+});
+
+test("Free space: the first measurement must succeed", async () => {
+  const { clock } = handClock();
+  const onMeasured = () => assert.fail("nothing was measured");
+  const nowhere = { ...quiet, folders: { data: tmpdir(), blobs: "/nowhere/at/all" }, clock, onMeasured };
+  await assert.rejects(FreeSpaceMonitor.open(nowhere));
+});
+
+test("Free space: where folders lie on file systems of their own, the fullest one counts", async () => {
+  const { clock, fire } = handClock();
+  const free = new Map([
+    ["/data", 900],
+    ["/data/blobs", 700],
+  ]);
+  const disk = {
+    space: async (path: string) => ({ freeBytes: free.get(path) ?? assert.fail(path), totalBytes: 1000 }),
+  };
+  const folders = { data: "/data", blobs: "/data/blobs" };
+  const space = await FreeSpaceMonitor.open({ ...quiet, folders, disk, clock, onMeasured: () => {} });
+  assert.equal(space.bytes(), 700);
+  free.set("/data", 100);
+  await fire();
+  assert.equal(space.bytes(), 100);
+  space.close();
+});
+
+test("Free space: a disk that fills up is told of before it is full, once, and shown for each folder", async () => {
+  const { clock, fire } = handClock();
+  const warned: { readonly path?: string }[] = [];
+  const logger = { ...silentLogger, warn: (about: { readonly path?: string }) => void warned.push(about) } as Logger;
+  const metrics = createMetrics();
+  let freeBytes = 500;
+  const disk = { space: async () => ({ freeBytes, totalBytes: 1000 }) };
+  const about = { folders: { data: "/data", blobs: "/data/blobs" }, disk, clock, logger, metrics };
+  const space = await FreeSpaceMonitor.open({
+    ...about,
+    minFreeBytes: 100,
+    usedBytes: () => 400,
+    onMeasured: () => {},
+  });
+  await fire();
+  assert.deepEqual(warned, []);
+  for (freeBytes = 120; freeBytes > 100; freeBytes -= 5) await fire();
+  assert.deepEqual(
+    warned.map(({ path }) => path),
+    ["/data", "/data/blobs"],
+  );
+  const text = await metrics.metrics();
+  assert.match(text, /^deposito_disk_free_bytes\{folder="blobs"\} 105$/m);
+  assert.match(text, /^deposito_disk_total_bytes\{folder="data"\} 1000$/m);
+  space.close();
+});
+
+test("Free space: an operator is told which disks are full, and which will be", () => {
+  const limits = { minFreeBytes: 100 };
+  const nodes = [
+    { id: "n1", freeBytes: 5000, usedBytes: 5000 },
+    { id: "n2", freeBytes: 90, usedBytes: 5000 },
+    { id: "n3", freeBytes: 200, usedBytes: 5000 },
+  ];
+  assert.equal(
+    lowSpaceWarning(nodes, limits),
+    "the disk of n2 is full: no more files are stored there; the disk of n3 is nearly full. Make room there, or add a node",
+  );
+  assert.equal(lowSpaceWarning(nodes.slice(0, 1), limits), undefined);
+});
+
+test("Free space: the state of the cluster names the nodes whose disks fill up, and nothing where there is room", async () => {
+  const cluster = await DepotCluster.start({ nodes: 3 });
+  const trouble = async () => (await cluster.node(0).service.clusterStatus()).trouble;
+  assert.equal(await trouble(), undefined);
+  cluster.freeBytes.set(cluster.node(1).id, 0);
+  assert.match((await trouble()) ?? "", /^the disk of n2 is full: /);
+});
+
+test("Free space: is measured less often only while it is steady and ample, and the node stores nothing", async () => {
+  const clock = new ManualClock();
+  const now = { freeBytes: 1e9, usedBytes: 0, fallsBy: 0, growsBy: 0 };
+  let measured = 0;
+  const space = await FreeSpaceMonitor.open({
+    ...quiet,
+    clock,
+    folders: { data: "data" },
+    disk: { space: () => Promise.resolve({ freeBytes: (now.freeBytes -= now.fallsBy), totalBytes: 2e9 }) },
+    minFreeBytes: 1e6,
+    usedBytes: () => (now.usedBytes += now.growsBy),
+    onMeasured: () => void (measured += 1),
+  });
+  const inTenSeconds = async (change: Partial<typeof now>): Promise<number> => {
+    Object.assign(now, { fallsBy: 0, growsBy: 0 }, change);
+    for (let second = -10; second < 10; second += 1) {
+      if (second === 0) measured = 0;
+      clock.advance(1000);
+      await turn();
+    }
+    return measured;
+  };
+  assert.equal(await inTenSeconds({}), 2);
+  assert.equal(await inTenSeconds({ fallsBy: 1e7 }), 10);
+  assert.equal(await inTenSeconds({ growsBy: 1 }), 10);
+  assert.equal(await inTenSeconds({ freeBytes: 1e6 }), 10);
+  space.close();
+});

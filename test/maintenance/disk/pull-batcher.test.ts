@@ -1,0 +1,147 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { type BlobId, type NodeId, type Staged, staged } from "../../../node/base/ids.ts";
+import { PullBatcher, type PullBatcherOptions } from "../../../node/maintenance/disk/pull-batcher.ts";
+import type { BlobRead } from "../../../node/peers/types.ts";
+import { blobOf, rejectsWith, type TestBlob } from "../../storage/blobs/builders.ts";
+
+const source = "n2" as NodeId;
+const other = "n3" as NodeId;
+
+/** Peers that have these blobs, and a disk with room for all; what was asked of both, by number of blobs. */
+function pullsOf(blobs: readonly TestBlob[], changes: Partial<PullBatcherOptions> = {}) {
+  const read: [NodeId, number][] = [];
+  const stored: number[] = [];
+  const reading = new Map(blobs.map((blob) => [blob.info.blobId, blob.bytes]));
+  const pulls = new PullBatcher({
+    findLocal: async () => undefined,
+    read: async function* (from, wanted) {
+      read.push([from, wanted.length]);
+      for (const { blobId } of wanted) yield readOf(reading.get(blobId));
+    },
+    store: async (group) => {
+      stored.push(group.length);
+      return group.map(({ info }, at) => ({ ...info, staged: staged(at + 1) }));
+    },
+    ...changes,
+  });
+  return { pulls, read, stored };
+}
+
+function readOf(bytes: Buffer | undefined): BlobRead {
+  return bytes === undefined ? { failed: "blob-not-found" } : { bytes };
+}
+
+test("Small pulls: those of one moment are read with one call a source, and stored together", async () => {
+  const blobs = Array.from({ length: 40 }, (_, at) => blobOf(at));
+  const { pulls, read, stored } = pullsOf(blobs);
+  const from = (at: number) => (at % 4 === 0 ? other : source);
+  await Promise.all(blobs.map(({ info }, at) => pulls.pull(from(at), info)));
+  assert.deepEqual(Object.fromEntries(read), { [source]: 30, [other]: 10 });
+  assert.deepEqual([read.length, stored.length], [2, 2]);
+});
+
+test("Small pulls: while two calls to a source are under way, the next one gathers, up to some MiB", async () => {
+  const blobs = Array.from({ length: 60 }, () => blobOf(200_000));
+  const gate = Promise.withResolvers<void>();
+  const begun: number[] = [];
+  const { pulls } = pullsOf(blobs, {
+    read: async function* (_from, wanted) {
+      begun.push(wanted.length);
+      await gate.promise;
+      for (const _ of wanted) yield { bytes: Buffer.alloc(200_000) };
+    },
+  });
+  const all: Promise<Staged>[] = [];
+  for (const { info } of blobs) {
+    all.push(pulls.pull(source, info));
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  assert.deepEqual(begun, [1, 1]);
+  gate.resolve();
+  await Promise.all(all);
+  assert.deepEqual(begun, [1, 1, 20, 20, 18]);
+});
+
+test("Small pulls: one that is gone, damaged or other bytes than its record says fails alone", async () => {
+  const blobs = [10, 20, 30, 40].map((size) => blobOf(size));
+  const { pulls, stored } = pullsOf(blobs, {
+    read: async function* (_from, [, ...wanted]) {
+      yield { failed: "blob-not-found" };
+      yield { failed: "blob-damaged" };
+      for (const { sizeBytes } of wanted.slice(1)) yield { bytes: Buffer.alloc(sizeBytes) };
+    },
+    store: async (group) => {
+      stored.push(group.length);
+      return group.map(({ info }, at) => (at === 0 ? { failed: "digest-mismatch" } : { ...info, staged: staged(7) }));
+    },
+  });
+  const [gone, damaged, wrong, whole] = blobs.map(({ info }) => pulls.pull(source, info));
+  await Promise.all([
+    rejectsWith("blob-not-found", gone as Promise<Staged>),
+    rejectsWith("blob-damaged", damaged as Promise<Staged>),
+    rejectsWith("digest-mismatch", wrong as Promise<Staged>),
+  ]);
+  assert.equal(await whole, 7);
+  assert.deepEqual(stored, [2]);
+});
+
+test("Small pulls: what is here already is not asked for; where that cannot be told, one fails alone", async () => {
+  const [here, unknown, missing] = [10, 20, 30].map((size) => blobOf(size)) as [TestBlob, TestBlob, TestBlob];
+  const asked: BlobId[] = [];
+  const { pulls } = pullsOf([], {
+    findLocal: async ({ blobId }) => {
+      if (blobId === unknown.info.blobId) throw new DepositoError("internal-error", "too many open files");
+      return blobId === here.info.blobId ? staged(9) : undefined;
+    },
+    read: async function* (_from, wanted) {
+      asked.push(...wanted.map(({ blobId }) => blobId));
+      for (const { sizeBytes } of wanted) yield { bytes: Buffer.alloc(sizeBytes) };
+    },
+  });
+  const all = [here, unknown, missing].map(({ info }) => pulls.pull(source, info));
+  await rejectsWith("internal-error", all[1] as Promise<Staged>);
+  assert.deepEqual([await all[0], await all[2]], [9, 1]);
+  assert.deepEqual(asked, [missing.info.blobId]);
+});
+
+test("Small pulls: where there is no room for all of them, each that fits is kept", async () => {
+  const blobs = [10, 2000, 30].map((size) => blobOf(size));
+  const { pulls } = pullsOf(blobs, {
+    store: async (group) => {
+      const sizeBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0);
+      if (sizeBytes > 1000) throw new DepositoError("not-enough-space", "the disk is almost full");
+      return group.map(({ info }) => ({ ...info, staged: staged(1) }));
+    },
+  });
+  const [first, large, last] = blobs.map(({ info }) => pulls.pull(source, info));
+  await rejectsWith("not-enough-space", large as Promise<Staged>);
+  assert.deepEqual([await first, await last], [1, 1]);
+});
+
+test("Small pulls: a source that breaks off in the middle keeps what arrived, and fails the rest and those that wait for it", async () => {
+  const blobs = Array.from({ length: 9 }, () => blobOf(10));
+  const gate = Promise.withResolvers<void>();
+  const { pulls, stored } = pullsOf(blobs, {
+    read: async function* () {
+      yield { bytes: Buffer.alloc(10) };
+      await gate.promise;
+      throw new DepositoError("peer-unreachable", "the connection broke");
+    },
+  });
+  const all: Promise<string>[] = [];
+  for (const [at, { info }] of blobs.entries()) {
+    const told = pulls.pull(source, info).then(
+      () => "here",
+      (error: DepositoError) => error.code,
+    );
+    all.push(told);
+    if (at >= 3) await new Promise((resolve) => setImmediate(resolve));
+  }
+  gate.resolve();
+  const [first, second, ...rest] = await Promise.all(all);
+  assert.deepEqual([first, second], ["here", "peer-unreachable"]);
+  assert.equal(rest.filter((each) => each === "here").length, 1, "the first of the second call");
+  assert.deepEqual(stored, [1, 1], "no other was asked for");
+});

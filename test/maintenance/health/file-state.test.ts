@@ -1,0 +1,91 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type NodeId, newIncarnation, type ReplicaCount, staged } from "../../../node/base/ids.ts";
+import type { Holder, MemberRecord } from "../../../node/catalog/model/types.ts";
+import { GossipTable } from "../../../node/consensus/membership/gossip-table.ts";
+import type { Gossip } from "../../../node/consensus/types.ts";
+import {
+  type ClusterView,
+  fileStateOf,
+  reachabilityOf,
+  remedyOf,
+} from "../../../node/maintenance/health/file-state.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+
+const ids = ["n1", "n2", "n3", "n4"] as NodeId[];
+
+interface Situation {
+  readonly wanted: number;
+  /** `n1` present, `n2?` to be made. */
+  readonly holders: string;
+  readonly away?: readonly string[];
+  readonly silent?: readonly string[];
+  readonly givenUp?: readonly string[];
+  readonly full?: readonly string[];
+  readonly members?: number;
+}
+
+function judged({ wanted, holders, away = [], silent = [], givenUp = [], full = [], members = 4 }: Situation): string {
+  const nodes: ClusterView = {
+    members: ids.slice(0, members).map((id) => memberOf(id, { away: away.includes(id), isLost: givenUp.includes(id) })),
+    gossipOf: (node): ReturnType<Gossip["of"]> => ({
+      status: nodeStatus(node, { takesBytes: !full.includes(node) }),
+      lastSeenWallMs: 0,
+      alive: !silent.includes(node),
+    }),
+    isSilent: (node) => silent.includes(node),
+  };
+  const file = { replicas: wanted as ReplicaCount, holders: holders.split(" ").filter(Boolean).map(holderOf) };
+  const state = fileStateOf(file, (node) => reachabilityOf(nodes, node));
+  return [state, remedyOf(file, state, nodes)].filter(Boolean).join(": ");
+}
+
+function holderOf(text: string): Holder {
+  const node = text.replace("?", "") as NodeId;
+  return text.endsWith("?")
+    ? { node, state: "missing", lane: "repair", damaged: false }
+    : { node, state: "present", staged: staged(1), yielding: false };
+}
+
+function memberOf(id: NodeId, { away, isLost }: { readonly away: boolean; readonly isLost: boolean }): MemberRecord {
+  const address = { host: "127.0.0.1", port: 1 };
+  const facts = { id, incarnation: newIncarnation(), role: "voter", zone: "a", api: address, peer: address } as const;
+  return { ...facts, state: isLost ? "lost" : "member", away, life: 1 as never, collectionFence: staged(0) };
+}
+
+const situations: readonly (readonly [string, Situation, string])[] = [
+  ["as many as are wanted, on nodes that are there", { wanted: 2, holders: "n1 n2" }, "safe"],
+  ["one more than is wanted makes up for one that is away", { wanted: 2, holders: "n1 n2 n3", away: ["n2"] }, "safe"],
+  ["one of three is being made", { wanted: 3, holders: "n1 n2 n3?" }, "short: wait"],
+  ["one is left", { wanted: 3, holders: "n1 n2 n3", silent: ["n2", "n3"] }, "at-risk: return-node"],
+  ["one of two, and another node can take it", { wanted: 2, holders: "n1 n2", away: ["n2"] }, "at-risk: wait"],
+  ["more are wanted than there are nodes", { wanted: 3, holders: "n1 n2", members: 2 }, "short: add-node"],
+  ["no other node has room", { wanted: 2, holders: "n1 n2?", full: ["n2", "n3", "n4"] }, "at-risk: add-node"],
+  [
+    "the only one is on a node that fell silent",
+    { wanted: 1, holders: "n3", silent: ["n3"] },
+    "unreachable: return-node",
+  ],
+  ["the only one is on a node that was given up", { wanted: 1, holders: "n3", givenUp: ["n3"] }, "lost: deposit"],
+  ["none was left, and one is named to be made", { wanted: 1, holders: "n1?" }, "lost: deposit"],
+];
+
+for (const [what, situation, expected] of situations)
+  test(`File state: ${what}: ${expected}`, () => assert.equal(judged(situation), expected));
+
+test("File state: a file is not called safe for a node that was dead before this process began", () => {
+  const clock = new ManualClock();
+  const [n1, n2, n3] = ids as [NodeId, NodeId, NodeId, NodeId];
+  const gossip = new GossipTable({ self: n1, clock, isConnected: () => true, buildLocalStatus: () => nodeStatus(n1) });
+  const nodes: ClusterView = {
+    members: [n1, n2, n3].map((id) => memberOf(id, { away: false, isLost: false })),
+    gossipOf: (node) => gossip.of(node),
+    isSilent: (node) => gossip.isSilent(node),
+  };
+  clock.advance(60_000);
+  gossip.markSeen(n2, nodeStatus(n2));
+  const state = (holders: string) =>
+    fileStateOf({ replicas: 1 as ReplicaCount, holders: [holderOf(holders)] }, (node) => reachabilityOf(nodes, node));
+  assert.deepEqual([state("n1"), state("n2"), state("n3")], ["safe", "safe", "unreachable"]);
+});

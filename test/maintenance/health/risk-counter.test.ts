@@ -1,0 +1,134 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { unthrottled } from "../../../node/base/flow/background-throttle.ts";
+import { logIndex, type NodeId } from "../../../node/base/ids.ts";
+import type { CatalogReader } from "../../../node/catalog/model/types.ts";
+import { RiskCounter } from "../../../node/maintenance/health/risk-counter.ts";
+import type { CatalogSnapshot } from "../../../node/storage/types.ts";
+import { Files } from "../../consensus/support/files.ts";
+import { groupOf } from "../../consensus/support/node-disk.ts";
+import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+
+const all = ["n1", "n2", "n3", "n4"] as NodeId[];
+const [n1, n2, n3, n4] = all as [NodeId, NodeId, NodeId, NodeId];
+
+/** Four nodes, and the survey of one of them. */
+async function surveyed() {
+  const log = new InProcessLog(groupOf(...all));
+  const replication = new InProcessReplication(n1, log);
+  const files = await Files.open({ id: n1, replicated: replication });
+  let pages = 0;
+  const snapshotCatalog = async (): Promise<CatalogSnapshot> => {
+    const frozen = replication.catalog.snapshot();
+    const range: CatalogReader["range"] = async (bounds) => {
+      pages += 1;
+      await meanwhile();
+      return await frozen.range(bounds);
+    };
+    await meanwhile();
+    return { ...frozen, range };
+  };
+  let meanwhile = async () => undefined as unknown;
+  const survey = new RiskCounter({
+    cluster: replication,
+    snapshotCatalog,
+    isSilent: () => false,
+    clock: new ManualClock(),
+    throttle: unthrottled,
+    onFatal: (error) => assert.fail(String(error)),
+  });
+  return {
+    log,
+    files,
+    replication,
+    survey,
+    pages: () => pages,
+    /** Is done before each read of the files. */
+    meanwhile: (act: () => Promise<unknown>) => {
+      meanwhile = act;
+    },
+    note: async (node: NodeId, away: boolean) => {
+      await replication.propose({ type: "note-away", node, life: logIndex(1), away });
+    },
+    /** Asks, waits for the count that this may begin, and asks again. */
+    counted: async () => {
+      survey.read();
+      for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
+      return survey.read();
+    },
+  };
+}
+
+test("Risk: every file counts once, on however many pages they are", async () => {
+  const { files, note, counted, pages } = await surveyed();
+  for (let file = 0; file < 400; file++) await files.deposit(`f${file}`, file % 2 === 0 ? [n1, n2] : [n2, n3], 2);
+  await note(n2, true);
+  await note(n3, true);
+  assert.deepEqual(await counted(), { short: 400, atRisk: 200, unreadable: 200, lost: 0, isExact: true });
+  assert.equal(pages(), 3);
+});
+
+test("Risk: a file of which more than it wants are there is not at risk, one that was short before counts once", async () => {
+  const { files, note, counted } = await surveyed();
+  await files.deposit("short before", [n1, n2], 3);
+  await files.deposit("whole", [n1, n3], 2);
+  await files.deposit("single", [n2], 1);
+  await note(n2, true);
+  assert.deepEqual(await counted(), { short: 2, atRisk: 1, unreadable: 1, lost: 0, isExact: true });
+});
+
+test("Risk: what changes later is known at once, and no file is read for it", async () => {
+  const { files, replication, note, counted, survey, pages } = await surveyed();
+  await files.deposit("f", [n2], 2);
+  await files.deposit("g", [n1, n2, n3], 3);
+  await note(n2, true);
+  assert.deepEqual(await counted(), { short: 2, atRisk: 0, unreadable: 1, lost: 0, isExact: true });
+  const { clientId, name } = files.record("f");
+  const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+  await replication.propose({ type: "remove", clientId, name, preconditions, at: 1 });
+  await files.deposit("h", [n1, n2], 2);
+  assert.deepEqual(survey.read(), { short: 2, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
+  await note(n2, false);
+  await note(n3, true);
+  assert.deepEqual(survey.read(), { short: 1, atRisk: 0, unreadable: 0, lost: 0, isExact: true });
+  assert.equal(pages(), 1);
+});
+
+test("Risk: a file that comes, is replaced or goes while the files are counted counts once, or not at all", async () => {
+  const { files, replication, note, counted, meanwhile } = await surveyed();
+  for (let file = 0; file < 500; file++) await files.deposit(`f${file}`, [n1, n2], 2);
+  await note(n2, true);
+  let turn = 0;
+  const remove = (file: string) => {
+    const { clientId, name } = files.record(file);
+    const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+    return replication.propose({ type: "remove", clientId, name, preconditions, at: 1 });
+  };
+  meanwhile(async () => {
+    turn += 1;
+    await remove(`f${turn * 100}`);
+    await remove(`f${turn}`);
+    await files.deposit(`f${turn}`, [n1, n3], 2);
+    await files.deposit(`new ${turn}`, [n1, n2], 2);
+  });
+  const { short } = await counted();
+  assert.deepEqual([turn, short], [4, 500 - turn]);
+});
+
+test("Risk: once others have all that an absent node had, that is known without a count", async () => {
+  const { files, log, replication, note, counted, survey, pages } = await surveyed();
+  await files.deposit("f", [n1, n2], 2);
+  await note(n2, true);
+  assert.equal((await counted()).short, 1);
+  files.answerFor({ id: n3, replicated: new InProcessReplication(n3, log) });
+  const { clientId, name, blob } = files.record("f");
+  await replication.propose({
+    type: "reassign-replicas",
+    files: [{ clientId, name, blobId: blob.blobId, ranking: [n3, n4] }],
+  });
+  for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+  assert.equal(files.holders("f"), "n1 n3");
+  assert.deepEqual(survey.read(), { short: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true });
+  assert.equal(pages(), 1);
+});

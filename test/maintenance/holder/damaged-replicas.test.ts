@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
+import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { blockBytes, headerBytes } from "../../support/encoded-replica.ts";
+import { flipIn, takeAway, whereLies } from "../../support/replicas-on-disk.ts";
+
+const sizesBytes = [1000, 400_000];
+
+let cluster: DepotCluster;
+beforeEach(async (t) => {
+  cluster = await DepotCluster.start({ nodes: 3, reconciling: true }, t);
+});
+
+for (const sizeBytes of sizesBytes) {
+  const deposited = async (name: string, replicas: number) => {
+    const bytes = someBytes(sizeBytes);
+    const { record } = await cluster.deposit(0, name, bytes, { replicas });
+    const at = cluster.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
+    const { blobId } = record.blob;
+    return { bytes, at, blobId, place: await whereLies(cluster.node(at).dataDir, blobId) };
+  };
+
+  test(`Reconcile: a damaged replica of ${sizeBytes} B found by a reader is replaced by a good one`, async () => {
+    const { bytes, at, blobId, place } = await deposited("rotten", 2);
+    flipIn(place, headerBytes + sizeBytes / 2);
+    assert.ok((await cluster.retrieve(at, "rotten")).equals(bytes));
+    await cluster.until(() => cluster.node(at).replication.proposed.some(isLost), "the report");
+    await cluster.untilWhole("rotten", 2);
+    const read = [];
+    for await (const chunk of await cluster.node(at).holder.read(blobId, { start: 0, end: sizeBytes }))
+      read.push(chunk);
+    assert.ok(Buffer.concat(read).equals(bytes), "its own replica is whole again");
+  });
+
+  test(`Reconcile: a replica of ${sizeBytes} B that was removed by hand is made anew`, async () => {
+    const { bytes, at, place } = await deposited("removed", 2);
+    await takeAway(place);
+    assert.ok((await cluster.retrieve(at, "removed")).equals(bytes));
+    await cluster.until(() => cluster.node(at).replication.proposed.some(isLost), "the report");
+    await cluster.untilWhole("removed", 2);
+  });
+
+  test(`Reconcile: the last replica, of ${sizeBytes} B, is kept though it is damaged, for what can still be read, and a new deposit heals it`, async () => {
+    const { bytes, at, place } = await deposited("last", 1);
+    flipIn(place, headerBytes + sizeBytes / 2);
+    await assert.rejects(cluster.retrieve(at, "last"), { code: "file-lost" });
+    cluster.clock.advance(60_000);
+    for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
+    assert.equal((await cluster.blobsOn(at)).length, 1);
+    // Of the blocks before the damaged one, if there are any.
+    const end = Math.floor(sizeBytes / 2 / blockBytes) * blockBytes;
+    assert.ok((await cluster.retrieve(at, "last", { start: 0, end })).equals(bytes.subarray(0, end)));
+    await cluster.until(() => cluster.node(at).replication.proposed.some(isLost), "the report");
+    assert.equal((await cluster.deposit(0, "last", bytes, { replicas: 1 })).outcome, "replaced");
+    assert.ok((await cluster.retrieve(at, "last")).equals(bytes));
+  });
+
+  test(`Reconcile: the last replica, of ${sizeBytes} B, counts again where only its header has rotted`, async () => {
+    const { bytes, at, place } = await deposited("headless", 1);
+    flipIn(place, headerBytes / 2);
+    await assert.rejects(cluster.retrieve(at, "headless"), { code: "file-lost" });
+    await cluster.until(() => cluster.node(at).replication.proposed.some(isLost), "the report");
+    await cluster.untilWhole("headless", 1);
+    assert.ok((await cluster.retrieve(at, "headless")).equals(bytes));
+  });
+}
+
+// A node that read the damaged one for long tells of it when a sound one has taken its place already.
+for (const how of ["gone", "damaged"] as const)
+  test(`Reconcile: a replica that is said to be ${how} and is sound stays as it is`, async () => {
+    const { record } = await cluster.deposit(0, how, someBytes(1000), { replicas: 2 });
+    const at = cluster.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
+    const { blobId } = record.blob;
+    cluster.calls.length = 0;
+    cluster.node(at).service.reportLost({ blobId, how });
+    await cluster.until(
+      () => cluster.calls.some(({ type, to }) => type === "read" && to === cluster.node(at).id),
+      "a look",
+    );
+    for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+    assert.equal(readReplica(cluster.node(at).replication.catalog, cluster.node(at).id, blobId)?.state, "present");
+    assert.ok(!cluster.node(at).replication.proposed.some(isLost));
+  });
+
+function isLost(command: { readonly type: string }): boolean {
+  return command.type === "report-replicas" && JSON.stringify(command).includes('"lost"');
+}

@@ -1,0 +1,186 @@
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { newBlobId } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { Outcome } from "../../../node/catalog/model/types.ts";
+import { readMember } from "../../../node/catalog/tables/read-rows.ts";
+import { hashSecret } from "../../../node/service/request/grant.ts";
+import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { placesIn, takeFilesAway } from "../../support/replicas-on-disk.ts";
+
+let cluster: DepotCluster;
+beforeEach(async (t) => {
+  cluster = await DepotCluster.start({ nodes: 3, reconciling: true }, t);
+});
+
+const noQuorum = new DepositoError("no-quorum", "no majority answered");
+
+/** How many fences were ordered. */
+function fences(): number {
+  return cluster.nodes
+    .flatMap(({ replication }) => replication.proposed)
+    .filter(({ type }) => type === "collection-fence").length;
+}
+
+/** Lets hours pass, in which the nodes look for orphaned blobs again and again, until `isTrue`. */
+async function untilSwept(isTrue: () => boolean | Promise<boolean>, what: string): Promise<void> {
+  for (let turn = 0; turn < 2000; turn += 1) {
+    if (await isTrue()) return;
+    cluster.clock.advance(600_000);
+    for (let more = 0; more < 20; more += 1) await new Promise((resolve) => setImmediate(resolve));
+  }
+  assert.fail(`never happened: ${what}`);
+}
+
+/** Every blob on disk has a record; what has none is gone once the fences have moved. */
+function untilBlobs(count: number): Promise<void> {
+  return untilSwept(async () => (await cluster.blobCount()) === count, `${count} blobs`);
+}
+
+test("Garbage collection: copies of a deposit that was never ordered are gone after a while, and what has a record stays", async () => {
+  await cluster.deposit(0, "kept", someBytes(1000), { replicas: 3 });
+  cluster.node(0).replication.interfere = (command, order) => {
+    if (command.type === "deposit") throw noQuorum;
+    return order();
+  };
+  for (const sizeBytes of [1000, 300_000])
+    await assert.rejects(cluster.deposit(0, "never", someBytes(sizeBytes), { replicas: 3 }), { code: "no-quorum" });
+  assert.equal(await cluster.blobCount(), 9);
+  await untilBlobs(3);
+  for (const at of [0, 1, 2]) assert.equal((await cluster.retrieve(at, "kept")).length, 1000);
+});
+
+test("Garbage collection: a command that comes after the fence is refused, and names nothing that was deleted", async () => {
+  const fenced = Promise.withResolvers<void>();
+  cluster.node(0).replication.interfere = async (command, order): Promise<Outcome> => {
+    if (command.type === "deposit") await fenced.promise;
+    return order();
+  };
+  const late = cluster.deposit(0, "late", someBytes(1000), { replicas: 3 });
+  const refused = assert.rejects(late, { code: "not-enough-nodes" });
+  await untilSwept(() => fences() >= 3, "a fence on each node");
+  await untilBlobs(0);
+  fenced.resolve();
+  await refused;
+  await assert.rejects(cluster.record(0, "late"), { code: "file-not-found" });
+  assert.ok((readMember(cluster.node(1).replication.catalog, cluster.node(1).id)?.collectionFence ?? 0) > 0);
+});
+
+test("Garbage collection: a command that comes before the fence names copies that are not deleted, however late it is", async () => {
+  const bytes = someBytes(1000);
+  const fenced = Promise.withResolvers<void>();
+  const ordered = Promise.withResolvers<void>();
+  // A node that looks for orphaned blobs after the deposit was ordered finds none: all three must have looked before.
+  const looked = new Set<unknown>();
+  for (const { replication } of cluster.nodes)
+    replication.interfere = async (command, order): Promise<Outcome> => {
+      if (command.type === "collection-fence") {
+        looked.add(replication);
+        if (looked.size === 3) fenced.resolve();
+        await ordered.promise;
+      }
+      if (command.type !== "deposit") return order();
+      await fenced.promise;
+      const outcome = order();
+      ordered.resolve();
+      return outcome;
+    };
+  const late = cluster.deposit(0, "late", bytes, { replicas: 3 });
+  await untilSwept(() => looked.size === 3, "each node has a fence on its way");
+  assert.equal((await late).outcome, "created");
+  await untilSwept(() => fences() >= 3, "a fence on each node");
+  await cluster.untilWhole("late", 3);
+  for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, "late")).equals(bytes));
+});
+
+test("Garbage collection: a copy that took hours is not collected while other nodes still make theirs, nor kept for ever", async () => {
+  const [source] = cluster.nodes;
+  assert.ok(source);
+  const hour = 3_600_000;
+  const facts = { blobId: newBlobId(), sizeBytes: 3, sha256: hashSecret("big") };
+  const sink = await source.holder.openSink(facts.blobId, facts.sizeBytes);
+  cluster.clock.advance(2 * hour);
+  await sink.write([Buffer.from("big")]);
+  await sink.commit(facts);
+  cluster.node(0).replication.interfere = (command, order) => {
+    if (command.type === "deposit") throw noQuorum;
+    return order();
+  };
+  await assert.rejects(cluster.deposit(0, "never", someBytes(500), { replicas: 3 }), { code: "no-quorum" });
+  const madeMs = cluster.clock.monotonicMs();
+  await untilSwept(() => fences() >= 2, "the other nodes have collected what was never named");
+  await untilSwept(() => cluster.clock.monotonicMs() - madeMs > 12 * hour, "others have had hours for their copy");
+  assert.equal(
+    (await cluster.blobsOn(0)).some(({ blobId }) => blobId === facts.blobId),
+    true,
+  );
+  await untilBlobs(0);
+  assert.ok(cluster.clock.monotonicMs() - madeMs >= 16 * hour);
+});
+
+test("Garbage collection: where there are no orphaned blobs no fence is ordered", async () => {
+  for (let at = 0; at < 10; at += 1) await cluster.deposit(at % 3, `f${at}`, someBytes(100), { replicas: 3 });
+  await cluster.deposit(0, "f0", someBytes(200), { replicas: 2 });
+  await cluster.node(1).service.remove(parseFileName("f1"), { ...noPreconditions, grant: cluster.grant });
+  await untilBlobs(8 * 3 + 2);
+  for (let turn = 0; turn < 50; turn += 1) {
+    cluster.clock.advance(60_000);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  assert.equal(fences(), 0);
+});
+
+test("Garbage collection: replicas that are not on the disk are found without a reader, and made anew", async () => {
+  const files = new Map(Array.from({ length: 12 }, (_, at) => [`f${at}`, someBytes(at < 9 ? 500 : 300_000)]));
+  for (const [name, bytes] of files) await cluster.deposit(0, name, bytes, { replicas: 3 });
+  const replicas = await placesIn(cluster.node(1).dataDir);
+  await takeFilesAway(cluster.node(1).dataDir);
+  assert.deepEqual([replicas.length, await cluster.blobCount()], [12, 24]);
+  await untilBlobs(36);
+  for (const [name, bytes] of files) assert.ok((await cluster.retrieve(1, name)).equals(bytes));
+});
+
+test("Garbage collection: what lay in a segment that is gone is forgotten once no row names it", async () => {
+  cluster.node(0).replication.interfere = (command, order) => {
+    if (command.type === "deposit") throw noQuorum;
+    return order();
+  };
+  await assert.rejects(cluster.deposit(0, "never", someBytes(1000), { replicas: 3 }), { code: "no-quorum" });
+  const { blobs, dataDir } = cluster.node(1);
+  await cluster.until(() => blobs.isCounted, "the blobs are counted");
+  await takeFilesAway(dataDir);
+  assert.equal(blobs.usage().files, 1);
+  await untilSwept(() => blobs.usage().files === 0, "nothing is counted that is not there");
+});
+
+test("Garbage collection: a node that has not caught up looks for nothing: its catalog may be older than its disk", async () => {
+  cluster = await DepotCluster.start({ nodes: 3 });
+  await cluster.deposit(0, "kept", someBytes(500), { replicas: 3 });
+  const { service, replication, dataDir } = cluster.node(1);
+  await takeFilesAway(dataDir);
+  const caughtUp = Promise.withResolvers<void>();
+  replication.caughtUp = caughtUp.promise;
+  service.start();
+  let turns = 0;
+  await untilSwept(() => ++turns > 50, "fifty turns");
+  assert.deepEqual(
+    replication.proposed.filter(({ type }) => type === "report-replicas"),
+    [],
+  );
+  caughtUp.resolve();
+  await untilBlobs(3);
+});
+
+test("Garbage collection: after a restore no file is called safe before the catalog knows what is not on the disks", async () => {
+  cluster = await DepotCluster.start({ nodes: 3, isRestored: true });
+  await cluster.deposit(0, "lost", someBytes(500), { replicas: 3 });
+  for (const { dataDir } of cluster.nodes) await takeFilesAway(dataDir);
+  const { service } = cluster.node(0);
+  const state = async () => service.healthView().of(await cluster.record(0, "lost")).state;
+  const seen = new Set([await state()]);
+  for (const node of cluster.nodes) node.service.start();
+  await cluster.until(async () => seen.add(await state()).has("lost"), "the file is known to be lost");
+  assert.ok(!seen.has("safe"), [...seen].join());
+  await cluster.until(() => cluster.told.size === 0, "all disks were compared");
+});

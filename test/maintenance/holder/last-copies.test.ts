@@ -1,0 +1,110 @@
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+import type { NodeId } from "../../../node/base/ids.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { headerBytes } from "../../support/encoded-replica.ts";
+import { grantTo } from "../../support/grants.ts";
+import { flipIn, whereLies } from "../../support/replicas-on-disk.ts";
+
+let cluster: DepotCluster;
+beforeEach(async (t) => {
+  cluster = await DepotCluster.start({ nodes: 2 }, t);
+});
+
+/** A file on both nodes, of which one falls silent; it finds out later what was ordered meanwhile. */
+async function keptByTwo(bytes: Uint8Array) {
+  const { record } = await cluster.deposit(0, "kept", bytes, { replicas: 2 });
+  const [other, last] = record.holders;
+  assert.ok(other?.state === "present" && last?.state === "present");
+  const lastAt = cluster.ids.indexOf(last.node);
+  // What lay there when orphaned blobs were deleted cannot be named any more as it is.
+  const { replication } = cluster.node(lastAt);
+  await replication.propose({ type: "collection-fence", node: last.node, life: replication.epoch, upTo: last.staged });
+  cluster.takeDown(lastAt);
+  return { record, other: other.node, last: last.node, lastAt, otherAt: cluster.ids.indexOf(other.node) };
+}
+
+async function recount(at: number, { clientId, name }: FileRecord, replicas: number): Promise<void> {
+  const preconditions = noPreconditions;
+  await cluster.node(at).service.edit({ grant: grantTo({ clientId }), name, metadata: { replicas }, preconditions });
+}
+
+async function untilPresent(at: number, node: NodeId): Promise<void> {
+  await cluster.until(async () => {
+    const { holders } = await cluster.record(at, "kept");
+    return holders.some((holder) => holder.node === node && holder.state === "present");
+  }, "its replica counts again");
+}
+
+for (const sizeBytes of [1000, 3_000_000]) {
+  test(`Reconcile: a replica of ${sizeBytes} B that was given up and wanted again counts where no node is left to pull from`, async () => {
+    const bytes = someBytes(sizeBytes);
+    const { record, other, otherAt, last, lastAt } = await keptByTwo(bytes);
+    const { clientId, name, blob } = record;
+    await recount(otherAt, record, 1);
+    await recount(otherAt, record, 2);
+    const { replication } = cluster.node(otherAt);
+    await replication.propose({ type: "remove-member", node: other, acceptLoss: true });
+    const files = [{ clientId, name, blobId: blob.blobId, ranking: [last] }];
+    await replication.propose({ type: "reassign-replicas", files });
+    cluster.takeDown(otherAt);
+    cluster.bringBack(lastAt);
+    cluster.node(lastAt).service.start();
+    await untilPresent(lastAt, last);
+    assert.ok((await cluster.retrieve(lastAt, "kept")).equals(bytes));
+  });
+
+  test(`Reconcile: a replica of ${sizeBytes} B that was given up is not deleted where the others were lost since`, async () => {
+    const bytes = someBytes(sizeBytes);
+    const { record, other, otherAt, lastAt } = await keptByTwo(bytes);
+    await recount(otherAt, record, 1);
+    const { blobId } = record.blob;
+    const { replication, holder } = cluster.node(otherAt);
+    await holder.discard([blobId]);
+    const reports = [{ type: "lost", blobId }] as const;
+    await replication.propose({ type: "report-replicas", node: other, life: replication.epoch, position: 0, reports });
+    cluster.bringBack(lastAt);
+    for (const { service } of cluster.nodes) service.start();
+    await cluster.untilWhole("kept", 1);
+    assert.ok((await cluster.retrieve(otherAt, "kept")).equals(bytes));
+  });
+
+  test(`Reconcile: a replica of ${sizeBytes} B that could not be read for a while is kept on a full disk where the others are lost`, async () => {
+    const bytes = someBytes(sizeBytes);
+    const { record, other, otherAt, last, lastAt } = await keptByTwo(bytes);
+    const { blobId } = record.blob;
+    const { replication } = cluster.node(otherAt);
+    const { epoch } = replication;
+    const reports = [{ type: "lost", blobId }] as const;
+    await replication.propose({ type: "report-replicas", node: last, life: epoch, position: 0, reports });
+    await replication.propose({ type: "remove-member", node: other, acceptLoss: true });
+    cluster.takeDown(otherAt);
+    cluster.bringBack(lastAt);
+    cluster.freeBytes.set(last, 0);
+    cluster.node(lastAt).service.start();
+    const pulls = () => cluster.calls.filter(({ type, to }) => type === "pull" && to === last).length;
+    await cluster.until(() => pulls() >= 3, "it finds no room three times");
+    cluster.freeBytes.delete(last);
+    await untilPresent(lastAt, last);
+    assert.ok((await cluster.retrieve(lastAt, "kept")).equals(bytes));
+  });
+
+  test(`Reconcile: a replica of ${sizeBytes} B that could not be read for a while is kept on a full disk while the other one has rotted`, async () => {
+    const bytes = someBytes(sizeBytes);
+    const { record, otherAt, last, lastAt } = await keptByTwo(bytes);
+    const { blobId } = record.blob;
+    const { replication } = cluster.node(otherAt);
+    const reports = [{ type: "lost", blobId }] as const;
+    await replication.propose({ type: "report-replicas", node: last, life: replication.epoch, position: 0, reports });
+    flipIn(await whereLies(cluster.node(otherAt).dataDir, blobId), headerBytes + sizeBytes / 2);
+    cluster.bringBack(lastAt);
+    cluster.freeBytes.set(last, 0);
+    for (const { service } of cluster.nodes) service.start();
+    const pulls = () => cluster.calls.filter(({ type, to }) => type === "pull" && to === last).length;
+    await cluster.until(() => pulls() >= 3, "it finds no room three times");
+    cluster.freeBytes.delete(last);
+    await cluster.untilWhole("kept", 2);
+    assert.ok((await cluster.retrieve(lastAt, "kept")).equals(bytes));
+  });
+}

@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+import { unthrottled } from "../../../node/base/flow/background-throttle.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { GarbageCollector } from "../../../node/maintenance/holder/garbage-collector.ts";
+import { ReplicaProofs } from "../../../node/maintenance/holder/replica-proofs.ts";
+import { blobOf } from "../../storage/blobs/builders.ts";
+import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessPeers } from "../../support/in-process-peers.ts";
+
+// After a restore the catalog is that of the backup, and replicas lie where they were moved since.
+
+let cluster: DepotCluster;
+beforeEach(async (t) => {
+  cluster = await DepotCluster.start({ nodes: 3 }, t);
+});
+
+/** A file with one replica, which lies with another node than the record says. */
+async function moved(bytes: Uint8Array): Promise<{ record: FileRecord; namedAt: number; hasAt: number }> {
+  const { record } = await cluster.deposit(0, "moved", bytes, { replicas: 1 });
+  const [named] = record.holders;
+  assert.ok(named !== undefined);
+  const namedAt = cluster.ids.indexOf(named.node);
+  const hasAt = (namedAt + 1) % 3;
+  await cluster.node(hasAt).holder.pull(named.node, record.blob);
+  await cluster.node(namedAt).holder.discard([record.blob.blobId]);
+  return { record, namedAt, hasAt };
+}
+
+/** Lets hours pass, in which the nodes look for orphaned blobs again and again, until `isTrue`. */
+async function hoursUntil(isTrue: () => Promise<boolean>, what: string): Promise<void> {
+  for (let turn = 0; turn < 2000; turn += 1) {
+    if (await isTrue()) return;
+    cluster.clock.advance(600_000);
+    for (let more = 0; more < 20; more += 1) await new Promise((resolve) => setImmediate(resolve));
+  }
+  assert.fail(`never happened: ${what}`);
+}
+
+/** Looks for orphaned blobs on one node, which comes to it again after a year, unless there is a reason. */
+function seldomCollecting(at: number): GarbageCollector {
+  const { id: self, replication, holder, service } = cluster.node(at);
+  const { clock } = cluster;
+  const gossip = { of: () => undefined, isSilent: () => false };
+  const peers = new InProcessPeers(self, cluster);
+  const logger = silentLogger;
+  return new GarbageCollector({
+    self,
+    replication,
+    holder,
+    proofs: new ReplicaProofs({ self, replication, gossip, peers, clock, logger, localProver: service }),
+    clock,
+    random: systemRandom,
+    scrubRecord: { saved: undefined, save: async () => undefined },
+    throttle: unthrottled,
+    urgentThrottle: unthrottled,
+    logger,
+    keeping: { collectEveryMs: 365 * 24 * 3_600_000 },
+    metrics: undefined,
+    onFatal: (error) => cluster.fatal.push(error),
+    reportGone: async () => undefined,
+  });
+}
+
+async function isOn(at: number): Promise<boolean> {
+  return (await cluster.blobsOn(at)).length > 0;
+}
+
+for (const sizeBytes of [1000, 3_000_000]) {
+  test(`A file of ${sizeBytes} B is read from a node that no record names, where no other has it`, async () => {
+    const bytes = someBytes(sizeBytes);
+    await moved(bytes);
+    for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, "moved")).equals(bytes));
+  });
+
+  test(`A file of ${sizeBytes} B is made anew from a node that no record names, and is deleted there only then`, async () => {
+    const bytes = someBytes(sizeBytes);
+    const { namedAt, hasAt } = await moved(bytes);
+    // The node that shall have it finds nothing out for long.
+    cluster.takeDown(namedAt);
+    const others = cluster.nodes.filter((_, at) => at !== namedAt);
+    for (const { service } of others) service.start();
+    let looks = 0;
+    await hoursUntil(async () => ++looks > 100, "a hundred looks for orphaned blobs");
+    assert.ok(await isOn(hasAt), "nothing is deleted on the word of a record");
+    cluster.bringBack(namedAt);
+    cluster.node(namedAt).service.start();
+    await hoursUntil(async () => (await isOn(namedAt)) && !(await isOn(hasAt)), "it lies where the record says");
+    assert.ok((await cluster.retrieve(hasAt, "moved")).equals(bytes));
+  });
+
+  test(`A node that is removed empties its disk at once, but for a file of ${sizeBytes} B that it alone has`, async () => {
+    const bytes = someBytes(sizeBytes);
+    const { record, namedAt, hasAt } = await moved(bytes);
+    cluster.takeDown(namedAt);
+    const { replication, holder, id } = cluster.node(hasAt);
+    await holder.storeSmall([blobOf(500)]);
+    const collection = seldomCollecting(hasAt);
+    collection.start();
+    await replication.propose({ type: "remove-member", node: id, acceptLoss: false });
+    await cluster.until(async () => (await cluster.blobsOn(hasAt)).length === 1, "what is not needed is gone");
+    assert.deepEqual(
+      (await cluster.blobsOn(hasAt)).map(({ blobId }) => blobId),
+      [record.blob.blobId],
+    );
+    cluster.bringBack(namedAt);
+    cluster.node(namedAt).service.start();
+    await cluster.until(async () => !(await isOn(hasAt)), "its disk is empty");
+    await collection.close();
+    assert.ok((await cluster.retrieve(namedAt, "moved")).equals(bytes));
+  });
+}

@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { logIndex, type NodeId } from "../../../node/base/ids.ts";
+import { PullSources } from "../../../node/maintenance/holder/pull-sources.ts";
+import type { MaintenanceOptions } from "../../../node/maintenance/options.ts";
+import { Files } from "../../consensus/support/files.ts";
+import { groupOf } from "../../consensus/support/node-disk.ts";
+import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
+import { nextPosition } from "../../support/report-positions.ts";
+
+const all = ["n1", "n2", "n3", "n4"] as NodeId[];
+const [n1, n2, n3, n4] = all as [NodeId, NodeId, NodeId, NodeId];
+
+test("Sources: where no record knows of a replica every member that answers is asked at once, this one first", async () => {
+  const replication = new InProcessReplication(n1, new InProcessLog(groupOf(...all)));
+  const files = await Files.open({ id: n1, replicated: replication });
+  const blobId = await files.deposit("f", [n1], 1);
+  const reports = [{ type: "lost", blobId }] as const;
+  const life = logIndex(1);
+  await replication.propose({ type: "report-replicas", node: n1, life, position: nextPosition(), reports });
+  const gossip = { of: () => undefined, isSilent: (node) => node === n4 } as MaintenanceOptions["gossip"];
+  const sources = new PullSources({ self: n1, replication, gossip });
+  const asked: NodeId[] = [];
+  const search = (failure: (source: NodeId) => DepositoError) =>
+    sources.search(files.record("f"), async (source) => {
+      asked.push(source);
+      throw failure(source);
+    });
+  const hasNone = (source: NodeId) => new DepositoError("blob-not-found", `${source} has no such blob`);
+  assert.equal(await search(hasNone), undefined);
+  assert.equal(asked[0], n1);
+  assert.deepEqual(asked.toSorted(), [n1, n2, n3]);
+  const isUnsure = (source: NodeId) =>
+    source === n2 ? new DepositoError("storage-unreadable", "not now") : hasNone(source);
+  await assert.rejects(search(isUnsure), { code: "storage-unreadable" });
+});

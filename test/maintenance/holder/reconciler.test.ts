@@ -1,0 +1,409 @@
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
+import { DepotCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { unreachable } from "../../support/in-process-peers.ts";
+
+let cluster: DepotCluster;
+beforeEach(async (t) => {
+  cluster = await DepotCluster.start({ nodes: 3, reconciling: true }, t);
+});
+
+test("Reconcile: a raised count is filled by the nodes that were named, verified byte for byte", async () => {
+  const bytes = someBytes(300_000);
+  await cluster.deposit(0, "raised", bytes, { replicas: 1 });
+  await cluster.recount("raised", 3);
+  await cluster.untilWhole("raised", 3);
+  for (const at of [0, 1, 2]) {
+    cluster.calls.length = 0;
+    assert.ok((await cluster.retrieve(at, "raised")).equals(bytes));
+    assert.deepEqual(
+      cluster.calls.map(({ to }) => to),
+      [cluster.node(at).id],
+      "read from its own disk",
+    );
+  }
+});
+
+test("Reconcile: a lowered count leaves exactly that many replicas on disk, and no rows of the others", async () => {
+  await cluster.deposit(0, "lowered", someBytes(1000), { replicas: 3 });
+  await cluster.recount("lowered", 1);
+  await cluster.untilWhole("lowered", 1);
+});
+
+test("Reconcile: replaced and removed files leave nothing on any disk", async () => {
+  await cluster.deposit(0, "gone", someBytes(100_000), { replicas: 3 });
+  await cluster.deposit(0, "gone", someBytes(1000), { replicas: 2 });
+  await cluster.untilWhole("gone", 2);
+  await cluster.node(1).service.remove(parseFileName("gone"), { ...noPreconditions, grant: cluster.grant });
+  await cluster.until(async () => (await cluster.blobCount()) === 0, "empty disks");
+});
+
+test("Reconcile: copies of a deposit that changed nothing are dropped", async () => {
+  const bytes = someBytes(100_000);
+  await cluster.deposit(0, "same", bytes, { replicas: 2 });
+  await cluster.deposit(1, "same", bytes, { replicas: 2 });
+  await cluster.until(async () => (await cluster.blobCount()) === 2, "two blobs");
+});
+
+test("Reconcile: a doomed replica stays readable for a moment, for readers who saw its record", async () => {
+  const bytes = someBytes(100_000);
+  await cluster.deposit(0, "moment", bytes, { replicas: 2 });
+  const retrieval = await cluster.node(0).service.retrieve(cluster.grant, parseFileName("moment"));
+  await cluster.node(0).service.remove(parseFileName("moment"), { ...noPreconditions, grant: cluster.grant });
+  cluster.clock.advance(1900);
+  for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+  let got = 0;
+  for await (const chunk of retrieval.read({ start: 0, end: bytes.length }, new AbortController().signal))
+    got += chunk.length;
+  assert.equal(got, bytes.length);
+});
+
+test("Reconcile: a node that was silent at deposit time makes its replica when it returns", async () => {
+  cluster.takeDown(2);
+  const bytes = someBytes(200_000);
+  const { record } = await cluster.deposit(0, "returned", bytes, { replicas: 3 });
+  assert.equal(record.holders.filter(({ state }) => state === "present").length, 2);
+  cluster.bringBack(2);
+  await cluster.untilWhole("returned", 3);
+});
+
+test("Reconcile: a missing replica is pulled from another holder when the first source dies in the middle", async () => {
+  const bytes = someBytes(2_000_000);
+  const { record } = await cluster.deposit(0, "source", bytes, { replicas: 2 });
+  const sources: string[] = [];
+  cluster.onCall = ({ type, to, from }) => {
+    if (type !== "read" || to === from) return;
+    sources.push(to);
+    if (sources.length === 1) cluster.breaksReadsAt.set(to, 1_500_000);
+  };
+  await cluster.recount("source", 3);
+  await cluster.untilWhole("source", 3);
+  assert.equal(new Set(sources.slice(0, 2)).size, 2);
+  assert.deepEqual(sources.slice(0, 2).sort(), record.holders.map(({ node }) => node).sort());
+});
+
+test("Reconcile: with every source out of reach the pull waits, and succeeds when one returns", async () => {
+  await cluster.deposit(0, "patient", someBytes(1000), { replicas: 1 });
+  let attempts = 0;
+  let isOut = true;
+  cluster.onCall = ({ type, from, to }) => {
+    if (type !== "read" || from === to || !isOut) return;
+    attempts += 1;
+    throw unreachable(to);
+  };
+  await cluster.recount("patient", 3);
+  await cluster.until(() => attempts >= 6, "six attempts");
+  isOut = false;
+  await cluster.untilWhole("patient", 3);
+});
+
+test("Reconcile: a file that no node has which answers is asked for once, and again at once when a node returns", async () => {
+  const { record } = await cluster.deposit(2, "only", someBytes(1000), { replicas: 1 });
+  assert.equal(record.holders[0]?.node, cluster.ids[2]);
+  cluster.takeDown(2);
+  cluster.calls.length = 0;
+  await cluster.recount("only", 3);
+  for (let second = 0; second < 1200; second++) {
+    cluster.clock.advance(1000);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  const asked = cluster.calls.filter(({ type }) => type === "read").length;
+  assert.ok(asked > 0 && asked <= 8, `each asks itself and the other, once or twice: ${asked}`);
+  cluster.bringBack(2);
+  await cluster.untilWhole("only", 3);
+});
+
+test("Reconcile: a large replica that no node can give takes no time from those that can be made", async () => {
+  cluster = await DepotCluster.start({ nodes: 3, reconciling: true, repair: { maxMiBPerSecond: 0.001 } });
+  const { record } = await cluster.deposit(0, "large", someBytes(3_000_000), { replicas: 1 });
+  await cluster.deposit(1, "small", someBytes(100), { replicas: 1 });
+  let attempts = 0;
+  cluster.onCall = ({ type, from, to }) => {
+    if (type !== "read" || from === to || to !== record.holders[0]?.node) return;
+    attempts += 1;
+    throw unreachable(to);
+  };
+  await cluster.recount("large", 3);
+  await cluster.until(() => attempts >= 2, "an attempt on each node");
+  const beganMs = cluster.clock.monotonicMs();
+  await cluster.recount("small", 3);
+  await cluster.untilWhole("small", 3);
+  const tookMs = cluster.clock.monotonicMs() - beganMs;
+  assert.ok(tookMs < 2_000_000, `${tookMs} ms: one attempt at the large one would have been paid for after 2,861 s`);
+});
+
+/** The first node that tries to make a replica finds no room, until the result is called; `node` says which it was. */
+function firstPullerIsFull() {
+  const found: { node: string | undefined; attempts: number; empty: () => void } = {
+    node: undefined,
+    attempts: 0,
+    empty: () => {
+      cluster.onCall = () => undefined;
+    },
+  };
+  cluster.onCall = ({ type, from, to }) => {
+    if (type !== "pull" || from !== to || to !== (found.node ?? to)) return;
+    found.node = to;
+    found.attempts += 1;
+    throw new DepositoError("not-enough-space", "no room for it");
+  };
+  return found;
+}
+
+test("Reconcile: a node without room for a replica has another one named for it, which makes it", async () => {
+  await cluster.deposit(0, "roomless", someBytes(300_000), { replicas: 1 });
+  const full = firstPullerIsFull();
+  await cluster.recount("roomless", 2);
+  await cluster.untilWhole("roomless", 2);
+  const { holders } = await cluster.record(0, "roomless");
+  assert.ok(!holders.some(({ node }) => node === full.node));
+  assert.equal(full.attempts, 2, "once more, for what was only on its way");
+});
+
+test("Reconcile: a node is not named for a replica that would take it below its mark", async () => {
+  const { record } = await cluster.deposit(0, "marked", someBytes(300_000), { replicas: 1 });
+  const full = firstPullerIsFull();
+  await cluster.recount("marked", 2);
+  await cluster.until(() => full.node !== undefined, "an attempt");
+  const holders = [full.node, record.holders[0]?.node];
+  for (const id of cluster.ids) if (!holders.includes(id)) cluster.freeBytes.set(id, minFreeBytes + 200_000);
+  await cluster.until(() => full.attempts >= 4, "four attempts");
+  const asked = (await cluster.record(0, "marked")).holders.filter(({ state }) => state === "missing");
+  assert.deepEqual(
+    asked.map(({ node }) => node),
+    [full.node],
+  );
+});
+
+test("Reconcile: where no other node has room either, a replica is made as soon as there is some", async () => {
+  await cluster.deposit(0, "crowded", someBytes(300_000), { replicas: 1 });
+  const full = firstPullerIsFull();
+  await cluster.recount("crowded", 3);
+  await cluster.until(() => full.attempts >= 2, "two attempts");
+  assert.equal((await cluster.record(0, "crowded")).holders.length, 3);
+  full.empty();
+  await cluster.untilWhole("crowded", 3);
+});
+
+test("Reconcile: a replica for which no disk is large enough keeps no other from a node that has room", async () => {
+  await cluster.deposit(0, "large", someBytes(300_000), { replicas: 1 });
+  const { record } = await cluster.deposit(0, "small", someBytes(10_000), { replicas: 1 });
+  cluster.onCall = ({ type, to }) => {
+    if (type === "pull") throw unreachable(to);
+  };
+  await cluster.recount("large", 3);
+  await cluster.recount("small", 2);
+  const { holders } = await cluster.record(0, "small");
+  const full = holders.find(({ state }) => state === "missing")?.node;
+  for (const id of cluster.ids)
+    if (id !== record.holders[0]?.node) cluster.freeBytes.set(id, minFreeBytes + (id === full ? 100 : 200_000));
+  cluster.onCall = () => undefined;
+  await cluster.untilWhole("small", 2);
+});
+
+test("Reconcile: no holder serves all pulls of a node", async () => {
+  const names = Array.from({ length: 30 }, (_, at) => `spread/${at}`);
+  for (const name of names) await cluster.deposit(0, name, someBytes(500), { replicas: 2 });
+  const servedBy = new Map<string, number>();
+  cluster.onCall = ({ type, from, to }) => {
+    if (type === "read" && from !== to) servedBy.set(to, (servedBy.get(to) ?? 0) + 1);
+  };
+  for (const name of names) await cluster.recount(name, 3);
+  for (const name of names) await cluster.untilWhole(name, 3);
+  const most = Math.max(...servedBy.values());
+  assert.ok(most < 25, `one served ${most} of ${names.length}`);
+});
+
+test("Reconcile: attempts get rarer while nothing changes", async () => {
+  await cluster.deposit(0, "rare", someBytes(1000), { replicas: 1 });
+  const triedAtMs: number[] = [];
+  cluster.onCall = ({ type, from, to }) => {
+    if (type !== "pull" || from !== to) return;
+    triedAtMs.push(cluster.clock.monotonicMs());
+    throw unreachable(to);
+  };
+  await cluster.recount("rare", 2);
+  await cluster.until(() => triedAtMs.length >= 6, "six attempts");
+  const gaps = triedAtMs.slice(1, 6).map((atMs, at) => atMs - (triedAtMs[at] ?? 0));
+  assert.ok((gaps[0] ?? 0) <= 1000 && (gaps[4] ?? 0) >= 4000, `gaps ${gaps.join(", ")}`);
+});
+
+test("Reconcile: reports whose command is lost are proposed again until they are decided", async () => {
+  await cluster.deposit(0, "unlucky", someBytes(1000), { replicas: 1 });
+  let lost = 0;
+  for (const { replication } of cluster.nodes) {
+    replication.interfere = (command, order) => {
+      if (command.type !== "report-replicas" || lost >= 4) return order();
+      lost += 1;
+      if (lost % 2 === 0) order(); // decided, but the answer is lost
+      throw new DepositoError("no-quorum", "no answer");
+    };
+  }
+  await cluster.recount("unlucky", 3);
+  await cluster.untilWhole("unlucky", 3);
+  assert.equal(lost, 4);
+});
+
+test("Reconcile: a count raised and lowered in quick turns ends with what was asked last", async () => {
+  const bytes = someBytes(50_000);
+  await cluster.deposit(0, "restless", bytes, { replicas: 1 });
+  for (const replicas of [3, 1, 2, 3, 1, 3, 2]) {
+    await cluster.recount("restless", replicas);
+    cluster.clock.advance(700);
+    for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));
+  }
+  await cluster.untilWhole("restless", 2);
+  for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, "restless")).equals(bytes));
+});
+
+test("Reconcile: a blob is never pulled and deleted at once", async () => {
+  const inFlight = new Map<string, number>();
+  let clashes = 0;
+  const hold = Promise.withResolvers<void>();
+  await cluster.deposit(0, "clash", someBytes(1000), { replicas: 1 });
+  cluster.onCall = async ({ type, to, from }) => {
+    if (to !== from || (type !== "pull" && type !== "discard")) return;
+    if (type === "discard" && (inFlight.get(to) ?? 0) > 0) clashes += 1;
+    if (type !== "pull") return;
+    inFlight.set(to, (inFlight.get(to) ?? 0) + 1);
+    await hold.promise;
+    inFlight.set(to, (inFlight.get(to) ?? 0) - 1);
+  };
+  await cluster.recount("clash", 3);
+  await cluster.until(() => inFlight.size === 2, "two pulls under way");
+  await cluster.recount("clash", 1);
+  cluster.clock.advance(10_000);
+  for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+  hold.resolve();
+  await cluster.untilWhole("clash", 1);
+  assert.equal(clashes, 0);
+});
+
+test("Reconcile: a replica wanted again while it is being deleted is pulled only after that", async () => {
+  const deleting = Promise.withResolvers<void>();
+  const hold = Promise.withResolvers<void>();
+  const isPull = ({ type, from, to }: { type: string; from: string; to: string }) => type === "pull" && from === to;
+  const bytes = someBytes(1000);
+  await cluster.deposit(0, "again", bytes, { replicas: 3 });
+  await cluster.recount("again", 2);
+  cluster.onCall = async ({ type }) => {
+    if (type !== "discard") return;
+    deleting.resolve();
+    await hold.promise;
+  };
+  cluster.clock.advance(2000);
+  await deleting.promise;
+  cluster.calls.length = 0;
+  await cluster.recount("again", 3);
+  for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+  assert.equal(cluster.calls.some(isPull), false);
+  hold.resolve();
+  await cluster.untilWhole("again", 3);
+  assert.equal(cluster.calls.some(isPull), true);
+});
+
+test("Reconcile: a replica doomed while its pull fails is dropped when the pull is tried again", async () => {
+  cluster.clock.advance(1); // the first scan, which must not find what is tested here
+  await cluster.deposit(0, "hopeless", someBytes(1000), { replicas: 1 });
+  const pulling = Promise.withResolvers<void>();
+  const hold = Promise.withResolvers<void>();
+  cluster.onCall = async ({ type, from, to }) => {
+    if (type !== "pull" || from !== to) return;
+    pulling.resolve();
+    await hold.promise;
+    throw unreachable(to);
+  };
+  await cluster.recount("hopeless", 2);
+  await pulling.promise;
+  await cluster.recount("hopeless", 1);
+  cluster.clock.advance(2000); // due, but its pull is still under way
+  hold.resolve();
+  const startMs = cluster.clock.monotonicMs();
+  const { blob } = await cluster.record(0, "hopeless");
+  const rows = () => cluster.ids.filter((id) => readReplica(cluster.node(0).replication.catalog, id, blob.blobId));
+  await cluster.until(() => rows().length === 1, "the doomed row is gone");
+  assert.ok(cluster.clock.monotonicMs() - startMs < 20_000, "before the next scan");
+});
+
+test("Reconcile: a pull that ends after its file was replaced leaves no blob", async () => {
+  const hold = Promise.withResolvers<void>();
+  const pulling = Promise.withResolvers<void>();
+  await cluster.deposit(0, "late", someBytes(1000), { replicas: 1 });
+  cluster.onCall = async ({ type, to, from }) => {
+    if (type !== "pull" || to !== from) return;
+    pulling.resolve();
+    await hold.promise;
+  };
+  await cluster.recount("late", 2);
+  await pulling.promise;
+  cluster.onCall = () => undefined;
+  await cluster.deposit(0, "late", someBytes(20), { replicas: 1 });
+  hold.resolve();
+  await cluster.untilWhole("late", 1);
+  await cluster.until(async () => (await cluster.blobCount()) === 1, "one blob");
+});
+
+test("Reconcile: rows from before the start are found by the scan", async () => {
+  const idle = await DepotCluster.start({ nodes: 3 });
+  const names = Array.from({ length: 6 }, (_, at) => `old/${at}`);
+  for (const name of names) {
+    await idle.deposit(0, name, someBytes(100), { replicas: 1 });
+    await idle.deposit(0, name, someBytes(101), { replicas: 3 });
+  }
+  for (const { service } of idle.nodes) service.start();
+  for (const name of names) await idle.untilWhole(name, 3);
+  await idle.until(async () => (await idle.blobCount()) === 18, "18 blobs");
+});
+
+test("Reconcile: many reports share few commands", async () => {
+  const names = Array.from({ length: 25 }, (_, at) => `many/${at}`);
+  await Promise.all(names.map((name) => cluster.deposit(0, name, someBytes(10), { replicas: 3 })));
+  for (const { replication } of cluster.nodes) replication.proposed.length = 0;
+  for (let at = 0; at < 25; at++) {
+    await cluster.node(0).service.remove(parseFileName(`many/${at}`), { ...noPreconditions, grant: cluster.grant });
+  }
+  await cluster.until(async () => (await cluster.blobCount()) === 0, "empty disks");
+  for (const { replication } of cluster.nodes) {
+    const reports = replication.proposed.filter(({ type }) => type === "report-replicas");
+    assert.ok(reports.length <= 3, `${reports.length} commands for 25 replicas`);
+  }
+});
+
+test("Reconcile: replicas are pulled while the report of others waits to be decided", async () => {
+  const names = Array.from({ length: 12 }, (_, at) => `piled/${at}`);
+  for (const name of names) await cluster.deposit(0, name, someBytes(4 * 1024 * 1024), { replicas: 1 });
+  for (const { replication } of cluster.nodes)
+    replication.interfere = (command, order) => {
+      if (command.type === "report-replicas") throw new DepositoError("no-quorum", "no majority");
+      return order();
+    };
+  for (const name of names) await cluster.recount(name, 3);
+  const made = async () => (await Promise.all(cluster.ids.map((_, at) => cluster.blobsOn(at)))).flat();
+  await cluster.until(async () => (await made()).length === 3 * names.length, "all of them on all disks");
+});
+
+test("Reconcile: closing waits for what is under way and starts nothing new", async () => {
+  const hold = Promise.withResolvers<void>();
+  const pulling = Promise.withResolvers<void>();
+  await cluster.deposit(0, "closing", someBytes(1000), { replicas: 1 });
+  cluster.onCall = async ({ type, from, to }) => {
+    if (type !== "pull" || from !== to) return;
+    pulling.resolve();
+    await hold.promise;
+  };
+  const { holders } = await cluster.recount("closing", 2);
+  await pulling.promise;
+  const missing = holders.find(({ state }) => state === "missing")?.node ?? assert.fail("nothing is missing");
+  const { service } = cluster.node(cluster.ids.indexOf(missing));
+  let isClosed = false;
+  const closing = service.close().then(() => {
+    isClosed = true;
+  });
+  for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve));
+  assert.equal(isClosed, false);
+  hold.resolve();
+  await closing;
+});

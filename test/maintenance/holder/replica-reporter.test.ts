@@ -1,0 +1,158 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { logIndex, type NodeId, newBlobId, staged } from "../../../node/base/ids.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import { foundingWrites } from "../../../node/catalog/apply/founding.ts";
+import type { Command, Outcome } from "../../../node/catalog/model/types.ts";
+import { lastReportKey, membersKey } from "../../../node/catalog/tables/keys.ts";
+import { encodeMembers } from "../../../node/catalog/tables/member-codec.ts";
+import { readMembers } from "../../../node/catalog/tables/read-rows.ts";
+import { encodeLastReport } from "../../../node/catalog/tables/row-codec.ts";
+import { LastReports, peerLostReport, StartCounter } from "../../../node/consensus/membership/start-counter.ts";
+import type { Replication } from "../../../node/consensus/types.ts";
+import { ReplicaReporter } from "../../../node/maintenance/holder/replica-reporter.ts";
+import { groupOf } from "../../consensus/support/node-disk.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { MapCatalog } from "../../support/map-catalog.ts";
+
+const turn = () => new Promise((resolve) => setImmediate(resolve));
+
+/** Reports of a node whose commands are answered by hand, on a clock that is moved by hand. */
+function reporting(reported?: { readonly boots: number; readonly life?: number }, fence = 0) {
+  const commands: { readonly position: number; readonly reports: number }[] = [];
+  const answers: (() => void)[] = [];
+  const propose = (command: Command): Promise<Outcome> => {
+    assert.ok(command.type === "report-replicas");
+    commands.push({ position: command.position, reports: command.reports.length });
+    return new Promise((resolve) => answers.push(() => resolve({ type: "done" })));
+  };
+  const self = "n1" as NodeId;
+  const catalog = new MapCatalog();
+  if (reported !== undefined) {
+    const last = { node: self, life: logIndex(reported.life ?? 1), position: reported.boots * 2 ** 30 + 7 };
+    catalog.write([{ key: lastReportKey(self), value: encodeLastReport(last) }]);
+  }
+  catalog.write(foundingWrites(groupOf("n1", "n2", "n3")).writes);
+  const members = readMembers(catalog).map((member) => ({ ...member, collectionFence: staged(fence) }));
+  catalog.write([{ key: membersKey, value: encodeMembers(members) }]);
+  const caughtUp = Promise.resolve();
+  const replication = {
+    propose,
+    catalog,
+    caughtUp,
+    epoch: logIndex(1),
+    startCounter: new StartCounter(2, async () => undefined),
+  } as Partial<Replication> as Replication;
+  const clock = new ManualClock();
+  const fatal: unknown[] = [];
+  const onFatal = (error: unknown) => fatal.push(error);
+  const holder = { lastStaged: staged(500) };
+  const reports = new ReplicaReporter({ self, replication, holder, clock, logger: silentLogger, onFatal });
+  const lose = () => reports.add({ type: "lost", blobId: newBlobId() });
+  return { reports, lose, clock, commands, answers, fatal };
+}
+
+test("Reports: a node's commands never overtake each other, also not the one with which it is heard at first", async () => {
+  const { reports, lose, clock, commands, answers } = reporting();
+  const lost = lose();
+  const begun = reports.announceStart();
+  await turn();
+  clock.advance(1000);
+  await turn();
+  assert.equal(commands.length, 1, "the second waits for the first");
+  answers[0]?.();
+  await lost;
+  await turn();
+  assert.equal(commands.length, 2);
+  answers[1]?.();
+  await begun;
+  const [first, second] = commands;
+  assert.ok(first !== undefined && second !== undefined);
+  assert.ok(first.position >= 2 ** 31 && second.position > first.position);
+});
+
+test("Reports: the first one is told at once, and those that follow it soon share a command", async () => {
+  const { lose, clock, commands, answers } = reporting();
+  const first = lose();
+  await turn();
+  answers[0]?.();
+  await first;
+  const others = [lose(), lose()];
+  clock.advance(20);
+  others.push(lose());
+  assert.equal(commands.length, 1);
+  clock.advance(1000);
+  await turn();
+  answers[1]?.();
+  await Promise.all(others);
+  assert.deepEqual(
+    commands.map(({ reports }) => reports),
+    [1, 3],
+  );
+});
+
+test("Reports: an older copy of a data directory ends its node, before anything is reported from it", async () => {
+  for (const boots of [2, 3]) {
+    const { reports, commands, fatal } = reporting({ boots });
+    await assert.rejects(reports.announceStart(), { code: "no-quorum" });
+    assert.deepEqual([commands, fatal.length], [[], 1]);
+    assert.match(String(fatal[0]), /an older copy.*DELETE \/v1\/cluster\/nodes\/n1/);
+  }
+});
+
+test("Reports: a directory that was copied while its node ran is older where a fence lies behind all it has staged", async () => {
+  const { reports, commands, fatal } = reporting({ boots: 1 }, 501);
+  await assert.rejects(reports.announceStart(), { code: "no-quorum" });
+  assert.deepEqual([commands, fatal.length], [[], 1]);
+  const { reports: sound, answers, fatal: none } = reporting({ boots: 1 }, 500);
+  const begun = sound.announceStart();
+  await turn();
+  answers[0]?.();
+  await begun;
+  assert.deepEqual(none, []);
+});
+
+test("Reports: a node that was killed, or that came back in another life, is no older copy", async () => {
+  for (const reported of [{ boots: 1 }, { boots: 9, life: 5 }]) {
+    const { reports, answers, fatal } = reporting(reported);
+    const begun = reports.announceStart();
+    await turn();
+    answers[0]?.();
+    await begun;
+    assert.deepEqual(fatal, []);
+  }
+});
+
+test("Reports: who has no catalog at the moment tells its peers what it has heard of them before", () => {
+  const self = "n1" as NodeId;
+  const last = { node: self, life: logIndex(1), position: 7 };
+  const catalog = new MapCatalog();
+  catalog.write([{ key: lastReportKey(self), value: encodeLastReport(last) }]);
+  let isReplacing = false;
+  const known = { life: last.life, position: last.position, applied: logIndex(9) };
+  const reports = new LastReports({
+    applied: known.applied,
+    get catalog(): MapCatalog {
+      if (isReplacing) throw new DepositoError("no-quorum", "this node is being installed anew");
+      return catalog;
+    },
+  });
+  assert.deepEqual(reports.of(self), known);
+  isReplacing = true;
+  assert.deepEqual(reports.of(self), known, "an older copy of its data directory would vote");
+  assert.equal(reports.of("n2" as NodeId), undefined);
+});
+
+test("Reports: a peer that has applied as much, and has not heard the last one, has lost it", () => {
+  const at = (position: number, applied: number | undefined, life = 1) => ({
+    life: logIndex(life),
+    position,
+    applied: applied === undefined ? undefined : logIndex(applied),
+  });
+  const last = at(7, 100);
+  for (const heard of [at(6, 100), at(0, 900)]) assert.equal(peerLostReport(heard, last), true, JSON.stringify(heard));
+  // It has heard it, is behind, speaks of another life of this node, or is of a release that does not say how far it was.
+  for (const heard of [undefined, at(7, 100), at(6, 99), at(6, 900, 2), at(6, undefined)])
+    assert.equal(peerLostReport(heard, last), false, JSON.stringify(heard));
+});

@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+
+let cluster: DepotCluster;
+beforeEach(async (t) => {
+  cluster = await DepotCluster.start({ nodes: 2 }, t);
+});
+
+for (const sizeBytes of [1000, 300_000]) {
+  test(`After a restore, a replica of ${sizeBytes} B is not deleted because an old row says that another node has one`, async () => {
+    const bytes = someBytes(sizeBytes);
+    const { record } = await cluster.deposit(0, "moved", bytes, { replicas: 2 });
+    const { holders } = await cluster.recount("moved", 1);
+    const [named] = holders;
+    assert.ok(named !== undefined);
+    const namedAt = cluster.ids.indexOf(named.node);
+    const lastAt = 1 - namedAt;
+    // The backup says so; since then the file had moved to the other node.
+    await cluster.node(namedAt).holder.discard([record.blob.blobId]);
+    cluster.node(lastAt).service.start();
+    let turns = 0;
+    await cluster.until(() => ++turns > 300, "half a minute, in which the other has not compared its disk");
+    assert.equal((await cluster.blobsOn(lastAt)).length, 1);
+    cluster.node(namedAt).service.start();
+    await cluster.untilWhole("moved", 1);
+    assert.ok((await cluster.retrieve(lastAt, "moved")).equals(bytes));
+  });
+}

@@ -1,0 +1,320 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { unthrottled } from "../../../node/base/flow/background-throttle.ts";
+import type { BlobId } from "../../../node/base/ids.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
+import { blobRange } from "../../../node/catalog/tables/keys.ts";
+import { readMeta } from "../../../node/catalog/tables/meta.ts";
+import { Scrub, type ScrubOptions } from "../../../node/maintenance/holder/scrub.ts";
+import { verifiedAt } from "../../../node/maintenance/scrub-progress.ts";
+import type { ScrubProgress } from "../../../node/storage/types.ts";
+import { count, deposit, nodes, TestCatalog } from "../../catalog/support/fixture.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { MapCatalog } from "../../support/map-catalog.ts";
+
+const [n1, n2] = nodes(2) as [ReturnType<typeof nodes>[number], ReturnType<typeof nodes>[number]];
+const hourMs = 3_600_000;
+/** A round takes an hour of it. */
+const intervalMs = hourMs / 0.45;
+const content = "x".repeat(1000);
+
+/** The blob whose place in the order of all ids is `at` of 256. */
+function blob(at: number): BlobId {
+  return `${at.toString(16).padStart(2, "0")}000000-0000-4000-8000-000000000000` as BlobId;
+}
+
+/** What n1's disk does when it is asked for a blob. */
+type Disk = (blobId: BlobId) => Promise<void> | void;
+
+/** The scrub of n1 in a group where each of `places` is the blob of a file on n1 and n2; a round takes an hour. */
+function scrubbing(places: readonly number[], disk: Disk, changes: Partial<ScrubOptions> = {}) {
+  const founded = new TestCatalog();
+  for (const at of places)
+    founded.apply(deposit(content, at + 1, [n1, n2], { name: `f${at}`, blobId: blob(at), replicas: count(2) }));
+  const catalog = new MapCatalog();
+  catalog.write([...founded.rows.values()]);
+  const clock = new ManualClock();
+  const read: BlobId[] = [];
+  const reported: string[] = [];
+  const saved: ScrubProgress[] = [];
+  const fatal: unknown[] = [];
+  const metrics = createMetrics();
+  const options: ScrubOptions = {
+    self: n1,
+    replication: { catalog } as Partial<ScrubOptions["replication"]> as ScrubOptions["replication"],
+    holder: {
+      read: async (blobId: BlobId) => {
+        read.push(blobId);
+        await disk(blobId);
+        return (async function* () {
+          yield Buffer.from(content);
+        })();
+      },
+    } as Partial<ScrubOptions["holder"]> as ScrubOptions["holder"],
+    clock,
+    throttle: unthrottled,
+    logger: silentLogger,
+    metrics,
+    repair: { graceMs: 0, scrubIntervalHours: intervalMs / hourMs, maxMiBPerSecond: 1000 },
+    snapshotCatalog: async () => catalog.snapshot(),
+    record: {
+      saved: undefined,
+      save: async (progress) => {
+        saved.push(progress);
+      },
+    },
+    reportLost: ({ blobId, how }) => {
+      reported.push(`${blobId} ${how}`);
+      return true;
+    },
+    replaceUnreadable: async (blobId) => {
+      reported.push(`${blobId} renewed`);
+      return true;
+    },
+    onCompared: undefined,
+    onFatal: (error) => fatal.push(error),
+    ...changes,
+  };
+  const scrub = new Scrub(options);
+  scrub.start();
+  return { scrub, clock, catalog, read, reported, saved, fatal, metrics, options };
+}
+
+/** Lets `ms` pass in small steps, and whatever is under way happen. */
+async function pass(clock: ManualClock, ms: number, steps = 64): Promise<void> {
+  for (let step = 0; step < steps; step += 1) {
+    for (let turn = 0; turn < 6; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+    clock.advance(ms / steps);
+  }
+  for (let turn = 0; turn < 6; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+}
+
+const notFound = new DepositoError("blob-not-found", "no such blob");
+
+describe("Scrub", () => {
+  test("reads every replica once a round, each when its turn is, and the rounds never end", async () => {
+    const { scrub, clock, read } = scrubbing([16, 128, 240], () => undefined);
+    await pass(clock, hourMs / 4);
+    assert.deepEqual(read, [blob(16)]);
+    await pass(clock, hourMs / 2);
+    assert.deepEqual(read, [blob(16), blob(128)]);
+    await pass(clock, 2 * hourMs);
+    assert.deepEqual(read, [16, 128, 240, 16, 128, 240, 16, 128].map(blob).slice(0, read.length));
+    assert.ok(read.length >= 7, `${read.length} reads`);
+    await scrub.close();
+  });
+
+  test("tells what is damaged, gone, of another size or of another digest, and goes on", async () => {
+    const damaged = new DepositoError("blob-damaged", "a wrong checksum");
+    const shorter = new DepositoError("range-not-satisfiable", "it is shorter");
+    const failures = new Map([
+      [blob(1), damaged],
+      [blob(2), notFound],
+      [blob(3), shorter],
+    ]);
+    const { scrub, clock, reported, metrics } = scrubbing([1, 2, 3, 4], (blobId) => {
+      const failure = failures.get(blobId);
+      if (failure !== undefined) throw failure;
+    });
+    await pass(clock, hourMs / 2);
+    assert.deepEqual(reported, [`${blob(1)} damaged`, `${blob(2)} gone`, `${blob(3)} damaged`]);
+    const shown = await metrics.metrics();
+    for (const [condition, times] of [
+      ["sound", 1],
+      ["damaged", 2],
+      ["gone", 1],
+    ])
+      assert.match(shown, new RegExp(`deposito_scrub_replicas_total\\{condition="${condition}"\\} ${times}`));
+    await scrub.close();
+  });
+
+  test("a replica that the disk does not show is no loss: it is renewed from another holder, and the round goes on", async () => {
+    const unreadable = new DepositoError("storage-unreadable", "EACCES");
+    const { scrub, clock, read, reported } = scrubbing([1, 2], (blobId) => {
+      if (blobId === blob(1)) throw unreadable;
+    });
+    await pass(clock, hourMs);
+    assert.deepEqual(read.slice(0, 2), [blob(1), blob(2)]);
+    assert.deepEqual(reported.slice(0, 1), [`${blob(1)} renewed`]);
+    assert.ok(reported.every((each) => each.endsWith("renewed")));
+    await scrub.close();
+  });
+
+  test("tells it again when too much waits to be mended already", async () => {
+    let refusals = 3;
+    const { scrub, clock, read } = scrubbing(
+      [1, 2],
+      () => {
+        throw notFound;
+      },
+      { reportLost: () => refusals-- <= 0 },
+    );
+    await pass(clock, hourMs / 2);
+    assert.deepEqual([refusals < 0, read.length], [true, 2]);
+    await scrub.close();
+  });
+
+  test("goes on behind its cursor after a restart, in the same round, and catches up", async () => {
+    const places = [10, 20, 30, 40, 250];
+    const first = scrubbing(places, () => undefined);
+    await pass(first.clock, (hourMs * 25) / 256);
+    assert.deepEqual(first.read, [blob(10), blob(20)]);
+    await first.scrub.close();
+    const saved = first.saved.at(-1);
+    assert.equal(saved?.cursor, blob(20));
+    const late = new ManualClock();
+    late.advance(hourMs / 2);
+    const second = scrubbing(places, () => undefined, {
+      clock: late,
+      record: { saved, save: async () => undefined },
+    });
+    await pass(late, 1000);
+    assert.deepEqual(second.read, [blob(30), blob(40)]);
+    assert.equal(second.scrub.progress.roundStartedAt, saved?.roundStartedAt);
+    await pass(late, hourMs / 2 + 1000);
+    assert.equal(second.scrub.progress.previousRoundStartedAt, saved?.roundStartedAt);
+    await second.scrub.close();
+  });
+
+  test("goes on behind its cursor, and not from the beginning of its time, where the wall clock is behind after each restart", async () => {
+    let saved: ScrubProgress = { roundStartedAt: 2e12, cursor: blob(1), previousRoundStartedAt: undefined };
+    const read: BlobId[] = [];
+    for (let start = 0; start < 5; start++) {
+      const { scrub, clock, ...seen } = scrubbing([50, 100, 150, 200], () => undefined, {
+        record: { saved, save: async () => undefined },
+      });
+      await pass(clock, hourMs / 4);
+      await scrub.close();
+      saved = scrub.progress;
+      read.push(...seen.read);
+    }
+    assert.deepEqual(read, [50, 100, 150, 200].map(blob));
+  });
+
+  test("stopped between two rounds it begins none, and the next waits for its time after the restart", async () => {
+    const first = scrubbing([10, 20], () => undefined);
+    await pass(first.clock, hourMs / 2);
+    const { progress } = first.scrub;
+    assert.deepEqual([first.read.length, progress.cursor], [2, blob(20)]);
+    await first.scrub.close();
+    assert.deepEqual(first.saved.at(-1), progress);
+    const second = scrubbing([10, 20], () => undefined, {
+      clock: first.clock,
+      record: { saved: progress, save: async () => undefined },
+    });
+    await pass(first.clock, hourMs / 4);
+    assert.deepEqual(second.read, []);
+    await pass(first.clock, hourMs / 2);
+    assert.deepEqual(second.read, [blob(10), blob(20)]);
+    await second.scrub.close();
+  });
+
+  test("after any time everything was verified within the interval, as the progress tells it", async () => {
+    const { scrub, clock } = scrubbing([0, 99, 255], () => undefined);
+    await pass(clock, 2.5 * hourMs, 256);
+    for (let step = 0; step < 50; step += 1) {
+      await pass(clock, hourMs / 7, 8);
+      for (const at of [0, 99, 255]) {
+        const verified = verifiedAt(scrub.progress, blob(at));
+        assert.ok(verified !== undefined && clock.wallMs() - verified <= intervalMs, `${at} at ${step}`);
+      }
+    }
+    await scrub.close();
+  });
+
+  test("reads no faster than repair may, large replicas chunk by chunk", async () => {
+    const repair = { graceMs: 0, scrubIntervalHours: 0.000_001, maxMiBPerSecond: 0.01 };
+    const { scrub, clock, read } = scrubbing([1, 2, 3, 4, 5, 6, 7, 8], () => undefined, { repair });
+    await pass(clock, 1000);
+    const bytesPerReplica = content.length + 4096;
+    const most = 2 + (0.01 * 1024 * 1024) / bytesPerReplica;
+    assert.ok(read.length >= 1 && read.length <= most, `${read.length} reads in a second`);
+    await scrub.close();
+  });
+
+  test("skips what was doomed since its page was read, and goes on while the catalog is installed anew", async () => {
+    const { scrub, clock, catalog, read } = scrubbing([10, 200], () => undefined);
+    await pass(clock, hourMs / 4);
+    const range = catalog.range.bind(catalog);
+    let failures = 1;
+    catalog.range = async (bounds) => {
+      if (failures-- > 0) throw new DepositoError("no-quorum", "the catalog is being installed anew");
+      return range(bounds);
+    };
+    catalog.write(
+      (await range({ ...blobRange(undefined), limit: 9 })).map(({ key }) => ({
+        key,
+        value: undefined,
+      })),
+    );
+    await pass(clock, 2 * hourMs);
+    assert.deepEqual(read, [blob(10)]);
+    await scrub.close();
+  });
+});
+
+describe("Scrub of a catalog", () => {
+  test("a row that is not as it was written, though its checksum is right, ends the process for a new catalog", async () => {
+    const { scrub, clock, catalog, fatal, options } = scrubbing([1], () => undefined);
+    await pass(clock, 1000);
+    assert.deepEqual(fatal, []);
+    await scrub.close();
+    const [row] = await catalog.range({ from: Buffer.of(0x30), before: Buffer.of(0x31), limit: 1 });
+    assert.ok(row);
+    catalog.write([{ key: row.key, value: Buffer.concat([row.value, Buffer.of(1)]) }]);
+    assert.ok(readMeta(catalog));
+    const again = new Scrub({ ...options, metrics: undefined });
+    again.start();
+    await pass(clock, 1000);
+    assert.equal((fatal[0] as DepositoError | undefined)?.code, "catalog-damaged");
+    await again.close();
+  });
+});
+
+describe("Scrub of a restored disk", () => {
+  test("reads everything at once, from the start, whatever was verified before, and then says so", async () => {
+    const done: number[] = [];
+    const saved = { roundStartedAt: 1_700_000_000_000, cursor: blob(128), previousRoundStartedAt: undefined };
+    const { scrub, clock, read, reported } = scrubbing(
+      [1, 2, 200, 255],
+      (blobId) => {
+        if (blobId === blob(200)) throw notFound;
+      },
+      {
+        record: { saved, save: async () => undefined },
+        onCompared: async () => {
+          done.push(clock.monotonicMs());
+        },
+      },
+    );
+    await pass(clock, 1000);
+    assert.deepEqual(read, [1, 2, 200, 255].map(blob));
+    assert.deepEqual([done.length, reported], [1, [`${blob(200)} gone`]]);
+    await pass(clock, 3 * hourMs);
+    assert.equal(done.length, 1);
+    await scrub.close();
+  });
+
+  test("that is stopped in the middle is not done", async () => {
+    const done: string[] = [];
+    const { scrub, clock } = scrubbing([1, 2, 3], () => new Promise((resolve) => setImmediate(resolve)), {
+      onCompared: async () => void done.push("done"),
+    });
+    const closing = new Promise<void>((resolve) => setImmediate(resolve)).then(() => scrub.close());
+    await pass(clock, 10, 4);
+    await closing;
+    assert.deepEqual(done, []);
+  });
+});
+
+test("Scrub: a bug in it ends the process", async () => {
+  const bug = new TypeError("a bug");
+  const { scrub, clock, fatal } = scrubbing([0], () => {
+    throw bug;
+  });
+  await pass(clock, 1000);
+  assert.deepEqual(fatal, [bug]);
+  await scrub.close();
+});

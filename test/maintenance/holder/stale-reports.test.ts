@@ -1,0 +1,152 @@
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import type { BlobId } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { readLastReport, readReplica } from "../../../node/catalog/tables/read-rows.ts";
+import { DepotCluster, type DepotNode, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+
+let cluster: DepotCluster;
+beforeEach(async (t) => {
+  cluster = await DepotCluster.start({ nodes: 3 }, t);
+});
+
+/** From now on each node announces its start, and looks after its replicas. */
+function startNodes(): void {
+  for (const { service } of cluster.nodes) service.start();
+}
+
+test("Reconcile: each start of a node is reported, also where there is nothing else to report", async () => {
+  startNodes();
+  const isReported = ({ id, replication }: DepotNode) =>
+    readLastReport(replication.catalog, id)?.life === replication.epoch;
+  await cluster.until(() => cluster.nodes.every(isReported), "the group has heard of every start");
+});
+
+test("Reconcile: a node deletes nothing before no report of an earlier start of it can come to pass any more", async () => {
+  await cluster.deposit(0, "early", someBytes(1000), { replicas: 3 });
+  let isHeld = true;
+  let asked = 0;
+  for (const { replication } of cluster.nodes)
+    replication.interfere = (command, order) => {
+      if (command.type !== "report-replicas" || !isHeld) return order();
+      asked += 1;
+      throw new DepositoError("no-quorum", "no answer");
+    };
+  startNodes();
+  await cluster.node(0).service.remove(parseFileName("early"), { ...noPreconditions, grant: cluster.grant });
+  await cluster.until(() => asked >= 6, "every node asked twice");
+  assert.equal(await cluster.blobCount(), 3);
+  isHeld = false;
+  await cluster.until(async () => (await cluster.blobCount()) === 0, "the bytes are deleted");
+});
+
+test("Reconcile: a replica that a report of an earlier start saved is not deleted", async () => {
+  const { record } = await cluster.deposit(0, "saved", someBytes(1000), { replicas: 3 });
+  const asked = Promise.withResolvers<void>();
+  const hold = Promise.withResolvers<void>();
+  for (const { replication } of cluster.nodes)
+    replication.interfere = async (command, order) => {
+      if (command.type !== "report-replicas" || command.reports.length > 0) return order();
+      asked.resolve();
+      await hold.promise;
+      return order();
+    };
+  startNodes();
+  const { holders } = await cluster.recount("saved", 2);
+  const doomed = cluster.nodes.find(({ id }) => !holders.some(({ node }) => node === id));
+  assert.ok(doomed !== undefined);
+  cluster.clock.advance(2000);
+  await asked.promise;
+  await cluster.recount("saved", 3);
+  const { id, replication } = doomed;
+  const own = record.holders.find(({ node }) => node === id);
+  assert.ok(own?.state === "present");
+  const reports = [{ type: "made", blobId: record.blob.blobId, staged: own.staged }] as const;
+  await replication.propose({ type: "report-replicas", node: id, life: replication.epoch, position: 0, reports });
+  hold.resolve();
+  await cluster.untilWhole("saved", 3);
+  assert.deepEqual(
+    cluster.calls.filter(({ type }) => type === "discard"),
+    [],
+  );
+});
+
+test("Reconcile: a node without room does not give up a replica that a report of an earlier start saved meanwhile", async () => {
+  const bytes = someBytes(1000);
+  const { record } = await cluster.deposit(0, "crowded", bytes, { replicas: 2 });
+  const { blobId } = record.blob;
+  const [own] = record.holders;
+  const owner = cluster.nodes.find(({ id }) => id === own?.node);
+  assert.ok(own?.state === "present" && owner !== undefined);
+  const { id: node, replication } = owner;
+  const { epoch } = replication;
+  const hold = Promise.withResolvers<void>();
+  replication.interfere = async (command, order) => {
+    if (command.type === "report-replicas" && command.reports.length === 0) await hold.promise;
+    return order();
+  };
+  startNodes();
+  let isPulling = false;
+  cluster.onCall = async ({ type, to }) => {
+    if (type !== "pull" || to !== node) return;
+    isPulling = true;
+    await hold.promise;
+  };
+  // All of it was ordered before the node was killed. Its new start hears of one after the other.
+  await replication.propose({
+    type: "report-replicas",
+    node,
+    life: epoch,
+    position: 0,
+    reports: [{ type: "lost", blobId }],
+  });
+  await cluster.until(() => isPulling, "it is to be made");
+  const { staged } = own;
+  await replication.propose({
+    type: "report-replicas",
+    node,
+    life: epoch,
+    position: 1,
+    reports: [{ type: "made", blobId, staged }],
+  });
+  await replication.propose({ type: "collection-fence", node, life: epoch, upTo: staged });
+  await cluster.recount("crowded", 1);
+  cluster.freeBytes.set(node, 0);
+  hold.resolve();
+  await cluster.until(async () => (await cluster.blobCount()) === 1, "one replica is left");
+  cluster.clock.advance(10_000);
+  assert.ok((await cluster.retrieve(0, "crowded")).equals(bytes));
+  assert.deepEqual(
+    (await cluster.record(0, "crowded")).holders.map((holder) => holder.node),
+    [node],
+  );
+});
+
+test("Garbage collection: a replica that was made anew while others were looked for is not reported as gone", async () => {
+  startNodes();
+  const records: FileRecord[] = [];
+  for (const name of ["one", "other"])
+    records.push((await cluster.deposit(0, name, someBytes(1000), { replicas: 3 })).record);
+  const [first, second] = records.map(({ blob }) => blob.blobId).sort();
+  assert.ok(first !== undefined && second !== undefined);
+  const { id: node, holder, service, replication } = cluster.node(1);
+  await holder.discard([first, second]);
+  const hold = Promise.withResolvers<void>();
+  let looks = 0;
+  cluster.onCall = async ({ type, from, to }) => {
+    const isLook = type === "read" && from === node && to === node;
+    if (isLook && ++looks === 2) await hold.promise;
+  };
+  await cluster.until(() => looks >= 2, "the garbage collection looks for both, and is kept waiting for the second");
+  const stateOf = (blobId: BlobId) => readReplica(replication.catalog, node, blobId)?.state;
+  const reports = () =>
+    replication.proposed.flatMap((command) => (command.type === "report-replicas" ? command.reports : []));
+  const timesLost = () => reports().filter(({ type, blobId }) => type === "lost" && blobId === first).length;
+  service.reportLost({ blobId: first, how: "gone" });
+  await cluster.until(() => timesLost() === 1 && stateOf(first) === "present", "a reader has the first made anew");
+  hold.resolve();
+  await cluster.until(() => reports().some(({ blobId }) => blobId === second), "the second is reported");
+  assert.deepEqual([timesLost(), stateOf(first)], [1, "present"]);
+});

@@ -1,0 +1,245 @@
+import assert from "node:assert/strict";
+import { beforeEach, describe, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { type Throttle, unthrottled } from "../../../node/base/flow/background-throttle.ts";
+import { type BlobId, staged } from "../../../node/base/ids.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import type { TaskRow } from "../../../node/catalog/model/types.ts";
+import { blobRange } from "../../../node/catalog/tables/keys.ts";
+import { blobOfRow, heldBlobOfRow } from "../../../node/catalog/tables/read-rows.ts";
+import { checkCatalog } from "../../../node/maintenance/holder/catalog-check.ts";
+import { compareDisk } from "../../../node/maintenance/holder/disk-comparison.ts";
+import { GarbageCollector, type GarbageCollectorOptions } from "../../../node/maintenance/holder/garbage-collector.ts";
+import { TaskScanner, type TaskScannerOptions } from "../../../node/maintenance/holder/task-scanner.ts";
+import type { ScanProgressStore } from "../../../node/storage/scrub-progress-file.ts";
+import { count, deposit, id, n1, n2, n3, TestCatalog } from "../../catalog/support/fixture.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { MapCatalog } from "../../support/map-catalog.ts";
+
+// What goes over everything a node has may take long, but never much of its time at once.
+
+const files = 600;
+/** A row costs some microseconds: so many are a few milliseconds. */
+const mostRowsAtOnce = 256;
+const never = new AbortController().signal;
+
+/** A file that n1 shall have too, and has not. */
+const onlyOthers = deposit("y", 1, [n2, n3], {
+  name: "late",
+  blobId: id<BlobId>(5000),
+  replicas: count(3),
+  ranking: [n1, n2, n3],
+});
+
+const nothingDone = (): ScanProgressStore => ({ saved: undefined, save: async () => undefined });
+
+/** Does pieces at once, and notes how many rows were read in each, and outside of any. */
+class CountingPace implements Throttle {
+  readonly rows: number[] = [];
+  readonly #catalog: MapCatalog;
+
+  constructor(catalog: MapCatalog) {
+    this.#catalog = catalog;
+  }
+
+  async run<Result>(signal: AbortSignal, work: () => Promise<Result>): Promise<Result> {
+    const before = this.#catalog.rowsRead;
+    const result = await unthrottled.run(signal, work);
+    this.rows.push(this.#catalog.rowsRead - before);
+    return result;
+  }
+
+  get inPieces(): number {
+    return this.rows.reduce((sum, rows) => sum + rows, 0);
+  }
+}
+
+describe("What goes over all of a node's files", () => {
+  let founded: TestCatalog;
+  let catalog: MapCatalog;
+  let throttle: CountingPace;
+  const blobIds = Array.from({ length: files }, (_, at) => id<BlobId>(1000 + at));
+
+  beforeEach(() => {
+    founded = new TestCatalog();
+    for (const [at, blobId] of blobIds.entries())
+      founded.apply(deposit("x", at + 1, [n1, n2], { name: `f${at}`, blobId, replicas: count(2) }));
+    catalog = new MapCatalog();
+    catalog.write([...founded.rows.values()]);
+    throttle = new CountingPace(catalog);
+  });
+
+  async function* namesOnDisk(): AsyncGenerator<readonly BlobId[]> {
+    for (let at = 0; at < files; at += 250) yield blobIds.slice(at, at + 250);
+  }
+
+  function assertSmallPieces(leastRows: number): void {
+    assert.ok(Math.max(...throttle.rows) <= mostRowsAtOnce, `${Math.max(...throttle.rows)} rows in one piece`);
+    assert.equal(throttle.inPieces, catalog.rowsRead, "rows were read outside of pieces");
+    assert.ok(catalog.rowsRead >= leastRows, `only ${catalog.rowsRead} rows were read`);
+  }
+
+  test("the comparison of disk and catalog is made of small pieces, and reads each row once", async () => {
+    const own = { self: n1, replication: { catalog }, throttle };
+    for await (const difference of compareDisk(own, { blobIds: namesOnDisk }, never)) assert.fail(difference.type);
+    assertSmallPieces(files);
+    assert.equal(catalog.rowsRead, files);
+  });
+
+  test("the check of the catalog is made of small pieces", async () => {
+    const rows = await checkCatalog(catalog, { throttle, signal: never, takeBytes: async () => true });
+    assert.equal(rows, founded.rows.size);
+    assertSmallPieces(files);
+  });
+
+  function scan(
+    noted: TaskRow[],
+    hasRoom: (row: TaskRow) => boolean,
+  ): { readonly scan: TaskScanner; readonly clock: ManualClock } {
+    const clock = new ManualClock();
+    const options: TaskScannerOptions = {
+      self: n1,
+      replication: { catalog, totals: () => founded.meta.totals },
+      throttle,
+      clock,
+      logger: silentLogger,
+      onFatal: (error) => assert.fail(String(error)),
+    };
+    return { scan: new TaskScanner(options, (row) => hasRoom(row) && noted.push(row) > 0), clock };
+  }
+
+  async function runOnce(noted: TaskRow[], hasRoom: (row: TaskRow) => boolean = () => true): Promise<void> {
+    const running = scan(noted, hasRoom);
+    running.scan.start();
+    running.clock.advance(1);
+    for (let turn = 0; turn < 100; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+    await running.scan.close();
+  }
+
+  test("a node that has all it should does not look for what is missing", async () => {
+    await runOnce([]);
+    assert.equal(catalog.rowsRead, 0);
+  });
+
+  test("one that was not there when it got something to do finds that, and reads nothing else", async () => {
+    founded.deposited(onlyOthers);
+    catalog.write([...founded.rows.values()]);
+    const noted: TaskRow[] = [];
+    await runOnce(noted);
+    assert.deepEqual(
+      noted.map(({ blob, state }) => [blob.blobId, state]),
+      [[id<BlobId>(5000), "missing"]],
+    );
+    assert.equal(catalog.rowsRead, 1);
+  });
+
+  test("what is to be made waits for nothing that is to be deleted, however much that is", async () => {
+    for (const at of blobIds.keys()) founded.apply(deposit("z", at + 1, [n2], { name: `f${at}`, replicas: count(1) }));
+    founded.deposited(onlyOthers);
+    catalog.write([...founded.rows.values()]);
+    const noted: TaskRow[] = [];
+    await runOnce(noted, ({ state }) => state === "missing");
+    assert.deepEqual(
+      noted.map(({ blob }) => blob.blobId),
+      [id<BlobId>(5000)],
+    );
+  });
+
+  test("a node that stops does not first look at all of its disk", async () => {
+    const begun = Promise.withResolvers<void>();
+    /** Rests for ever after its first piece. */
+    const resting: Throttle = {
+      run: async (signal) => {
+        begun.resolve();
+        await new Promise((resolve) => signal.addEventListener("abort", resolve));
+        throw signal.reason;
+      },
+    };
+    const collection = new GarbageCollector({
+      self: n1,
+      replication: { catalog } as Partial<
+        GarbageCollectorOptions["replication"]
+      > as GarbageCollectorOptions["replication"],
+      holder: { blobIds: namesOnDisk, lastStaged: staged(0) } as Partial<
+        GarbageCollectorOptions["holder"]
+      > as GarbageCollectorOptions["holder"],
+      proofs: {} as GarbageCollectorOptions["proofs"],
+      clock: new ManualClock(),
+      random: systemRandom,
+      scrubRecord: nothingDone(),
+      throttle: resting,
+      urgentThrottle: resting,
+      logger: silentLogger,
+      keeping: { collectEveryMs: 1000 },
+      metrics: undefined,
+      onFatal: (error) => assert.fail(String(error)),
+      reportGone: async () => undefined,
+    });
+    collection.start();
+    await begun.promise;
+    await collection.close();
+    assert.equal(catalog.rowsRead, 0);
+  });
+
+  test("a comparison goes on from where the former process was, or it was interrupted, and comes to everything", async () => {
+    const clock = new ManualClock();
+    const passed: BlobId[] = [];
+    const begins: (BlobId | undefined)[] = [];
+    const scrubRecord: ScanProgressStore = { ...nothingDone(), comparedUpTo: id<BlobId>(1) };
+    let failsAt = 4;
+    async function* blobIdsAfter(after?: BlobId): AsyncGenerator<readonly BlobId[]> {
+      begins.push(after);
+      const rest = after === undefined ? blobIds : blobIds.filter((blobId) => blobId > after);
+      for (let at = 0; at < rest.length; at += 50) {
+        if ((failsAt -= 1) === 0) throw new DepositoError("no-quorum", "the catalog is being replaced");
+        passed.push(...rest.slice(at, at + 50));
+        yield rest.slice(at, at + 50);
+      }
+    }
+    const ended = Promise.withResolvers<void>();
+    async function* awayIds(): AsyncGenerator<readonly BlobId[]> {
+      ended.resolve();
+      yield [];
+    }
+    const collection = new GarbageCollector({
+      self: n1,
+      replication: { catalog, totals: () => founded.meta.totals } as Partial<
+        GarbageCollectorOptions["replication"]
+      > as GarbageCollectorOptions["replication"],
+      holder: { blobIds: blobIdsAfter, awayIds, lastStaged: staged(0) } as Partial<
+        GarbageCollectorOptions["holder"]
+      > as GarbageCollectorOptions["holder"],
+      proofs: {} as GarbageCollectorOptions["proofs"],
+      clock,
+      random: systemRandom,
+      scrubRecord,
+      throttle,
+      urgentThrottle: throttle,
+      logger: silentLogger,
+      keeping: { collectEveryMs: 1000 },
+      metrics: undefined,
+      onFatal: (error) => assert.fail(String(error)),
+      reportGone: async () => assert.fail("all are there"),
+    });
+    collection.start();
+    const time = setInterval(() => clock.advance(1000), 1);
+    await ended.promise;
+    clearInterval(time);
+    await collection.close();
+    assert.deepEqual(begins.slice(0, 3), [id<BlobId>(1), blobIds[149], undefined]);
+    assert.equal(new Set(passed).size, files);
+    assert.equal(scrubRecord.comparedUpTo, blobIds[149]);
+    // Once round, and what was done before the interruption is not done again first.
+    assert.deepEqual(passed.slice(150, 200), blobIds.slice(150, 200));
+  });
+
+  test("a blob's row tells of one node whether it has a replica", () => {
+    founded.deposited(onlyOthers);
+    for (const row of founded.range(blobRange(undefined))) {
+      const { blob, present } = blobOfRow(row);
+      for (const node of [n1, n2, n3])
+        assert.equal(heldBlobOfRow(row, node), present.includes(node) ? blob.blobId : undefined);
+    }
+  });
+});

@@ -1,0 +1,70 @@
+/** Who is removed and silent is forgotten only after others have proved what it had. */
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+import type { NodeId } from "../../../node/base/ids.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
+import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { headerBytes } from "../../support/encoded-replica.ts";
+import { flipIn, whereLies } from "../../support/replicas-on-disk.ts";
+
+let cluster: DepotCluster;
+beforeEach(async (t) => {
+  cluster = await DepotCluster.start({ nodes: 3, reconciling: true }, t);
+});
+
+/** A file that one node is to keep; the other that had it is being removed, and silent. The first node leads. */
+async function leftBehind(bytes: Uint8Array, rots: boolean) {
+  for (const at of [1, 2]) cluster.node(at).replication.follow(cluster.ids[0]);
+  const { record } = await cluster.deposit(0, "kept", bytes, { replicas: 2 });
+  const [stays, leaves] = record.holders.map(({ node }) => node);
+  assert.ok(stays !== undefined && leaves !== undefined && leaves !== cluster.ids[0]);
+  const [staysAt, leavesAt] = [cluster.ids.indexOf(stays), cluster.ids.indexOf(leaves)];
+  if (rots) flipIn(await whereLies(cluster.node(staysAt).dataDir, record.blob.blobId), headerBytes + bytes.length / 2);
+  cluster.takeDown(leavesAt);
+  const { replication } = cluster.node(0);
+  await cluster.recount("kept", 1);
+  assert.equal(rowOf(leaves, record)?.state, "doomed");
+  await replication.propose({ type: "remove-member", node: leaves, acceptLoss: false });
+  return { record, stays, leaves, leavesAt };
+}
+
+function rowOf(node: NodeId, { blob }: FileRecord) {
+  return readReplica(cluster.node(0).replication.catalog, node, blob.blobId);
+}
+
+for (const sizeBytes of [1000, 400_000]) {
+  test(`Removal: what a silent node had of ${sizeBytes} B is forgotten once who stays has read all of its own`, async () => {
+    const { record, leaves } = await leftBehind(someBytes(sizeBytes), false);
+    await cluster.until(() => rowOf(leaves, record) === undefined, "its row is forgotten");
+  });
+
+  test(`Removal: a silent node is not forgotten while it may have the last good copy of ${sizeBytes} B`, async () => {
+    const bytes = someBytes(sizeBytes);
+    const { record, stays, leaves, leavesAt } = await leftBehind(bytes, true);
+    await cluster.until(async () => {
+      const { holders } = await cluster.record(0, "kept");
+      return holders.every(({ state }) => state === "missing");
+    }, "who stays finds its copy damaged");
+    assert.equal(rowOf(leaves, record)?.state, "doomed");
+    cluster.bringBack(leavesAt);
+    await cluster.until(() => rowOf(stays, record)?.state === "present", "it is healed from who leaves");
+    assert.ok((await cluster.retrieve(0, "kept")).equals(bytes));
+  });
+}
+
+test("Removal: what a silent node had of many files costs one question and one command for each node that stays", async () => {
+  const names = Array.from({ length: 100 }, (_, file) => `f${file}`);
+  for (const name of names) await cluster.deposit(0, name, someBytes(100), { replicas: 3 });
+  const [leads, , leaves] = cluster.ids as [NodeId, NodeId, NodeId];
+  for (const at of [1, 2]) cluster.node(at).replication.follow(leads);
+  cluster.takeDown(2);
+  for (const name of names) await cluster.recount(name, 2);
+  const { replication } = cluster.node(0);
+  const toForget = () => replication.totals().nodes.get(leaves)?.doomed ?? 0;
+  assert.ok(toForget() > 16);
+  await replication.propose({ type: "remove-member", node: leaves, acceptLoss: false });
+  await cluster.until(() => toForget() === 0, "all of them are forgotten");
+  const commands = replication.proposed.filter(({ type }) => type === "forget-replicas");
+  assert.ok(commands.length <= 2, `${commands.length} commands`);
+});

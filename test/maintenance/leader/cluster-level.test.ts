@@ -1,0 +1,63 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { NodeId } from "../../../node/base/ids.ts";
+import { currentLevel, firstLevel } from "../../../node/catalog/model/level.ts";
+import { highestCommonLevel, LevelWatch } from "../../../node/maintenance/leader/cluster-level.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+
+const member = (id: string) => ({ id: id as NodeId, state: "member", away: false }) as const;
+const [n1, n2, n3] = [member("n1"), member("n2"), member("n3")];
+
+/** What nodes tell: the highest level that each can follow. */
+function telling(levels: Readonly<Record<string, number>>) {
+  return (node: NodeId) => {
+    const level = levels[node];
+    const status = nodeStatus(node, level === undefined ? {} : { build: { version: "1.0.0", level } });
+    return { status, lastSeenWallMs: 0, alive: true };
+  };
+}
+
+test("Level: a group goes as far as the node that can follow least, and no further than this build", () => {
+  assert.equal(
+    highestCommonLevel([n1, n2, n3], telling({ n1: currentLevel, n2: currentLevel, n3: firstLevel })),
+    firstLevel,
+  );
+  assert.equal(highestCommonLevel([n1, n2], telling({ n1: currentLevel + 1, n2: currentLevel + 1 })), currentLevel);
+});
+
+test("Level: a node that has not told may not be able to follow, also one that is away; one that was given up holds up no other", () => {
+  const heard = telling({ n1: currentLevel, n2: currentLevel });
+  for (const silent of [n3, { ...n3, away: true }, { ...n3, state: "leaving" } as const])
+    assert.equal(highestCommonLevel([n1, n2, silent], heard), undefined);
+  for (const others of [[], [{ ...n3, state: "lost" } as const]])
+    assert.equal(highestCommonLevel([n1, n2, ...others], heard), currentLevel);
+});
+
+test("Level: it rises once all have been up for ten times as long as a node may be silent, counted anew after each end", () => {
+  const clock = new ManualClock();
+  const all = telling({ n1: currentLevel, n2: currentLevel });
+  let isUp = true;
+  const gossipOf = (node: NodeId) => ({ ...all(node), alive: node === n1.id || isUp });
+  const watch = new LevelWatch({ graceMs: 30_000, clock, gossipOf });
+  const after = (ms: number) => {
+    for (let leftMs = ms; leftMs > 0; leftMs -= 1000) {
+      clock.advance(Math.min(leftMs, 1000));
+      watch.check([n1, n2]);
+    }
+    return watch.check([n1, n2]);
+  };
+  assert.deepEqual([after(0), after(299_000)], [undefined, undefined]);
+  isUp = false; // the last node that was upgraded dies after all
+  assert.equal(after(1_000), undefined);
+  isUp = true;
+  assert.deepEqual([after(1_000), after(299_999), after(1)], [undefined, undefined, currentLevel]);
+});
+
+test("Level: the time for which this node was paused does not count, since it has seen no other then", () => {
+  const clock = new ManualClock();
+  const watch = new LevelWatch({ graceMs: 30_000, clock, gossipOf: telling({ n1: currentLevel, n2: currentLevel }) });
+  watch.check([n1, n2]);
+  clock.advance(300_000);
+  assert.equal(watch.check([n1, n2]), undefined);
+});

@@ -1,0 +1,217 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { NodeId } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { readClient } from "../../../node/catalog/tables/read-rows.ts";
+import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
+import { expiryRange } from "../../../node/catalog/tables/version-keys.ts";
+import { undoBytesOf } from "../../../node/maintenance/leader/eviction.ts";
+import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
+import { HttpClient } from "../../api/s3/support/http-client.ts";
+import { startS3Server } from "../../api/s3/support/start-server.ts";
+import { noPreconditions } from "../../support/depot-cluster.ts";
+import { grantOf } from "../../support/grants.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+
+const dayMs = 86_400_000;
+const enabled = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
+
+/** One node with both APIs, whose client keeps an undo history, and the leader's work on histories. */
+async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
+  const { cluster, door: s3 } = await startS3Server();
+  const http = await HttpClient.open(cluster, 0);
+  const { service, replication: group } = cluster.node(0);
+  await service.rules.set(cluster.grant, "", rules);
+  const disk = { bytes: 1_000_000, freeBytes: 1_000_000 };
+  // Nothing deletes replicas here, which the leader would wait for.
+  const totals = () => ({ ...group.totals(), nodes: new Map() });
+  const leader = { catalog: group.catalog, members: () => group.members(), propose: group.propose.bind(group), totals };
+  const gossipOf = (node: NodeId) => ({ status: nodeStatus(node, disk), lastSeenWallMs: 0, alive: true });
+  const ends = new VersionExpiry({ cluster: leader, gossipOf, limits: { minFreeBytes: 0 }, clock: cluster.clock });
+  let sent = 0;
+  return {
+    cluster,
+    s3,
+    http,
+    disk,
+    service,
+    async round() {
+      cluster.clock.advance(10_000);
+      while (await ends.step());
+    },
+    /** New bytes each time. */
+    async put(name: string, sizeBytes: number, asked: Parameters<HttpClient["ask"]>[2] = {}) {
+      cluster.clock.advance(1000);
+      const body = `${++sent}`.padEnd(sizeBytes, ".");
+      return (await http.ask("PUT", `/v1/files/${name}`, { ...asked, body })).status;
+    },
+    async key(can: "add" | "write", folder: string) {
+      const { key, secret } = await service.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
+      return { clientId: key.keyId, secret };
+    },
+    undoBytes(clientId = cluster.client) {
+      const client = readClient(group.catalog, clientId);
+      assert.ok(client);
+      return undoBytesOf(client);
+    },
+    async listed(bucket: string) {
+      const { text } = await s3.ask("GET", `/${bucket}?versions`);
+      return [...text.matchAll(/<(Version|DeleteMarker)>/g)].map(([, kind]) => kind);
+    },
+  };
+}
+
+test("Eviction: a key for one folder is refused where the client's own secret evicts the undo history", async () => {
+  const node = await start();
+  await node.service.editClient(node.cluster.client, { quotaBytes: 1000 });
+  for (let at = 0; at < 3; at++) await node.put("documents/a", 200);
+  const as = await node.key("write", "inbox/");
+  assert.deepEqual([await node.put("inbox/a", 300, { as }), await node.put("inbox/b", 300, { as })], [201, 507]);
+  assert.equal(await node.put("inbox/a", 300, { as }), 507, "what it replaces is kept, and counts too");
+  await node.round();
+  assert.equal(node.undoBytes(), 400);
+  assert.equal(await node.put("inbox/b", 300), 201);
+  await node.round();
+  assert.equal(node.undoBytes(), 200);
+});
+
+test("Eviction: an add-only key that completes a multipart upload evicts nothing, also while its parts still exist", async () => {
+  const node = await start();
+  const { s3, cluster } = node;
+  await node.service.editClient(cluster.client, { quotaBytes: 10_000 });
+  for (let at = 0; at < 3; at++) await node.put("documents/a", 2000);
+  await s3.ask("PUT", "/inbox");
+  const as = await node.key("add", "inbox/");
+  const upload = async (name: string) => {
+    const id = /<UploadId>(.*?)</.exec((await s3.ask("POST", `/inbox/${name}?uploads`, { as })).text)?.[1];
+    const url = `/inbox/${name}?uploadId=${id}`;
+    const part = await s3.ask("PUT", `${url}&partNumber=1`, { as, body: name.repeat(3000) });
+    if (part.status !== 200) return part.status;
+    const body = `<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part></CompleteMultipartUpload>`;
+    return (await s3.ask("POST", url, { as, body })).status;
+  };
+  let rounds = 0;
+  cluster.node(0).replication.interfere = async (command, order) => {
+    const outcome = order();
+    if (command.type === "deposit" && command.name === "inbox/a") await node.round().then(() => rounds++);
+    return outcome;
+  };
+  assert.equal(await upload("a"), 200);
+  assert.equal(rounds, 1);
+  assert.notEqual(await upload("b"), 200);
+  await node.round();
+  assert.equal(node.undoBytes(), 4000);
+});
+
+test("Eviction: moving, locking and deleting does not escape the quota", async () => {
+  const node = await start();
+  const { s3, cluster } = node;
+  await node.service.editClient(cluster.client, { quotaBytes: 1000 });
+  await s3.ask("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
+  const statuses: number[] = [];
+  for (let at = 0; at < 3; at++) {
+    statuses.push(await node.put("loose", 400));
+    if (statuses.at(-1) !== 201) break;
+    const names = { name: parseFileName("loose"), newName: parseFileName("vault/a") };
+    await node.service.edit({ grant: cluster.grant, ...names, metadata: {}, preconditions: noPreconditions });
+    const held = await s3.ask("PUT", "/vault/a?legal-hold", { body: "<LegalHold><Status>ON</Status></LegalHold>" });
+    assert.deepEqual([held.status, (await s3.ask("DELETE", "/vault/a")).status], [200, 204]);
+    await node.round();
+  }
+  assert.deepEqual(statuses, [201, 201, 507]);
+});
+
+for (const what of ["a disk", "the quota"])
+  test(`Eviction: where there is no room in ${what}, the undo history goes and the versions of S3 stay`, async () => {
+    const node = await start();
+    await node.s3.ask("PUT", "/photos");
+    await node.s3.ask("PUT", "/photos?versioning", { body: enabled });
+    for (const name of ["photos/a", "photos/a", "photos/a", "notes", "notes"]) await node.put(name, 100);
+    await node.s3.ask("DELETE", "/photos/a");
+    await node.round();
+    if (what === "a disk") node.disk.freeBytes = 0;
+    else await node.service.editClient(node.cluster.client, { quotaBytes: 1 });
+    for (let at = 0; at < 3; at++) await node.round();
+    assert.equal(node.undoBytes(), 0);
+    assert.deepEqual(await node.listed("photos"), ["DeleteMarker", "Version", "Version", "Version"]);
+    const proposed = node.cluster
+      .node(0)
+      .replication.proposed.flatMap((each) => (each.type === "batch" ? each.commands : []));
+    assert.deepEqual(
+      proposed.map((each) => each.type === "remove" && each.isEviction),
+      [true],
+    );
+  });
+
+test("Eviction: a quota costs no other client anything, and a full disk only the clients over their share", async () => {
+  const node = await start();
+  const { cluster, service } = node;
+  const { client, secret } = await service.registerClient("modest");
+  const as = { clientId: client.clientId, secret };
+  await service.rules.set(grantOf(cluster.node(0).replication.catalog, as.clientId), "", { keepFormerMs: 99 * dayMs });
+  for (let at = 0; at < 3; at++) await node.put("a", 100, { as });
+  for (let at = 0; at < 11; at++) await node.put("a", 100);
+  cluster.clock.advance(50 * dayMs);
+  await node.round();
+  node.disk.freeBytes = 0;
+  await node.round();
+  assert.deepEqual([node.undoBytes(), node.undoBytes(as.clientId)], [200, 200], "though the other's are older");
+  node.disk.freeBytes = 1_000_000;
+  await service.editClient(cluster.client, { quotaBytes: 1 });
+  await node.round();
+  assert.deepEqual([node.undoBytes(), node.undoBytes(as.clientId)], [0, 200]);
+});
+
+test("Expiry: markers and moves expire with the undo history", async () => {
+  const node = await start({ keepFormerMs: dayMs });
+  const { cluster, service } = node;
+  await node.put("a", 10);
+  const names = { name: parseFileName("a"), newName: parseFileName("b") };
+  await service.edit({ grant: cluster.grant, ...names, metadata: {}, preconditions: noPreconditions });
+  await node.http.ask("DELETE", "/v1/files/b");
+  const left = async () => {
+    await node.round();
+    return (await cluster.node(0).replication.catalog.range({ ...expiryRange(cluster.client), limit: 10 })).length;
+  };
+  assert.equal(await left(), 3);
+  cluster.clock.advance(dayMs);
+  assert.equal(await left(), 0);
+});
+
+test("Expiry: a delete marker of S3 stays for as long as it hides a version", async () => {
+  const node = await start();
+  const { cluster, s3 } = node;
+  await s3.ask("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
+  await node.service.rules.set(cluster.grant, "vault/", { keepFormerMs: dayMs });
+  const attributes = { retention: { mode: "compliance", until: cluster.clock.wallMs() + 5 * dayMs } } as const;
+  await cluster.deposit(0, "vault/a", Buffer.from("a"), { attributes });
+  for (let at = 0; at < 2; at++) await s3.ask("DELETE", "/vault/a");
+  cluster.clock.advance(2 * dayMs);
+  await node.round();
+  assert.deepEqual(await node.listed("vault"), ["DeleteMarker", "DeleteMarker", "Version"]);
+  cluster.clock.advance(4 * dayMs);
+  await node.round();
+  assert.deepEqual(await node.listed("vault"), []);
+});
+
+for (const [what, rule, afterMs] of [
+  ["at once", { expiresLoneMarkers: true }, 0],
+  ["at the age at which files expire", { removeAfterMs: 30 * dayMs }, 31 * dayMs],
+] as const)
+  test(`Expiry: a delete marker that is all that is left of its name goes ${what} by a rule`, async () => {
+    const node = await start();
+    const { cluster, s3 } = node;
+    await s3.ask("PUT", "/photos");
+    await s3.ask("PUT", "/photos?versioning", { body: enabled });
+    await node.put("photos/hidden", 10);
+    for (const name of ["hidden", "lone", "replaced"]) await s3.ask("DELETE", `/photos/${name}`);
+    await node.put("photos/replaced", 10);
+    await node.service.rules.set(cluster.grant, "photos/", rule);
+    if (afterMs > 0) {
+      await node.round();
+      assert.equal((await node.listed("photos")).length, 5);
+    }
+    cluster.clock.advance(afterMs);
+    await node.round();
+    assert.deepEqual(await node.listed("photos"), ["DeleteMarker", "Version", "Version", "DeleteMarker"]);
+  });

@@ -1,0 +1,247 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { ReplicaCount } from "../../../node/base/ids.ts";
+import { partName, targetNameAttributes, uploadName } from "../../../node/catalog/model/multipart-names.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
+import { LifecycleScanner } from "../../../node/maintenance/leader/lifecycle-scanner.ts";
+import { chunksOf, DepotCluster } from "../../support/depot-cluster.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+
+const dayMs = 86_400_000;
+const three = 3 as ReplicaCount;
+const one = 1 as ReplicaCount;
+
+/** Three nodes, the first of which leads and carries out the rules of a client. */
+class Ruled {
+  readonly walk: LifecycleScanner;
+  readonly cluster: DepotCluster;
+
+  private constructor(cluster: DepotCluster) {
+    this.cluster = cluster;
+    const gossipOf = (node: string) => ({
+      status: nodeStatus(node as never, { freeBytes: 1e9, takesBytes: true }),
+      lastSeenWallMs: 0,
+      alive: !cluster.isDown(node as never),
+    });
+    const { replication } = cluster.node(0);
+    this.walk = new LifecycleScanner({
+      cluster: replication,
+      gossipOf,
+      limits: { minFreeBytes: 0 },
+      clock: cluster.clock,
+    });
+  }
+
+  static async start(): Promise<Ruled> {
+    const cluster = await DepotCluster.start({ nodes: 3 });
+    return new Ruled(cluster);
+  }
+
+  rule(folder: string, change: RulesChange) {
+    return this.cluster.node(0).service.rules.set(this.cluster.grant, folder, change);
+  }
+
+  /** What it orders until it rests: `edit a/1`. */
+  async pass(): Promise<readonly string[]> {
+    const { proposed } = this.cluster.node(0).replication;
+    const before = proposed.length;
+    while (await this.walk.step());
+    const ordered = proposed.slice(before).flatMap((each) => (each.type === "batch" ? each.commands : []));
+    return ordered.map(({ type, name }) => `${type} ${name}`);
+  }
+
+  /** An upload by S3 with one part. */
+  async beginUpload(upload: string, name: string): Promise<void> {
+    const bytes = Buffer.from(upload);
+    const { cluster } = this;
+    const { service } = cluster.node(0);
+    const file = {
+      declaredBytes: bytes.length,
+      declaredSha256: undefined,
+      expectsContinue: false,
+      grant: cluster.grant,
+    };
+    const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+    for (const [hidden, attributes] of [
+      [uploadName(upload), targetNameAttributes(name)] as const,
+      [partName(upload, 1)] as const,
+    ])
+      await service.deposit({
+        ...file,
+        name: hidden,
+        body: chunksOf(bytes),
+        metadata: { attributes },
+        preconditions,
+        requestBody: () => undefined,
+      });
+  }
+
+  replicasOf(...names: readonly string[]): Promise<readonly number[]> {
+    return Promise.all(names.map(async (name) => (await this.cluster.record(0, name)).replicas));
+  }
+}
+
+test("Rules: files get another count, and end, when they are old enough, each once", async () => {
+  const ruled = await Ruled.start();
+  const { cluster } = ruled;
+  const names = ["logs/1", "logs/2", "logs/3", "other"];
+  for (const name of names) {
+    await cluster.deposit(1, name, Buffer.from(name));
+    cluster.clock.advance(10 * dayMs);
+  }
+  cluster.clock.advance(dayMs / 8); // past midnight
+  const change = { later: { afterMs: 15 * dayMs, replicas: one }, removeAfterMs: 40 * dayMs };
+  const plan = await cluster.node(0).service.rules.plan(cluster.grant, "logs/", change);
+  assert.deepEqual(
+    [plan.files, plan.removed, plan.recounted],
+    [3, { files: 1, bytes: 6 }, { files: 2, bytesToCopy: 0, bytesToFree: 12 }],
+  );
+  await ruled.rule("logs/", change);
+  assert.deepEqual(await ruled.pass(), ["remove logs/1", "edit logs/2", "edit logs/3"]);
+  assert.deepEqual(await ruled.replicasOf("logs/2", "logs/3", "other"), [1, 1, 2]);
+  cluster.clock.advance(dayMs);
+  assert.deepEqual(await ruled.pass(), []);
+  cluster.clock.advance(10 * dayMs);
+  assert.deepEqual(await ruled.pass(), ["remove logs/2"]);
+});
+
+test("Rules: a folder's usual count holds for the files in it, but not where another was asked for", async () => {
+  const ruled = await Ruled.start();
+  const { cluster } = ruled;
+  await cluster.deposit(0, "a/usual", Buffer.from("1"));
+  await cluster.deposit(0, "a/asked", Buffer.from("1"), { replicas: 1 });
+  await ruled.rule("a/", { replicas: three });
+  assert.deepEqual(await ruled.pass(), ["edit a/usual"]);
+  assert.deepEqual(await ruled.replicasOf("a/usual", "a/asked"), [3, 1]);
+});
+
+for (const { down, drained } of [{ down: 1 }, { down: 2 }, { down: 2, drained: 1 }, { down: 1, drained: 0 }]) {
+  const besides = drained === undefined ? "" : `, while node ${drained} is drained,`;
+  test(`Rules: a count that is lowered just after node ${down} fell silent${besides} leaves replicas that can be read`, async () => {
+    const ruled = await Ruled.start();
+    const { cluster } = ruled;
+    const [byRule, byRequest] = ["ruled", "asked"].map((folder) => [1, 2, 3, 4, 5, 6].map((at) => `${folder}/${at}`));
+    assert.ok(byRule && byRequest);
+    const names = [...byRule, ...byRequest];
+    for (const name of names) await cluster.deposit(down, name, Buffer.from(name));
+    if (drained !== undefined) {
+      const { id: node, replication } = cluster.node(drained);
+      await replication.propose({ type: "drain-member", node, life: replication.epoch, cancel: false });
+    }
+    cluster.takeDown(down);
+    await ruled.rule("ruled/", { replicas: one });
+    assert.equal((await ruled.pass()).length, byRule.length);
+    for (const name of byRequest) await cluster.recount(name, 1);
+    for (const name of names) {
+      const { holders } = await cluster.record(0, name);
+      const up = holders.filter(({ node, state }) => state === "present" && !cluster.isDown(node));
+      assert.equal(up.length, 1, name);
+    }
+  });
+}
+
+test("Rules: what changes while a rule is carried out stays as it was changed", async () => {
+  const ruled = await Ruled.start();
+  const { cluster } = ruled;
+  for (const name of ["edited", "replaced"]) await cluster.deposit(0, name, Buffer.from("old"));
+  cluster.clock.advance(2 * dayMs);
+  const { replication } = cluster.node(0);
+  let isFirst = true;
+  replication.interfere = async (command, order) => {
+    if (command.type === "batch" && isFirst) {
+      isFirst = false;
+      await cluster.recount("edited", 3);
+      await cluster.deposit(1, "replaced", Buffer.from("new"));
+    }
+    return order();
+  };
+  await ruled.rule("", { removeAfterMs: null, later: { afterMs: dayMs, replicas: one } });
+  await ruled.pass();
+  assert.deepEqual(await ruled.replicasOf("edited", "replaced"), [3, 2]);
+});
+
+test("Rules: a rule that is withdrawn while it is carried out does nothing any more", async () => {
+  const ruled = await Ruled.start();
+  const { cluster } = ruled;
+  const names = Array.from({ length: 100 }, (_, at) => `f/${at}`);
+  for (const name of names) await cluster.deposit(0, name, Buffer.from("1"));
+  cluster.clock.advance(2 * dayMs);
+  const { replication } = cluster.node(0);
+  replication.interfere = async (command, order) => {
+    if (command.type === "batch") await ruled.rule("f/", { removeAfterMs: null });
+    return order();
+  };
+  await ruled.rule("f/", { removeAfterMs: dayMs });
+  await ruled.pass();
+  assert.equal((await ruled.replicasOf(...names)).length, 100);
+});
+
+test("Rules: thousands of files are passed a page at a time, and a round without rules reads none", async () => {
+  const ruled = await Ruled.start();
+  const { cluster } = ruled;
+  for (let at = 0; at < 300; at++) await cluster.deposit(0, `f/${at}`, Buffer.from("1"));
+  assert.deepEqual(await ruled.pass(), []);
+  await ruled.rule("f/", { later: { afterMs: 1, replicas: one } });
+  cluster.clock.advance(20_000);
+  assert.equal((await ruled.pass()).length, 300);
+  assert.equal((await cluster.record(0, parseFileName("f/299"))).replicas, 1);
+});
+
+test("Rules: uploads that are unfinished for too long end with their parts, by the rule for what they were to become", async () => {
+  const ruled = await Ruled.start();
+  const { cluster } = ruled;
+  await ruled.beginUpload("old", "logs/1");
+  await ruled.beginUpload("other", "photos/1");
+  cluster.clock.advance(5 * dayMs);
+  await ruled.beginUpload("young", "logs/1");
+  const plan = await cluster.node(0).service.rules.plan(cluster.grant, "logs/", { endUploadsMs: 3 * dayMs });
+  assert.equal(plan.uploads, 1);
+  await ruled.rule("logs/", { endUploadsMs: 3 * dayMs });
+  await ruled.rule("logs/kept/", { endUploadsMs: 0 });
+  assert.deepEqual(await ruled.pass(), [`remove ${uploadName("old")}`, `remove ${partName("old", 1)}`]);
+  cluster.clock.advance(3 * dayMs);
+  assert.deepEqual(await ruled.pass(), [`remove ${uploadName("young")}`, `remove ${partName("young", 1)}`]);
+});
+
+test("Rules: an upload stays where the rule that would end it is withdrawn while files are gone over", async () => {
+  const ruled = await Ruled.start();
+  const { cluster } = ruled;
+  await cluster.deposit(0, "logs/1", Buffer.from("1"));
+  await ruled.beginUpload("going-on", "logs/2");
+  cluster.clock.advance(5 * dayMs);
+  cluster.node(0).replication.interfere = async (command, order) => {
+    if (command.type === "batch") await ruled.rule("logs/", { endUploadsMs: null });
+    return order();
+  };
+  await ruled.rule("logs/", { removeAfterMs: dayMs, endUploadsMs: dayMs });
+  assert.deepEqual(await ruled.pass(), ["remove logs/1"]);
+});
+
+test("Rules: a locked file keeps its count, and is not proposed until its lock ends", async () => {
+  const ruled = await Ruled.start();
+  const { cluster } = ruled;
+  const attributes = { retention: { mode: "compliance", until: cluster.clock.wallMs() + dayMs } } as const;
+  await cluster.deposit(0, "a/locked", Buffer.from("1"), { attributes });
+  await ruled.rule("a/", { replicas: one });
+  assert.deepEqual(await ruled.pass(), []);
+  cluster.clock.advance(2 * dayMs);
+  assert.deepEqual(await ruled.pass(), ["edit a/locked"]);
+});
+
+test("Rules: hundreds of folders cost a few reads each, and none while no rule changes", async () => {
+  const ruled = await Ruled.start();
+  const { cluster } = ruled;
+  const { catalog } = cluster.node(0).replication;
+  const count = 200;
+  for (let at = 0; at < count; at++) await ruled.rule(`${at}/`, { replicas: three });
+  for (let at = 0; at < 20; at++) await cluster.deposit(0, `${at}/a`, Buffer.from("1"));
+  const reads = async () => {
+    const before = catalog.gets + catalog.rowsRead;
+    cluster.clock.advance(20_000);
+    await ruled.pass();
+    return catalog.gets + catalog.rowsRead - before;
+  };
+  assert.ok((await reads()) < 4 * count);
+  assert.ok((await reads()) < 10);
+});

@@ -1,0 +1,252 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import { isMigrated } from "../../../node/catalog/apply/migrate.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import {
+  allFilesRange,
+  allRowsRange,
+  migrationKey,
+  publicationsKey,
+  rulesKey,
+} from "../../../node/catalog/tables/keys.ts";
+import { listedFile } from "../../../node/catalog/tables/listed-file.ts";
+import { readClient } from "../../../node/catalog/tables/read-rows.ts";
+import { Migration } from "../../../node/maintenance/leader/migration.ts";
+import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
+import { HttpClient } from "../../api/s3/support/http-client.ts";
+import { S3Client } from "../../api/s3/support/s3-client.ts";
+import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+
+const dayMs = 86_400_000;
+const versioning = (status: string) => `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
+const settings = {
+  tagging: "<Tagging><TagSet><Tag><Key>team</Key><Value>a</Value></Tag></TagSet></Tagging>",
+  cors: "<CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod><AllowedOrigin>*</AllowedOrigin></CORSRule></CORSConfiguration>",
+  ownershipControls:
+    "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></OwnershipControls>",
+  publicAccessBlock:
+    "<PublicAccessBlockConfiguration><BlockPublicPolicy>true</BlockPublicPolicy></PublicAccessBlockConfiguration>",
+};
+const lifecycle =
+  "<LifecycleConfiguration><Rule><ID>old</ID><Filter><Prefix>logs/</Prefix></Filter><Status>Enabled</Status><Expiration><Days>30</Days></Expiration></Rule></LifecycleConfiguration>";
+const buckets = ["empty", "plain", "site", "suspended", "versioned"];
+const names = ["deleted", "twice-deleted", "moved", "replaced"];
+
+/** Three nodes with what a client can leave at level 3. */
+class Upgrade {
+  readonly cluster: DepotCluster;
+  readonly s3: S3Client;
+  readonly http: HttpClient;
+  #sent = 0;
+
+  private constructor(cluster: DepotCluster, s3: S3Client, http: HttpClient) {
+    this.cluster = cluster;
+    this.s3 = s3;
+    this.http = http;
+  }
+
+  static async start(): Promise<Upgrade> {
+    const cluster = await DepotCluster.start({ nodes: 3, level: 3, clusterSecret: "the secret of the cluster" });
+    const upgrade = new Upgrade(cluster, await S3Client.open(cluster, 0), await HttpClient.open(cluster, 0));
+    await upgrade.#fill();
+    return upgrade;
+  }
+
+  async #fill(): Promise<void> {
+    const { cluster } = this;
+    await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 9 * dayMs });
+    for (const bucket of buckets) await this.change("PUT", `/${bucket}`);
+    for (const [setting, body] of Object.entries(settings))
+      for (const bucket of ["empty", "versioned"]) await this.change("PUT", `/${bucket}?${setting}`, body);
+    await this.change("PUT", "/plain?lifecycle", lifecycle);
+    await this.put("suspended/replaced", "versioned/replaced");
+    for (const bucket of ["suspended", "versioned"])
+      await this.change("PUT", `/${bucket}?versioning`, versioning("Enabled"));
+    await this.put("suspended/deleted");
+    await this.change("PUT", "/suspended?versioning", versioning("Suspended"));
+    for (const bucket of ["plain", "suspended", "versioned"]) {
+      for (const name of names) await this.put(`${bucket}/${name}`, `${bucket}/${name}`);
+      for (const name of ["deleted", "twice-deleted"]) await this.change("DELETE", `/${bucket}/${name}`);
+      await this.put(`${bucket}/twice-deleted`);
+      await this.change("DELETE", `/${bucket}/twice-deleted`);
+      await this.move(`${bucket}/moved`, `${bucket}/arrived`);
+    }
+    // More than one step migrates.
+    for (let at = 0; at < 70; at++) await cluster.deposit(0, "versioned/many", Buffer.from(`${at}`));
+    await this.move("versioned/many", "plain/many");
+    await this.change("PUT", "/site/open", "open", { "x-amz-acl": "public-read" });
+    await this.put("site/closed");
+  }
+
+  async change(method: string, url: string, body = "", headers: Readonly<Record<string, string>> = {}): Promise<void> {
+    this.cluster.clock.advance(1000);
+    const { status, text } = await this.s3.ask(method, url, { body, headers });
+    assert.ok(status < 300, `${method} ${url}: ${text}`);
+  }
+
+  async put(...paths: readonly string[]): Promise<void> {
+    for (const path of paths) await this.change("PUT", `/${path}`, `${++this.#sent}`);
+  }
+
+  async move(from: string, to: string): Promise<void> {
+    const { cluster } = this;
+    const move = {
+      name: parseFileName(from),
+      newName: parseFileName(to),
+      metadata: {},
+      preconditions: noPreconditions,
+    };
+    await cluster.node(0).service.edit({ grant: cluster.grant, ...move });
+  }
+
+  async raise(): Promise<void> {
+    await this.cluster.node(0).replication.propose({ type: "raise-level", level: 4 });
+  }
+
+  /** As a node that has just become the leader has it. */
+  migration(at = 0): Migration {
+    return new Migration({ cluster: this.cluster.node(at).replication, logger: silentLogger });
+  }
+
+  /** Everything that clients and anonymous readers can ask. */
+  async answers(): Promise<Readonly<Record<string, string>>> {
+    const ofBucket = ["versions", "versioning", "lifecycle", "acl", "list-type=2", ...Object.keys(settings)];
+    const signed = ["/", ...buckets.flatMap((bucket) => ofBucket.map((query) => `/${bucket}?${query}`))];
+    const histories = buckets.slice(1).flatMap((bucket) => names.map((name) => `/v1/versions/${bucket}/${name}`));
+    const byApi = ["/v1/rules", "/v1/public-folders", "/v1/versions", "/v1/versions?deleted=true", ...histories];
+    const answers: Record<string, string> = {};
+    const note = (url: string, { status, text }: { readonly status: number; readonly text: string }) => {
+      answers[url] = `${status} ${status === 200 ? text : ""}`;
+    };
+    for (const url of signed) note(url, await this.s3.ask("GET", url));
+    for (const url of byApi) note(url, await this.http.ask("GET", url));
+    for (const url of ["/site/open", "/site/closed", "/plain/replaced"]) note(url, await this.s3.send("GET", url));
+    return answers;
+  }
+
+  async mustBeMigrated(): Promise<void> {
+    const { client, nodes } = this.cluster;
+    const { catalog } = this.cluster.node(0).replication;
+    const leftovers = [migrationKey, rulesKey(client), publicationsKey(client)].filter((key) => catalog.get(key));
+    assert.deepEqual(leftovers, []);
+    const files = (await catalog.range({ ...allFilesRange(undefined), limit: 1000 })).map((row) =>
+      listedFile(client, row),
+    );
+    assert.deepEqual(
+      files.filter((file) => !isMigrated(file)),
+      [],
+    );
+    const listed = files.filter(({ ended, s3Version }) => ended && (s3Version === "own" || s3Version === "null"));
+    assert.equal(
+      readClient(catalog, client)?.versionBytes,
+      listed.reduce((sum, { blob }) => sum + blob.sizeBytes, 0),
+    );
+    const rows = await Promise.all(
+      nodes.map(({ replication }) => replication.catalog.range({ ...allRowsRange, limit: 1e6 })),
+    );
+    for (const each of rows) assert.deepEqual(each, rows[0]);
+  }
+}
+
+test("Migration: every answer is the same before it, after each of its steps, and after it", async () => {
+  const upgrade = await Upgrade.start();
+  const before = await upgrade.answers();
+  assert.deepEqual([before["/site/open"], before["/site/closed"]], ["200 open", "403 "]);
+  assert.equal(before["/versioned?versions"]?.match(/<DeleteMarker>/g)?.length, 5);
+  for (const setting of Object.keys(settings)) assert.match(before[`/empty?${setting}`] ?? "", /^200 /);
+  await upgrade.raise();
+  upgrade.cluster.takeDown(2);
+  const migration = upgrade.migration();
+  let steps = 0;
+  do assert.deepEqual(await upgrade.answers(), before, `after ${steps++} steps`);
+  while (await migration.step());
+  assert.ok(steps > 3);
+  upgrade.cluster.bringBack(2);
+  await upgrade.mustBeMigrated();
+});
+
+test("Migration: the next leader resumes it after any command, also one whose outcome was not known", async () => {
+  const upgrade = await Upgrade.start();
+  const before = await upgrade.answers();
+  await upgrade.raise();
+  const { cluster } = upgrade;
+  for (const { replication } of cluster.nodes)
+    replication.interfere = (_, order) => {
+      order();
+      throw new DepositoError("no-quorum", "another node leads");
+    };
+  let leaders = 0;
+  for (; cluster.node(0).replication.catalog.get(migrationKey) !== undefined; leaders++) {
+    assert.ok(leaders < 20, "each leader gets further");
+    const migration = upgrade.migration(leaders % 3);
+    await assert.rejects(async () => {
+      while (await migration.step());
+    }, /another node leads/);
+    assert.deepEqual(await upgrade.answers(), before, `after ${leaders + 1} leaders`);
+  }
+  assert.ok(leaders >= 5, `${leaders}`);
+  await upgrade.mustBeMigrated();
+});
+
+test("Migration: changes that overtake any of its commands have the effect that they have after it", async () => {
+  const effects = async (beforeCommand: number) => {
+    const upgrade = await Upgrade.start();
+    const listed = (await upgrade.s3.ask("GET", "/versioned?versions")).text;
+    const idOf = (kind: string, name: string) =>
+      new RegExp(`<${kind}><Key>${name}</Key>.*?<VersionId>(.*?)<`).exec(listed)?.[1];
+    const write = async () => {
+      await upgrade.change("DELETE", `/versioned/deleted?versionId=${idOf("DeleteMarker", "deleted")}`);
+      await upgrade.change("DELETE", `/versioned/twice-deleted?versionId=${idOf("Version", "twice-deleted")}`);
+      await upgrade.change("DELETE", `/versioned/replaced?versionId=${idOf("Version", "replaced")}`);
+      // Not where level 3 shows a marker only for as long as the name has no file: a write ends that one, as it does at level 3.
+      await upgrade.put("versioned/twice-deleted", "suspended/replaced", "plain/deleted");
+      for (const path of ["versioned/arrived", "versioned/twice-deleted", "suspended/replaced"])
+        await upgrade.change("DELETE", `/${path}`);
+      await upgrade.change("DELETE", "/empty");
+      await upgrade.change("PUT", "/empty");
+      await upgrade.change("DELETE", "/versioned?cors");
+    };
+    await upgrade.raise();
+    let commands = 0;
+    upgrade.cluster.node(1).replication.interfere = async (_, order) => {
+      if (commands++ === beforeCommand) await write();
+      return order();
+    };
+    const migration = upgrade.migration(1);
+    while (await migration.step());
+    if (commands <= beforeCommand) await write();
+    await upgrade.mustBeMigrated();
+    // Ids and positions differ between clusters.
+    const facts =
+      /^\d+|<(?:DeleteMarker|Version|CORSRule|Tag)>|<(?:Key|IsLatest|ETag|Status|Name)>[^<]*|"name":"[^"]*"/g;
+    return Object.entries(await upgrade.answers()).map(([url, text]) => `${url} ${text.match(facts)?.join(" ")}`);
+  };
+  const afterIt = await effects(Number.POSITIVE_INFINITY);
+  for (const beforeCommand of [0, 1, 2, 3]) assert.deepEqual(await effects(beforeCommand), afterIt, `${beforeCommand}`);
+});
+
+test("Migration: nothing expires or is evicted until it is finished", async () => {
+  const upgrade = await Upgrade.start();
+  const { cluster } = upgrade;
+  const { replication: group, service } = cluster.node(0);
+  await upgrade.raise();
+  await service.editClient(cluster.client, { quotaBytes: 1 });
+  cluster.clock.advance(99 * dayMs);
+  const ends = new VersionExpiry({
+    cluster: group,
+    gossipOf: () => undefined,
+    limits: { minFreeBytes: 0 },
+    clock: cluster.clock,
+  });
+  const versions = async () => {
+    while (await ends.step());
+    return group.totals().noncurrent?.files ?? 0;
+  };
+  const before = group.totals().noncurrent?.files ?? 0;
+  assert.equal(await versions(), before);
+  const migration = upgrade.migration();
+  while (await migration.step());
+  assert.ok((await versions()) < before);
+});

@@ -1,0 +1,547 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { unthrottled } from "../../../node/base/flow/background-throttle.ts";
+import { type BlobId, logIndex, type NodeId, type ReplicaCount, staged } from "../../../node/base/ids.ts";
+import type { Limits } from "../../../node/base/settings.ts";
+import type { Command } from "../../../node/catalog/model/types.ts";
+import { RiskCounter } from "../../../node/maintenance/health/risk-counter.ts";
+import { reassignReplica } from "../../../node/maintenance/holder/reassign-replica.ts";
+import { PlacementScanner } from "../../../node/maintenance/leader/placement-scanner.ts";
+import type { MaintenanceOptions } from "../../../node/maintenance/options.ts";
+import { Files } from "../../consensus/support/files.ts";
+import { groupOf } from "../../consensus/support/node-disk.ts";
+import { noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+import { nextPosition } from "../../support/report-positions.ts";
+
+const all = ["n1", "n2", "n3", "n4"] as NodeId[];
+const [n1, n2, n3, n4] = all as [NodeId, NodeId, NodeId, NodeId];
+const life = logIndex(1);
+
+/** What the leader n1 sees of four nodes in one zone, or in zones of their own; none makes anything unless told to. */
+class Group {
+  readonly clock = new ManualClock();
+  readonly replication: InProcessReplication;
+  readonly fatal: unknown[] = [];
+  readonly walk: PlacementScanner;
+  readonly survey: RiskCounter;
+  /** Bytes each node has told of; with 1000 free in the end. */
+  readonly usedBytes = new Map<NodeId, number>();
+  readonly silent = new Set<NodeId>();
+  readonly full = new Set<NodeId>();
+  readonly #others: readonly InProcessReplication[];
+
+  private constructor(zones: readonly string[]) {
+    const { members, ...founding } = groupOf(...all);
+    const log = new InProcessLog({
+      ...founding,
+      members: members.map((member, at) => ({ ...member, zone: zones[at] ?? member.zone })),
+    });
+    this.replication = new InProcessReplication(n1, log);
+    this.#others = all.slice(1).map((node) => new InProcessReplication(node, log));
+    const { heard: gossipOf } = this;
+    const isSilent = (node: NodeId) => !gossipOf(node).alive;
+    const options = { cluster: this.replication, gossipOf, isSilent, limits: { minFreeBytes: 0 }, clock: this.clock };
+    this.walk = new PlacementScanner(options);
+    const snapshotCatalog = async () => this.replication.catalog.snapshot();
+    const onFatal = (error: unknown) => this.fatal.push(error);
+    this.survey = new RiskCounter({ ...options, snapshotCatalog, throttle: unthrottled, onFatal });
+  }
+
+  static async open(...zones: string[]): Promise<{ readonly group: Group; readonly files: Files }> {
+    const group = new Group(zones);
+    return { group, files: await Files.open({ id: n1, replicated: group.replication }) };
+  }
+
+  /** From now on each node makes what it is asked for, and deletes what it is to delete. */
+  answerForAll(files: Files): void {
+    for (const [at, replicated] of [this.replication, ...this.#others].entries()) {
+      const id = all[at] as NodeId;
+      files.answerFor({ id, replicated });
+      replicated.onLocalTasks((rows) => {
+        for (const { state, blob } of rows) if (state === "doomed") void this.#drop(id, blob.blobId);
+      });
+    }
+  }
+
+  async #drop(node: NodeId, blobId: BlobId): Promise<void> {
+    const reports = [{ type: "dropped", blobId }] as const;
+    await this.replication.propose({ type: "report-replicas", node, life, position: nextPosition(), reports });
+  }
+
+  /** Looks so often, a second apart, while each node tells what it has. */
+  async walkFor(looks: number): Promise<void> {
+    for (let look = 0; look < looks; look++) {
+      for (const node of all) this.usedBytes.set(node, this.replication.totals().nodes.get(node)?.bytes ?? 0);
+      this.clock.advance(1000);
+      await this.passAll();
+      for (let turn = 0; turn < 4; turn++) await new Promise((resolve) => setImmediate(resolve));
+    }
+  }
+
+  /** What the pages of all rounds that are due propose, by kind. */
+  async passAll(): Promise<readonly string[]> {
+    const before = this.replication.proposed.length;
+    while (await this.walk.step());
+    return this.replication.proposed.slice(before).map(({ type }) => type);
+  }
+
+  async note(node: NodeId, away = true): Promise<void> {
+    await this.replication.propose({ type: "note-away", node, life, away });
+  }
+
+  async drain(node: NodeId, cancel = false): Promise<void> {
+    await this.replication.propose({ type: "drain-member", node, life, cancel });
+  }
+
+  readonly heard = (node: NodeId) => {
+    const bytes = this.usedBytes.get(node) ?? 0;
+    const disk = { bytes, freeBytes: 1000 - bytes, takesBytes: !this.full.has(node) };
+    const status = nodeStatus(node, { match: life, applied: life, ...disk });
+    return { status, lastSeenWallMs: 0, alive: !this.silent.has(node) };
+  };
+}
+
+function movesOf(commands: readonly Command[]): readonly string[] {
+  return commands.flatMap((command) =>
+    command.type === "move-replicas" ? command.files.map(({ name, from, to }) => `${name} ${from} ${to}`) : [],
+  );
+}
+
+test("Walk: what is on a node that is away is given to others, once, a few files in each command", async () => {
+  const { group, files } = await Group.open();
+  for (let file = 0; file < 300; file++) await files.deposit(`f${file}`, [n2, n3], 2);
+  await group.note(n3);
+  assert.deepEqual(
+    await group.passAll(),
+    Array.from({ length: 5 }, () => "reassign-replicas"),
+  );
+  assert.equal(group.replication.totals().missing, 300);
+  for (let minute = 0; minute < 10; minute++) {
+    group.clock.advance(60_000);
+    assert.deepEqual(await group.passAll(), [], "others are at it already");
+  }
+});
+
+test("Walk: files of which one replica is left come before all others", async () => {
+  const { group, files } = await Group.open();
+  const nearlyLost = Array.from({ length: 20 }, (_, file) => `two ${file}`);
+  for (let file = 0; file < 200; file++) await files.deposit(`three ${file}`, [n1, n2, n3], 3);
+  for (const name of nearlyLost) await files.deposit(name, [n2, n3], 2);
+  await group.note(n3);
+  await group.passAll();
+  const named = group.replication.proposed.flatMap((command) =>
+    command.type === "reassign-replicas" ? command.files.map(({ name }) => name as string) : [],
+  );
+  assert.equal(named.length, 220);
+  assert.deepEqual(named.slice(0, 20).sort(), nearlyLost.sort());
+});
+
+test("Walk: whole groups have none", async () => {
+  const { group, files } = await Group.open();
+  await files.deposit("f", [n2, n3], 2);
+  assert.equal(await group.walk.step(), false);
+});
+
+test("Walk: lost before away before drained, and a page at a time", async () => {
+  const { group, files } = await Group.open();
+  await files.deposit("drained", [n2], 1);
+  for (let file = 0; file < 200; file++) await files.deposit(`away ${file}`, [n3], 1);
+  await group.drain(n2);
+  await group.note(n3);
+  assert.equal(await group.walk.step(), true);
+  assert.equal(files.holders("drained"), "n2", "what is away comes first");
+  const before = group.replication.proposed.length;
+  await group.replication.propose({ type: "remove-member", node: n3, acceptLoss: true });
+  await group.walk.step();
+  const reassigned = group.replication.proposed
+    .slice(before)
+    .flatMap((command) => (command.type === "reassign-replicas" ? command.files : []));
+  assert.equal(reassigned.length, 64, "from the beginning: it is another matter now");
+});
+
+test("Walk: who was asked and does not answer gives way to one that does, and who has no room is asked last", async () => {
+  const { group, files } = await Group.open();
+  await files.deposit("f", [n1, n2], 2);
+  group.full.add(n3);
+  await group.note(n2);
+  await group.passAll();
+  assert.equal(files.holders("f"), "n1 n2 n4?");
+  group.silent.add(n4);
+  group.full.delete(n3);
+  group.clock.advance(60_000);
+  await group.passAll();
+  assert.equal(files.holders("f"), "n1 n2 n3?");
+});
+
+async function loseReplica(replication: InProcessReplication, node: NodeId, blobId: BlobId): Promise<void> {
+  const reports = [{ type: "lost", blobId }] as const;
+  await replication.propose({ type: "report-replicas", node, life, position: nextPosition(), reports });
+}
+
+test("Walk: a node that is to make files that no node has any more still takes others, before those without room", async () => {
+  const { group, files } = await Group.open();
+  const names = Array.from({ length: 20 }, (_, file) => `f${file}`);
+  for (const name of names) await files.deposit(name, [n1, n2], 2);
+  await loseReplica(group.replication, n3, await files.deposit("lost", [n3], 1, 2000));
+  group.usedBytes.set(n3, 900);
+  group.full.add(n4);
+  await group.note(n2);
+  await group.passAll();
+  assert.deepEqual(new Set(names.map((name) => files.holders(name))), new Set(["n1 n2 n3?"]));
+});
+
+test("Hand-over: a node that has room, but more to make than fits, gets a replica only where that is allowed now", async () => {
+  const { group, files } = await Group.open();
+  await loseReplica(group.replication, n2, await files.deposit("f", [n1, n2], 2));
+  await loseReplica(group.replication, n3, await files.deposit("lost", [n3], 1, 2000));
+  group.full.add(n4);
+  const { replication, heard } = group;
+  const gossip = { of: heard } as MaintenanceOptions["gossip"];
+  const options = { self: n2, replication, gossip, limits: { minFreeBytes: 0 } as Limits };
+  assert.equal(await reassignReplica(options, files.record("f"), () => false), undefined);
+  assert.equal(await reassignReplica(options, files.record("f"), () => true), n3);
+  assert.equal(files.holders("f"), "n1 n3?");
+});
+
+test("Walk: a node that came back is looked over once, and no other goes on making what it has", async () => {
+  const { group, files } = await Group.open();
+  for (const name of ["f", "g"]) await files.deposit(name, [n1, n2], 2);
+  await group.note(n2);
+  await group.passAll();
+  await group.note(n2, false);
+  assert.deepEqual(await group.passAll(), ["reassign-replicas"]);
+  assert.equal(files.holders("f"), "n1 n2");
+  group.clock.advance(600_000);
+  assert.deepEqual(await group.passAll(), []);
+});
+
+test("Walk: once there is another node that takes replicas, what had none is given to it without a rest", async () => {
+  const { group, files } = await Group.open();
+  const names = Array.from({ length: 300 }, (_, file) => `f${file}`);
+  for (const node of [n3, n4]) await group.drain(node);
+  for (const name of names) await files.deposit(name, [n1, n2], 2);
+  await group.note(n2);
+  assert.deepEqual(await group.passAll(), [], "there is none");
+  group.clock.advance(60_000);
+  await group.walk.step(); // a page of many
+  await group.drain(n4, true);
+  await group.passAll();
+  assert.deepEqual(new Set(names.map((name) => files.holders(name))), new Set(["n1 n2 n4?"]));
+});
+
+test("Walk: a leader that did not see a node come back finds what is surplus, and what has no node", async () => {
+  const { group, files } = await Group.open();
+  await files.deposit("few", [n1, n2, n3, n4], 4);
+  await files.deposit("many", [n1, n2], 2);
+  await files.deposit("placed", [n1], 1);
+  await group.note(n2);
+  await group.drain(n3);
+  await group.passAll();
+  await group.note(n2, false);
+  await group.drain(n3, true);
+  group.walk.reset();
+  await group.passAll();
+  assert.equal(files.holders("few"), "n1 n2 n3 n4");
+  assert.equal(group.replication.totals().surplus + group.replication.totals().unplaced, 0);
+});
+
+test("Walk: what lacks a node since one was away is given to it, though nobody looked while it was", async () => {
+  const { group, files } = await Group.open();
+  await group.passAll();
+  await group.note(n4);
+  await files.deposit("f", [n1, n2, n3], 4);
+  await group.note(n4, false);
+  assert.equal(group.replication.totals().unplaced, 1);
+  group.clock.advance(1000);
+  assert.deepEqual(await group.passAll(), ["reassign-replicas"]);
+  assert.equal(files.holders("f"), "n1 n2 n3 n4?");
+  group.clock.advance(600_000);
+  assert.deepEqual(await group.passAll(), []);
+});
+
+test("Walk: a node that is emptied keeps its replica while the only other one is on a node that does not answer", async () => {
+  const { group, files } = await Group.open();
+  await files.deposit("f", [n1, n2], 2);
+  await group.drain(n1);
+  group.silent.add(n2);
+  const { clientId, name } = files.record("f");
+  const asked = { replicas: 1 as ReplicaCount, contentType: undefined, preconditions: noPreconditions, at: 1 };
+  await group.replication.propose({ type: "edit", clientId, name, ...asked, ranking: [n3, n4, n1] });
+  assert.deepEqual(await group.passAll(), []);
+  assert.equal(files.holders("f"), "n1 n2");
+  group.silent.delete(n2);
+  group.clock.advance(60_000);
+  await group.passAll();
+  assert.equal(files.holders("f"), "n2");
+});
+
+test("Walk: a page that no majority answered is read again", async () => {
+  const { group, files } = await Group.open();
+  await files.deposit("f", [n1, n2], 2);
+  await group.note(n2);
+  group.replication.interfere = () => {
+    throw new DepositoError("no-quorum", "no node answered");
+  };
+  await assert.rejects(group.walk.step());
+  group.replication.interfere = (_, order) => order();
+  assert.deepEqual(await group.passAll(), ["reassign-replicas"]);
+});
+
+test("Evenness: full nodes give to emptier ones until they are nearly alike, and each file stays whole", async () => {
+  const { group, files } = await Group.open();
+  for (let file = 0; file < 80; file++) await files.deposit(`f${file}`, [n1, n2], 2, 10);
+  group.answerForAll(files);
+  await group.walkFor(100);
+  const shares = all.map((node) => (group.usedBytes.get(node) ?? 0) / 1000);
+  assert.ok(Math.max(...shares) - Math.min(...shares) <= 0.05, shares.join());
+  const { wanted, present, missing, short } = group.replication.totals();
+  assert.deepEqual([present, missing, short], [wanted, 0, 0]);
+  const moved = movesOf(group.replication.proposed);
+  assert.ok(moved.length <= 90, `none is moved to and fro: ${moved.length}`);
+});
+
+test("Evenness: where the fullest and the emptiest node have the same files, another one's room is used", async () => {
+  const { group, files } = await Group.open();
+  await group.drain(n4);
+  for (let file = 0; file < 20; file++) await files.deposit(`f${file}`, [n1, n3], 2, 10);
+  for (const [node, bytes] of [
+    [n1, 950],
+    [n2, 300],
+    [n3, 200],
+  ] as const)
+    group.usedBytes.set(node, bytes);
+  await group.passAll();
+  const moves = movesOf(group.replication.proposed);
+  assert.equal(moves.length, 16);
+  assert.ok(moves.every((move) => move.endsWith("n1 n2")));
+});
+
+test("Evenness: room is made on a full node for the replica that waits for it", async () => {
+  const { group, files } = await Group.open();
+  await group.drain(n4);
+  for (let file = 0; file < 20; file++) await files.deposit(`f${file}`, [n3], 1, 10);
+  await files.deposit("wide", [n1, n2], 3, 10);
+  group.usedBytes.set(n3, 1000);
+  group.full.add(n3);
+  assert.equal(files.holders("wide"), "n1 n2 n3?");
+  await group.passAll();
+  assert.ok(movesOf(group.replication.proposed).length > 0);
+});
+
+test("Evenness: nodes that differ by ten points are left alone", async () => {
+  const { group, files } = await Group.open();
+  for (let file = 0; file < 10; file++) await files.deposit(`f${file}`, [n1, n2], 2, 10);
+  for (const node of [n1, n2]) group.usedBytes.set(node, 100);
+  group.clock.advance(1000);
+  await group.walk.step();
+  assert.deepEqual(movesOf(group.replication.proposed), []);
+});
+
+test("Evenness: few at a time, never while a node is unheard of, never to one that takes nothing", async () => {
+  const { group, files } = await Group.open();
+  for (let file = 0; file < 80; file++) await files.deposit(`f${file}`, [n1], 1, 1);
+  group.usedBytes.set(n1, 800);
+  for (const spoil of [group.silent, group.full]) {
+    for (const node of [n2, n3, n4]) spoil.add(node);
+    group.clock.advance(1000);
+    await group.walk.step();
+    assert.deepEqual(movesOf(group.replication.proposed), []);
+    spoil.clear();
+  }
+  for (let look = 0; look < 20; look++) {
+    group.clock.advance(1000);
+    await group.walk.step();
+  }
+  assert.equal(movesOf(group.replication.proposed).length, 32, "until some of them have ended");
+});
+
+test("Evenness: what is on its way to a node that fell silent, or is full, is taken back", async () => {
+  const { group, files } = await Group.open();
+  for (let file = 0; file < 10; file++) await files.deposit(`f${file}`, [n1], 1, 1);
+  group.usedBytes.set(n1, 800);
+  for (const spoil of [group.silent, group.full]) {
+    group.clock.advance(10_000);
+    await group.walk.step();
+    assert.equal(group.replication.totals().missing, 10);
+    for (const node of [n2, n3, n4]) spoil.add(node);
+    group.clock.advance(10_000);
+    await group.walk.step();
+    assert.equal(group.replication.totals().missing, 0);
+    assert.equal(files.holders("f1"), "n1");
+    spoil.clear();
+    group.clock.advance(10_000);
+    await group.walk.step();
+  }
+});
+
+test("Evenness: moves that a former leader began go on, beside a file that is lost, too", async () => {
+  const { group, files } = await Group.open();
+  await loseReplica(group.replication, n2, await files.deposit("lost", [n2], 1));
+  await files.deposit("f", [n1], 1, 1);
+  group.usedBytes.set(n1, 800);
+  await group.passAll();
+  const begun = files.holders("f");
+  assert.match(begun, /^n1 n\d\?$/);
+  group.walk.reset();
+  for (let minute = 0; minute < 3; minute++) {
+    group.clock.advance(60_000);
+    assert.deepEqual(await group.passAll(), []);
+  }
+  assert.equal(files.holders("f"), begun);
+  for (const node of [n2, n3, n4]) group.full.add(node);
+  group.clock.advance(60_000);
+  await group.passAll();
+  assert.equal(files.holders("f"), "n1", "until its node takes nothing any more");
+});
+
+const zonesOf = (files: Files, name: string, zones: readonly string[]) =>
+  new Set(files.record(name).holders.map(({ node }) => zones[all.indexOf(node)])).size;
+
+test("Zones: files that lie in one zone, though there are two, are mended in quiet times, each by one move", async () => {
+  const zones = ["a", "a", "b", "b"];
+  const { group, files } = await Group.open(...zones);
+  const names = Array.from({ length: 300 }, (_, file) => `f${file}`);
+  for (const [at, name] of names.entries()) await files.deposit(name, at % 3 === 0 ? [n1, n2] : [n1, n3], 2, 0);
+  group.answerForAll(files);
+  await group.walkFor(60);
+  assert.deepEqual(
+    names.filter((name) => zonesOf(files, name, zones) < 2),
+    [],
+  );
+  assert.equal(movesOf(group.replication.proposed).length, 100);
+});
+
+test("Zones: after a zone was away for longer than a repair takes, files lie in both again", async () => {
+  const zones = ["a", "a", "b", "b"];
+  const { group, files } = await Group.open(...zones);
+  const names = Array.from({ length: 40 }, (_, file) => `f${file}`);
+  for (const [at, name] of names.entries()) await files.deposit(name, [at % 2 === 0 ? n1 : n2, n3], 2);
+  group.answerForAll(files);
+  for (const node of [n3, n4]) {
+    group.silent.add(node);
+    await group.note(node);
+  }
+  await group.walkFor(5);
+  assert.ok(names.every((name) => files.holders(name) === "n1 n2"));
+  for (const node of [n3, n4]) {
+    group.silent.delete(node);
+    await group.note(node, false);
+  }
+  await group.walkFor(60);
+  assert.ok(names.every((name) => zonesOf(files, name, zones) === 2));
+  assert.equal(group.replication.totals().missing, 0);
+});
+
+test("Zones: what would be one move too many waits until another has ended, and is not passed over", async () => {
+  const { group, files } = await Group.open("a", "a", "b", "b");
+  for (let file = 0; file < 200; file++) await files.deposit(`f${file}`, [n1, n2], 2, 0);
+  for (let look = 0; look < 10; look++) await group.walk.step();
+  const moves = () => movesOf(group.replication.proposed);
+  assert.equal(moves().length, 64);
+  const [name, , to] = (moves()[0] as string).split(" ") as [string, NodeId, NodeId];
+  const reports = [{ type: "made", blobId: files.record(name).blob.blobId, staged: staged(1000) }] as const;
+  await group.replication.propose({ type: "report-replicas", node: to, life, position: nextPosition(), reports });
+  await group.walk.step();
+  assert.equal(moves().length, 65);
+  group.answerForAll(files);
+  for (let turn = 0; turn < 4; turn++) await new Promise((resolve) => setImmediate(resolve));
+  await group.walk.step();
+  assert.equal(moves().length, 81);
+});
+
+test("Zones: a file whose other zone has no room stays where it is, and so do its disks' differences", async () => {
+  const { group, files } = await Group.open("a", "a", "b", "b");
+  await files.deposit("f", [n1, n2], 2);
+  await files.deposit("g", [n1, n3], 2, 100);
+  for (const node of [n3, n4]) group.full.add(node);
+  group.usedBytes.set(n3, 1000);
+  await group.passAll();
+  assert.deepEqual(movesOf(group.replication.proposed), []);
+});
+
+test("Zones: files are not read again until the catalog changes or a disk has room again", async (t) => {
+  const { group, files } = await Group.open("a", "a", "b", "b");
+  await files.deposit("f", [n1, n2], 2, 0);
+  for (const node of [n3, n4]) group.full.add(node);
+  const reads = t.mock.method(group.replication.catalog, "range").mock;
+  reads.mockImplementationOnce(() => Promise.reject(new DepositoError("storage-unreadable", "not now")));
+  await assert.rejects(group.walkFor(1));
+  await group.walkFor(60);
+  assert.equal(reads.callCount(), 2, "the page that failed, and its repetition");
+  await files.deposit("g", [n1, n3], 2, 0);
+  await group.walkFor(60);
+  assert.equal(reads.callCount(), 3);
+  group.full.clear();
+  await group.walkFor(15);
+  assert.equal(movesOf(group.replication.proposed).length, 1);
+});
+
+test("Risk: the totals are enough while all nodes are there, and files of absent nodes are counted once", async () => {
+  const { group, files } = await Group.open();
+  await files.deposit("two", [n1, n2], 2);
+  await files.deposit("both away", [n2, n3], 2);
+  await files.deposit("only", [n2], 1);
+  await files.deposit("one of two", [n3], 2);
+  await files.deposit("three", [n1, n2, n4], 3);
+  assert.deepEqual(group.survey.read(), { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
+  for (const node of [n2, n3]) await group.note(node);
+  assert.equal(group.survey.read().isExact, false);
+  for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+  // "two" is on n1 alone; "both away", "only" and "one of two" are nowhere, and the last was at risk before.
+  assert.deepEqual(group.survey.read(), { short: 5, atRisk: 1, unreadable: 3, lost: 0, isExact: true });
+  await group.note(n2, false);
+  await group.note(n3, false);
+  assert.deepEqual(group.survey.read(), { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
+  await group.survey.close();
+  assert.deepEqual(group.fatal, []);
+});
+
+test("Risk: where the catalog cannot be read now, the next request has the files counted; anything else is a bug", async () => {
+  const { group, files } = await Group.open();
+  await files.deposit("only", [n2], 1);
+  await group.note(n2);
+  const { replication, clock } = group;
+  const failures = [new DepositoError("no-catalog", "a catalog is being installed"), new TypeError("a bug")];
+  const fatal: unknown[] = [];
+  const survey = new RiskCounter({
+    cluster: replication,
+    snapshotCatalog: async () => {
+      const failure = failures.shift();
+      if (failure !== undefined) throw failure;
+      return replication.catalog.snapshot();
+    },
+    isSilent: () => false,
+    clock,
+    throttle: unthrottled,
+    onFatal: (error) => fatal.push(error),
+  });
+  const ask = async () => {
+    const { isExact } = survey.read();
+    for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+    return isExact;
+  };
+  assert.deepEqual([await ask(), fatal.length], [false, 0]);
+  assert.deepEqual([await ask(), fatal.length], [false, 1]);
+  assert.ok(fatal[0] instanceof TypeError);
+  await ask();
+  assert.equal(await ask(), true);
+  await survey.close();
+});
+
+test("Walk: a file keeps its last row while no node can be named instead: by that, who still has its bytes keeps them", async () => {
+  const { group, files } = await Group.open();
+  await files.deposit("f", [n4], 1);
+  for (const node of [n2, n3]) await group.note(node);
+  await group.drain(n1);
+  await group.replication.propose({ type: "remove-member", node: n4, acceptLoss: true });
+  assert.deepEqual(await group.passAll(), []);
+  assert.equal(files.holders("f"), n4);
+  await group.note(n2, false);
+  group.clock.advance(60_000);
+  await group.passAll();
+  assert.equal(files.holders("f"), `${n2}?`);
+});

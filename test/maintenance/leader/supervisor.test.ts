@@ -1,0 +1,439 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import {
+  type BlobId,
+  logIndex,
+  type NodeId,
+  newBlobId,
+  newClientId,
+  type ReplicaCount,
+  type Sha256,
+  staged,
+  term,
+} from "../../../node/base/ids.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import { foundingWrites, restoredWrites } from "../../../node/catalog/apply/apply.ts";
+import { currentLevel } from "../../../node/catalog/model/level.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { Founding, ReplicaReport } from "../../../node/catalog/model/types.ts";
+import { metaWrite, readMeta } from "../../../node/catalog/tables/meta.ts";
+import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
+import type { Gossip } from "../../../node/consensus/types.ts";
+import { Supervisor } from "../../../node/maintenance/leader/supervisor.ts";
+import type { NodeStatus } from "../../../node/peers/streams/node-status.ts";
+import { encodeConfiguration } from "../../../node/raft/configuration.ts";
+import type { DesiredMembers } from "../../../node/raft/types.ts";
+import { groupOf, member, registerClient } from "../../consensus/support/node-disk.ts";
+import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { MapCatalog } from "../../support/map-catalog.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+import { releasedFounding } from "../../support/released-founding.ts";
+import { nextPosition } from "../../support/report-positions.ts";
+
+const [n1, n2, n3] = ["n1", "n2", "n3"] as NodeId[] as [NodeId, NodeId, NodeId];
+
+/** The first catalog of a group that was founded on a backup; the in-process log goes on from entry 1. */
+function restoredFounding(founding: Founding): ReturnType<typeof foundingWrites> {
+  const { writes, meta } = foundingWrites(founding);
+  const backup = new MapCatalog();
+  backup.write([...writes, metaWrite({ ...meta, applied: { index: logIndex(7), term: term(1) } })]);
+  const changed = restoredWrites(backup, founding);
+  backup.write(changed);
+  const restored = { ...readMeta(backup), applied: meta.applied };
+  return { writes: [...writes, ...changed, metaWrite(restored)], meta: restored };
+}
+
+/** n1 and its supervisor, in a group whose consensus does at once what it is asked for. */
+class Supervised {
+  readonly clock = new ManualClock();
+  readonly fatal: unknown[] = [];
+  readonly said: unknown[] = [];
+  readonly wanted: DesiredMembers[] = [];
+  readonly #log: InProcessLog;
+  readonly replication: InProcessReplication;
+  readonly #clientId = newClientId();
+  heard: Gossip["of"] = (node) => ({ status: nodeStatus(node), lastSeenWallMs: 0, alive: true });
+  readonly supervisor: Supervisor;
+
+  constructor(found = foundingWrites, graceMs = 3_600_000) {
+    this.#log = new InProcessLog(groupOf("n1", "n2", "n3"), found);
+    this.replication = new InProcessReplication(n1, this.#log);
+    this.supervisor = new Supervisor({
+      self: n1,
+      cluster: Object.assign(this.replication, {
+        changeMembership: (wanted: DesiredMembers) => {
+          this.wanted.push(wanted);
+          this.#log.append(encodeConfiguration({ ...wanted, outgoing: [], learnersNext: [] }), "configuration");
+          return undefined;
+        },
+      }),
+      gossipOf: (node) => this.heard(node),
+      graceMs,
+      limits: { minFreeBytes: 0 },
+      clock: this.clock,
+      logger: Object.assign(Object.create(silentLogger), { info: (facts: unknown) => this.said.push(facts) }),
+      onFatal: (error) => this.fatal.push(error),
+    });
+    // No node is heard of here, so none would count as active.
+    const raft = this.replication.raft.bind(this.replication);
+    const isActive = { matchIndex: logIndex(1), state: "replicate", isActive: true } as const;
+    this.replication.raft = () => ({ ...raft(), progress: new Map([n2, n3].map((node) => [node, isActive])) });
+  }
+
+  async deposit(on: NodeId, name = "f"): Promise<BlobId> {
+    const blobId = newBlobId();
+    await this.replication.propose(registerClient(this.#clientId));
+    const outcome = await this.replication.propose({
+      type: "deposit",
+      clientId: this.#clientId,
+      name: parseFileName(name),
+      blobId,
+      sizeBytes: 1,
+      sha256: "ab".repeat(32) as Sha256,
+      contentType: undefined,
+      replicas: 1 as ReplicaCount,
+      defaultReplicas: 1 as ReplicaCount,
+      copies: [{ node: on, life: this.replication.epoch, staged: staged(1) }],
+      ranking: [],
+      preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
+      at: 1,
+    });
+    assert.equal(outcome.type, "deposited");
+    return blobId;
+  }
+
+  async recount(name: string, replicas: number): Promise<void> {
+    const outcome = await this.replication.propose({
+      type: "edit",
+      clientId: this.#clientId,
+      name: parseFileName(name),
+      replicas: replicas as ReplicaCount,
+      contentType: undefined,
+      ranking: [],
+      preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
+      at: 2,
+    });
+    assert.equal(outcome.type, "edited");
+  }
+
+  /** As many looks as come in so many seconds. */
+  async pass(seconds: number): Promise<void> {
+    for (let quarters = 0; quarters < 4 * seconds; quarters++) {
+      this.clock.advance(250);
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+  }
+  get proposed(): readonly string[] {
+    return this.replication.proposed.map(({ type }) => type);
+  }
+  async report(node: NodeId, report: ReplicaReport): Promise<void> {
+    const position = nextPosition();
+    await this.replication.propose({
+      type: "report-replicas",
+      node,
+      life: this.replication.epoch,
+      position,
+      reports: [report],
+    });
+  }
+  async leave(node: NodeId): Promise<void> {
+    assert.deepEqual(await this.replication.propose({ type: "remove-member", node, acceptLoss: false }), {
+      type: "done",
+    });
+  }
+}
+
+describe("membership supervisor", () => {
+  test("a leaving node is not forgotten while it has what no other node has, and is when others have it", async () => {
+    const group = new Supervised();
+    const blobId = await group.deposit(n3);
+    group.supervisor.start();
+    await group.leave(n3);
+    await group.pass(60);
+    assert.deepEqual(group.wanted, [{ voters: [n1, n2], learners: [n3] }]);
+    assert.ok(group.replication.members().some(({ id }) => id === n3));
+    assert.equal(group.proposed.filter((type) => type === "reassign-replicas").length, 1, "asked for once");
+    assert.ok(!group.proposed.includes("forget-member"));
+    const waits = group.said.filter((facts) => JSON.stringify(facts) === '{"leaving":"n3","replicas":1}');
+    assert.ok(waits.length >= 5 && waits.length <= 7, "said every ten seconds");
+
+    for (const node of [n1, n2]) await group.report(node, { type: "made", blobId, staged: staged(5) });
+    await group.pass(5);
+    assert.ok(
+      !group.proposed.includes("forget-member"),
+      "it deletes its replica itself, once others have proved theirs",
+    );
+    await group.report(n3, { type: "dropped", blobId });
+    await group.pass(5);
+    assert.equal(group.proposed.at(-1), "forget-member");
+    assert.ok(!group.proposed.includes("forget-replicas"));
+    assert.deepEqual(group.wanted.at(-1), { voters: [n1, n2], learners: [] });
+    await group.supervisor.stop();
+    assert.deepEqual(group.fatal, []);
+  });
+
+  test("while a removal waits for room another node is added, and ends it", async () => {
+    const group = new Supervised();
+    const blobId = await group.deposit(n3);
+    group.heard = (node) => {
+      const hasRoom = !["n1", "n2"].includes(node);
+      return { status: nodeStatus(node, { takesBytes: hasRoom }), lastSeenWallMs: 0, alive: true };
+    };
+    group.supervisor.start();
+    await group.leave(n3);
+    await group.pass(5);
+    const n4 = "n4" as NodeId;
+    assert.deepEqual(await group.replication.propose({ type: "add-member", member: member(n4) }), { type: "done" });
+    const { life } = group.replication.members().find(({ id }) => id === n4) ?? {};
+    assert.ok(life);
+    await group.pass(5);
+    assert.deepEqual(group.wanted.at(-1), { voters: [n1, n2, n4], learners: [n3] });
+    const reports = [{ type: "made", blobId, staged: staged(5) }] as const;
+    const made = { type: "report-replicas", node: n4, life, position: nextPosition(), reports } as const;
+    await group.replication.propose(made);
+    await group.report(n3, { type: "dropped", blobId });
+    await group.pass(5);
+    assert.deepEqual(group.wanted.at(-1), { voters: [n1, n2, n4], learners: [] });
+    await group.supervisor.stop();
+    assert.deepEqual(group.fatal, []);
+  });
+
+  test("what a silent leaving node was to delete is forgotten with the node only once its loss is accepted", async () => {
+    const group = new Supervised();
+    const blobId = await group.deposit(n3);
+    group.supervisor.start();
+    await group.leave(n3);
+    await group.pass(1);
+    for (const node of [n1, n2]) await group.report(node, { type: "made", blobId, staged: staged(5) });
+    await group.replication.propose({ type: "note-away", node: n3, life: logIndex(1), away: true });
+    await group.pass(60);
+    assert.ok(!group.proposed.includes("forget-replicas"), "no node has proved that the others have it");
+    await group.replication.propose({ type: "remove-member", node: n3, acceptLoss: true });
+    await group.pass(5);
+    assert.deepEqual(group.proposed.slice(-2), ["forget-replicas", "forget-member"]);
+    await group.supervisor.stop();
+  });
+
+  test("a leaving node that no row names any more is not forgotten before its disk is known to be empty", async () => {
+    const group = new Supervised();
+    const tells = (disk: Partial<NodeStatus>, alive = true) => {
+      group.heard = (node) => ({ status: nodeStatus(node, disk), lastSeenWallMs: 0, alive });
+    };
+    tells({ files: 1, isCounted: true });
+    group.supervisor.start();
+    await group.leave(n3);
+    const isWaitedFor = async () => {
+      await group.pass(30);
+      return !group.proposed.includes("forget-member");
+    };
+    assert.ok(await isWaitedFor(), "it has a file");
+    tells({ files: 0, isCounted: false });
+    assert.ok(await isWaitedFor(), "it was started a moment ago");
+    tells({ files: 0, isCounted: true }, false);
+    assert.ok(await isWaitedFor(), "it is being started");
+    group.heard = () => undefined;
+    assert.ok(await isWaitedFor(), "a new leader has not heard of it");
+    tells({ files: 0, isCounted: true });
+    await group.pass(5);
+    assert.equal(group.proposed.at(-1), "forget-member");
+    await group.supervisor.stop();
+  });
+
+  test("a leaving node that is away, and that no row names, is forgotten: it says no more", async () => {
+    const group = new Supervised();
+    group.heard = (node) => ({ status: nodeStatus(node, { files: 1 }), lastSeenWallMs: 0, alive: false });
+    await group.leave(n2);
+    await group.replication.propose({ type: "note-away", node: n2, life: logIndex(1), away: true });
+    group.supervisor.start();
+    await group.pass(5);
+    assert.equal(group.proposed.at(-1), "forget-member");
+    await group.supervisor.stop();
+  });
+
+  test("while a restored group has lost files, a silent leaving node is not forgotten: it may have them", async () => {
+    const group = new Supervised(restoredFounding);
+    group.heard = (node) => ({ status: nodeStatus(node, { files: 1 }), lastSeenWallMs: 0, alive: node !== n3 });
+    const blobId = await group.deposit(n1);
+    await group.report(n1, { type: "lost", blobId });
+    await group.leave(n3);
+    await group.replication.propose({ type: "note-away", node: n3, life: group.replication.epoch, away: true });
+    group.supervisor.start();
+    await group.pass(30);
+    assert.ok(!group.proposed.includes("forget-member"));
+    assert.ok(group.said.some((facts) => JSON.stringify(facts) === '{"leaving":"n3","lost":1}'));
+    await group.report(n1, { type: "made", blobId, staged: staged(5) });
+    await group.pass(5);
+    assert.equal(group.proposed.at(-1), "forget-member");
+    await group.supervisor.stop();
+  });
+
+  test("the leader raises a group of released data to the level of its build, once, when all have been well for a while", async () => {
+    const group = new Supervised(releasedFounding, 1_000);
+    group.supervisor.start();
+    await group.pass(2);
+    assert.deepEqual(group.proposed, [], "no node has told what it can follow");
+    const build = { version: "1.0.0", level: currentLevel };
+    group.heard = (node) => ({ status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: true });
+    await group.pass(2);
+    assert.deepEqual(group.proposed, [], "no node has been well for long");
+    await group.pass(10);
+    assert.deepEqual(group.proposed, ["raise-level", "finish-migration"]);
+    assert.equal(readLevel(group.replication.catalog), currentLevel);
+    await group.supervisor.stop();
+  });
+
+  test("the wait for a higher level goes on across changes of leader", async () => {
+    const group = new Supervised(releasedFounding, 1_000);
+    const build = { version: "1.0.0", level: currentLevel };
+    group.heard = (node) => ({ status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: true });
+    group.supervisor.start();
+    for (const leader of [n1, n2, undefined, n1]) {
+      assert.deepEqual(group.proposed, []);
+      group.replication.follow(leader);
+      await group.pass(3);
+    }
+    assert.deepEqual(group.proposed, ["raise-level", "finish-migration"]);
+    await group.supervisor.stop();
+  });
+
+  test("disks are evened out beside a file that is lost: that cannot be mended", async () => {
+    const group = new Supervised();
+    group.heard = (node) => {
+      const bytes = node === n1 ? 800 : 0;
+      const disk = { bytes, freeBytes: 1000 - bytes, takesBytes: true };
+      const status = nodeStatus(node, { match: logIndex(1), applied: logIndex(1), ...disk });
+      return { status, lastSeenWallMs: 0, alive: true };
+    };
+    await group.deposit(n1, "f");
+    const blobId = await group.deposit(n2, "lost");
+    await group.replication.propose({
+      type: "report-replicas",
+      node: n2,
+      life: logIndex(1),
+      position: nextPosition(),
+      reports: [{ type: "lost", blobId }],
+    });
+    group.supervisor.start();
+    await group.pass(5);
+    assert.ok(group.proposed.includes("move-replicas"));
+    await group.supervisor.stop();
+  });
+
+  /** n1 has nearly all there is. */
+  const unequal: Gossip["of"] = (node) => {
+    const bytes = node === n1 ? 800 : 0;
+    return { status: nodeStatus(node, { bytes, freeBytes: 1000 - bytes }), lastSeenWallMs: 0, alive: true };
+  };
+
+  test("disks are evened out beside a node that was drained, and then stopped", async () => {
+    const group = new Supervised();
+    await group.deposit(n1);
+    const life = logIndex(1);
+    await group.replication.propose({ type: "drain-member", node: n3, life, cancel: false });
+    await group.replication.propose({ type: "note-away", node: n3, life, away: true });
+    group.heard = (node) => (node === n3 ? undefined : unequal(node));
+    group.supervisor.start();
+    await group.pass(5);
+    assert.ok(group.proposed.includes("move-replicas"));
+    await group.supervisor.stop();
+  });
+
+  test("disks are evened out beside a file that wants more replicas than there are nodes", async () => {
+    const group = new Supervised();
+    group.heard = unequal;
+    await group.deposit(n1, "f");
+    const blobId = await group.deposit(n1, "wide");
+    await group.recount("wide", 3);
+    for (const node of [n2, n3]) await group.report(node, { type: "made", blobId, staged: staged(5) });
+    group.supervisor.start();
+    await group.leave(n3);
+    await group.pass(1);
+    await group.report(n3, { type: "dropped", blobId });
+    await group.pass(10);
+    assert.deepEqual(
+      group.replication.members().map(({ id }) => id),
+      [n1, n2],
+    );
+    assert.equal(group.replication.totals().unplaced, 1);
+    assert.ok(group.proposed.includes("move-replicas"));
+    await group.supervisor.stop();
+  });
+
+  test("where this node does not lead it does nothing", async () => {
+    const group = new Supervised();
+    group.replication.follow(n2);
+    group.supervisor.start();
+    await group.leave(n3);
+    await group.pass(5);
+    assert.deepEqual(group.wanted, []);
+    assert.deepEqual(group.proposed, ["remove-member"]);
+    await group.supervisor.stop();
+  });
+
+  test("what no majority answered is tried again", async () => {
+    const group = new Supervised();
+    let failures = 3;
+    group.replication.interfere = (command, order) => {
+      if (command.type === "forget-member" && failures-- > 0) throw new DepositoError("no-quorum", "no node answered");
+      return order();
+    };
+    group.supervisor.start();
+    await group.leave(n3);
+    await group.pass(5);
+    assert.ok(!group.replication.members().some(({ id }) => id === n3));
+    assert.deepEqual(group.fatal, []);
+    await group.supervisor.stop();
+  });
+
+  test("a bug ends the node", async () => {
+    const group = new Supervised();
+    group.replication.interfere = (command, order) => {
+      if (command.type === "forget-member") throw new TypeError("a bug");
+      return order();
+    };
+    group.supervisor.start();
+    await group.leave(n3);
+    await group.pass(2);
+    assert.ok(group.fatal[0] instanceof TypeError);
+    await group.supervisor.stop();
+  });
+
+  test("it orders replicas for half of the time at most, and its end waits for no rest", async () => {
+    const group = new Supervised();
+    for (let file = 0; file < 400; file++) await group.deposit(n3, `f${file}`);
+    const commandMs = 30;
+    let commands = 0;
+    group.replication.interfere = (command, order) => {
+      if (command.type === "reassign-replicas") {
+        group.clock.advance(commandMs);
+        commands += 1;
+      }
+      return order();
+    };
+    await group.leave(n3);
+    group.supervisor.start();
+    const beganMs = group.clock.monotonicMs();
+    const untilOrdered = async (count: number) => {
+      while (commands < count) {
+        group.clock.advance(1);
+        await new Promise((resolve) => setImmediate(resolve));
+      }
+    };
+    await untilOrdered(5);
+    const tookMs = group.clock.monotonicMs() - beganMs;
+    assert.ok(tookMs >= 9 * commandMs, `five commands and four rests: ${tookMs} ms`);
+    await group.supervisor.stop();
+  });
+
+  test("once stopped it asks for nothing", async () => {
+    const group = new Supervised();
+    group.supervisor.start();
+    await group.supervisor.stop();
+    await group.leave(n3);
+    await group.pass(2);
+    assert.deepEqual(group.wanted, []);
+    assert.deepEqual(group.proposed, ["remove-member"]);
+  });
+});

@@ -1,0 +1,179 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { NodeId, ReplicaCount } from "../../../node/base/ids.ts";
+import { originalName } from "../../../node/catalog/model/names.ts";
+import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
+import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
+import { DepotCluster } from "../../support/depot-cluster.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+
+const dayMs = 86_400_000;
+
+/** Three nodes, the first of which leads and ends the former versions of a client. */
+class Ending {
+  readonly ends: VersionExpiry;
+  readonly cluster: DepotCluster;
+  /** Of each disk, with 1000 bytes of replicas. */
+  readonly freeBytes = new Map<NodeId, number>();
+
+  private constructor(cluster: DepotCluster) {
+    this.cluster = cluster;
+    const gossipOf = (node: NodeId) => {
+      const disk = { bytes: 1000, freeBytes: this.freeBytes.get(node) ?? 1000 };
+      return { status: nodeStatus(node, disk), lastSeenWallMs: 0, alive: true };
+    };
+    const { replication: group } = cluster.node(0);
+    this.ends = new VersionExpiry({ cluster: group, gossipOf, limits: { minFreeBytes: 0 }, clock: cluster.clock });
+  }
+
+  static async start(rules: RulesChange, reconciling = true): Promise<Ending> {
+    const cluster = await DepotCluster.start({ nodes: 3, reconciling });
+    await cluster.node(0).service.rules.set(cluster.grant, "", rules);
+    return new Ending(cluster);
+  }
+
+  /** Gives each name new bytes, a day after the one before. */
+  async replace(...names: readonly string[]): Promise<void> {
+    for (const name of names) {
+      this.cluster.clock.advance(dayMs);
+      await this.cluster.deposit(0, name, Buffer.from(`${name} ${this.cluster.clock.wallMs()}`));
+    }
+  }
+
+  /** The names whose versions end in a round, in their order. */
+  async round(): Promise<readonly string[]> {
+    const { proposed } = this.cluster.node(0).replication;
+    const before = proposed.length;
+    this.cluster.clock.advance(10_000);
+    while (await this.ends.step());
+    const ordered = proposed.slice(before).flatMap((each) => (each.type === "batch" ? each.commands : []));
+    return ordered.flatMap(({ name }) => originalName(name) ?? []);
+  }
+}
+
+test("Former versions: each ends when the rule of its folder says so, also a rule that came later", async () => {
+  const ending = await Ending.start({ keepFormerMs: 5 * dayMs });
+  await ending.replace("a/1", "b/1", "a/1", "b/1");
+  assert.deepEqual(await ending.round(), []);
+  ending.cluster.clock.advance(4 * dayMs);
+  assert.deepEqual(await ending.round(), ["a/1"]);
+  await ending.replace("a/2", "a/2");
+  await ending.cluster.node(0).service.rules.set(ending.cluster.grant, "a/", { keepFormerMs: dayMs / 2 });
+  assert.deepEqual(await ending.round(), ["b/1"]);
+  ending.cluster.clock.advance(dayMs);
+  assert.deepEqual(await ending.round(), ["a/2"]);
+});
+
+test("Former versions: what was replaced before S3 had versions switched on ends as the folders around say, and they stay", async () => {
+  const ending = await Ending.start({ keepFormerMs: 5 * dayMs });
+  const { cluster } = ending;
+  await ending.replace("photos/a", "photos/a");
+  await cluster.node(0).service.rules.set(cluster.grant, "photos/", { s3Versions: "enabled" });
+  await ending.replace("photos/a", "photos/a");
+  cluster.clock.advance(99 * dayMs);
+  assert.deepEqual(await ending.round(), ["photos/a"]);
+  assert.equal((await cluster.node(0).service.account(cluster.grant)).noncurrent?.files, 2);
+});
+
+test("Former versions: what no rule keeps ends at once, also where the clock of its end was ahead", async () => {
+  const { cluster } = await Ending.start({ keepFormerMs: 99 * dayMs });
+  const { replication: group, service } = cluster.node(0);
+  await cluster.deposit(0, "a", Buffer.from("earlier"));
+  await cluster.deposit(0, "a", Buffer.from("later"));
+  await service.rules.set(cluster.grant, "", { keepFormerMs: 0 });
+  const clock = {
+    monotonicMs: () => cluster.clock.monotonicMs() + dayMs,
+    wallMs: () => cluster.clock.wallMs() - dayMs,
+  };
+  const ends = new VersionExpiry({ cluster: group, gossipOf: () => undefined, limits: { minFreeBytes: 0 }, clock });
+  while (await ends.step());
+  assert.equal((await service.account(cluster.grant)).noncurrent, undefined);
+});
+
+test("Former versions: those that a rule keeps again meanwhile stay", async () => {
+  const ending = await Ending.start({ keepFormerMs: 99 * dayMs });
+  const { cluster } = ending;
+  await ending.replace(...Array.from({ length: 201 }, () => "a"));
+  const { service, replication } = cluster.node(0);
+  replication.interfere = async (command, order) => {
+    if (command.type === "batch") await service.rules.set(cluster.grant, "", { keepFormerMs: 999 * dayMs });
+    return order();
+  };
+  await service.rules.set(cluster.grant, "", { keepFormerMs: 0 });
+  assert.equal((await ending.round()).length, 64, "those that were being ended");
+});
+
+test("Former versions: above the quota of a client the oldest go, and no file is refused for them", async () => {
+  const ending = await Ending.start({ keepFormerMs: 99 * dayMs });
+  const { cluster } = ending;
+  const bytes = `a ${cluster.clock.wallMs()}`.length;
+  await cluster.node(0).service.editClient(cluster.client, { quotaBytes: 4 * bytes });
+  await ending.replace("a", "b", "a", "b", "a", "b");
+  assert.deepEqual(await ending.round(), ["a", "b"]);
+  assert.deepEqual(await ending.round(), []);
+});
+
+test("Former versions: where a disk is nearly full, the oldest that lie there go until it has room", async () => {
+  const ending = await Ending.start({ keepFormerMs: 99 * dayMs, replicas: 3 as ReplicaCount }, false);
+  const { cluster } = ending;
+  await ending.replace(...Array.from({ length: 33 }, () => "a"));
+  assert.deepEqual(await ending.round(), [], "the first round sees how far they go back");
+  for (const node of cluster.ids) ending.freeBytes.set(node, 20);
+  const { versions } = cluster.node(0).service;
+  const count = async () => {
+    const request = { grant: cluster.grant, of: { prefix: "" }, onlyRemoved: false, after: undefined, limit: 100 };
+    return (await versions.list(request)).versions.length;
+  };
+  const before = await count();
+  assert.ok((await ending.round()).length > 0);
+  const after = await count();
+  assert.ok(after >= before - 3 && after < before, `${before - after} are enough for 31 bytes`);
+  assert.deepEqual(await ending.round(), [], "their replicas are still being deleted");
+});
+
+test("Former versions: hundreds of them cost lists and deposits no more rows than few, and a round a page", async () => {
+  const ending = await Ending.start({ keepFormerMs: 99 * dayMs }, false);
+  const { cluster } = ending;
+  const { service, replication } = cluster.node(0);
+  const rowsOf = async (work: () => Promise<unknown>) => {
+    const before = replication.catalog.rowsRead;
+    await work();
+    return replication.catalog.rowsRead - before;
+  };
+  const request = { grant: cluster.grant, prefix: "", delimiter: undefined, after: undefined, limit: 1000 };
+  const costs = async () => [await rowsOf(() => service.list(request)), await rowsOf(() => ending.replace("a"))];
+  await ending.replace("a", "a");
+  const few = await costs();
+  for (let at = 0; at < 300; at++) await cluster.deposit(0, "a", Buffer.from(`${at}`));
+  assert.deepEqual(await costs(), few);
+  assert.ok((await rowsOf(() => ending.round())) < 100);
+});
+
+for (const what of ["a disk", "the quota"])
+  test(`Former versions: locked ones keep no others where there is no room in ${what}`, async () => {
+    const ending = await Ending.start({ keepFormerMs: 99 * dayMs, replicas: 3 as ReplicaCount }, false);
+    const { cluster } = ending;
+    const { service } = cluster.node(0);
+    const attributes = { retention: { mode: "compliance", until: cluster.clock.wallMs() + 999 * dayMs } } as const;
+    await cluster.deposit(0, "locked", Buffer.from("a"), { attributes });
+    await ending.replace("locked");
+    cluster.clock.advance(50 * dayMs);
+    await ending.replace("a", "a");
+    assert.deepEqual(await ending.round(), []);
+    if (what === "a disk") for (const node of cluster.ids) ending.freeBytes.set(node, 20);
+    else await service.editClient(cluster.client, { quotaBytes: 1 });
+    assert.deepEqual(await ending.round(), ["a"]);
+  });
+
+test("Former versions: what a client has locked above its quota is not gone through again and again", async () => {
+  const ending = await Ending.start({ keepFormerMs: 99 * dayMs }, false);
+  const { cluster } = ending;
+  for (let at = 0; at < 200; at++)
+    await cluster.deposit(0, "a", Buffer.from(`${at}`), { attributes: { isHeld: true } });
+  await cluster.node(0).service.editClient(cluster.client, { quotaBytes: 1 });
+  assert.deepEqual(await ending.round(), []);
+  const { catalog } = cluster.node(0).replication;
+  const before = catalog.rowsRead;
+  assert.deepEqual(await ending.round(), []);
+  assert.ok(catalog.rowsRead - before < 10);
+});

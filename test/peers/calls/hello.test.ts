@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type BackupId, logIndex, staged } from "../../../node/base/ids.ts";
+import type { MemberRecord } from "../../../node/catalog/model/types.ts";
+import type { Hello } from "../../../node/peers/calls/hello.ts";
+import { encodeHello, parseHello } from "../../../node/peers/calls/hello.ts";
+import { Group, groupId } from "../support/nodes.ts";
+
+const group = new Group();
+const [n1, n2] = [group.record(group.add("n1")), group.record(group.add("n2"))];
+const roster = { clusterId: groupId, clusterName: "test", applied: logIndex(70) };
+
+test("Hello: a node and its group are read as they were told", () => {
+  const members = [
+    { ...n1, state: "member", life: logIndex(1) } as const,
+    { ...n2, state: "draining", life: logIndex(7) } as const,
+  ];
+  for (const hello of [
+    { self: n1, roster: { ...roster, members } },
+    { self: n2, roster: undefined },
+    { self: n2, roster: undefined, restored: "0123456789abcdef".repeat(2) as BackupId },
+    { self: n2, roster: undefined, level: 3, clusterName: "test" },
+  ] satisfies Hello[])
+    assert.deepEqual(parseHello(encodeHello(hello)), hello);
+});
+
+test("Hello: what the catalog knows besides of a member is not told, so that the other side can read it", () => {
+  const record: MemberRecord = { ...n1, state: "member", away: true, life: logIndex(1), collectionFence: staged(9) };
+  const hello = parseHello(encodeHello({ self: record, roster: { ...roster, members: [record] } }));
+  assert.deepEqual(hello, { self: n1, roster: { ...roster, members: [{ ...n1, state: "member", life: 1 }] } });
+});
+
+test("Hello: what a newer node says besides is passed over", () => {
+  const hello = { self: n1, roster: { ...roster, members: [{ ...n1, state: "member", life: 1 }] } };
+  const more = { ...hello, more: 1, self: { ...n1, more: {} }, roster: { ...hello.roster, more: [] } };
+  assert.deepEqual(parseHello(JSON.stringify(more)), hello);
+});
+
+test("Hello: a roster with roles and states of a newer release is read, and a blank node with one is not taken in", () => {
+  const members = [
+    { ...n1, role: "witness", state: "resting", life: 1 },
+    { ...n2, state: "member", life: 1 },
+  ];
+  const told = parseHello(JSON.stringify({ self: { ...n1, role: "witness" }, roster: { ...roster, members } }));
+  const [first, second] = told?.roster?.members ?? [];
+  assert.deepEqual([first, second], [{ ...n1, role: "storage", state: "member", life: 1 }, members[1]]);
+  assert.equal(parseHello(JSON.stringify({ self: { ...n1, role: "witness" } })), undefined);
+});
+
+test("Hello: anything else is none", () => {
+  for (const text of [
+    "",
+    "{}",
+    "null",
+    JSON.stringify({ self: { ...n1, id: "N 1" } }),
+    JSON.stringify({ self: n1, roster: 1 }),
+    JSON.stringify({ self: n1, restored: "yesterday's" }),
+  ])
+    assert.equal(parseHello(text), undefined, text);
+});

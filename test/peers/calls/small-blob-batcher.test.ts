@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { staged } from "../../../node/base/ids.ts";
+import { SmallBlobBatcher } from "../../../node/peers/calls/small-blob-batcher.ts";
+import { blobOf } from "../../storage/blobs/builders.ts";
+
+test("Batches of small blobs share a request, are never split, and each gets its own results", async () => {
+  const requests: number[] = [];
+  const batcher = new SmallBlobBatcher({
+    maxBytes: 50,
+    send: async (blobs) => {
+      requests.push(blobs.length);
+      return blobs.map((_, at) => staged(at));
+    },
+  });
+  const batchOf = (length: number) => batcher.store(Array.from({ length }, () => blobOf(10)));
+  assert.deepEqual(await Promise.all([2, 2, 3].map(batchOf)), [
+    [0, 1],
+    [2, 3],
+    [0, 1, 2],
+  ]);
+  assert.deepEqual(requests, [4, 3]);
+});

@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { logIndex, term } from "../../../node/base/ids.ts";
+import { decodeSnapshotChunk, encodeSnapshotChunk } from "../../../node/peers/calls/snapshot.ts";
+import { type SnapshotChunk, type SnapshotCursor } from "../../../node/peers/types.ts";
+import { ok } from "../support/nodes.ts";
+import { always, answerInPlaceOf, bytesOf, failsWith, pair } from "../support/pair.ts";
+
+test("snapshotChunk: cursor and rows arrive as they were given, whatever their bytes", async () => {
+  const asked: (SnapshotCursor | undefined)[] = [];
+  const chunk: SnapshotChunk = {
+    session: "0123456789abcdef".repeat(2),
+    applied: logIndex(2 ** 40),
+    term: term(2 ** 33),
+    rows: [
+      { key: Buffer.from([0, 255, 10]), value: Buffer.alloc(70_000, 1) },
+      { key: Buffer.from("é"), value: Buffer.alloc(0) },
+    ],
+    last: false,
+    through: Buffer.from("é"),
+    same: [0, 2 ** 31],
+  };
+  const { door, holder } = await pair({ snapshots: { chunk: async (_peer, at) => (asked.push(at), chunk) } });
+  const client = door.client();
+  const first = await client.snapshotChunk(holder.id, undefined);
+  const held = [{ through: Buffer.from([255, 0]), digest: "0123456789abcdef".repeat(2) }];
+  const cursor = { session: first.session, after: ok(first.rows.at(-1)).key, held };
+  await client.snapshotChunk(holder.id, cursor);
+  assert.deepEqual(first, chunk);
+  assert.deepEqual(asked, [undefined, cursor]);
+});
+
+test("snapshotChunk: a chunk that arrives damaged counts as a broken connection, to be asked for again", async () => {
+  const { group, door, holder } = await pair();
+  const bytes = encodeSnapshotChunk({
+    session: "00".repeat(16),
+    applied: logIndex(7),
+    term: term(3),
+    rows: [],
+    last: true,
+  });
+  bytes[20] = (bytes[20] ?? 0) ^ 1;
+  await answerInPlaceOf(group, holder.id, always(null, bytes));
+  await assert.rejects(door.client().snapshotChunk(holder.id, undefined), failsWith("peer-unreachable"));
+});
+
+test("snapshotChunk: a chunk with a flipped bit, or cut short, is refused", () => {
+  const chunk = {
+    session: "00".repeat(16),
+    applied: logIndex(7),
+    term: term(3),
+    rows: [{ key: bytesOf("k"), value: bytesOf("value") }],
+    last: true,
+  };
+  const bytes = encodeSnapshotChunk(chunk);
+  assert.deepEqual(decodeSnapshotChunk(bytes), chunk);
+  for (let bit = 0; bit < bytes.length * 8; bit += 1) {
+    const flipped = Buffer.from(bytes);
+    flipped[bit >> 3] = (flipped[bit >> 3] ?? 0) ^ (1 << (bit & 7));
+    assert.equal(decodeSnapshotChunk(flipped), undefined, `bit ${bit}`);
+  }
+  for (let size = 0; size < bytes.length; size += 1)
+    assert.equal(decodeSnapshotChunk(bytes.subarray(0, size)), undefined);
+});
+
+test("snapshotChunk: nodes of the first releases of this wire understand a chunk, and are understood", async () => {
+  const chunk = {
+    session: "00".repeat(16),
+    applied: logIndex(7),
+    term: term(3),
+    rows: [{ key: bytesOf("k"), value: bytesOf("value") }],
+    last: true,
+  };
+  const { group, door, holder } = await pair();
+  // They take nothing behind the rows.
+  const bytes = encodeSnapshotChunk({ ...chunk, through: bytesOf("k"), same: [] });
+  assert.equal(bytes.length, 4 + 1 + 16 + 8 + 8 + 4 + (4 + 4 + 1 + 5));
+  await answerInPlaceOf(group, holder.id, always(null, bytes));
+  assert.deepEqual(await door.client().snapshotChunk(holder.id, undefined), chunk);
+});

@@ -1,0 +1,82 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoError, type ErrorCode } from "../../../node/base/errors.ts";
+import { newClientId, newUploadId } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { UploadHolder, UploadPart, UploadState } from "../../../node/storage/uploads/upload-holder.ts";
+import type { UploadInfo } from "../../../node/storage/uploads/upload-record.ts";
+import { bytesOf, failsWith, pair } from "../support/pair.ts";
+
+const clientId = newClientId();
+const facts: UploadInfo = {
+  clientId,
+  name: parseFileName("a/ö.txt"),
+  sizeBytes: 10,
+  sha256: undefined,
+  contentType: "text/plain",
+  replicas: undefined,
+  preconditions: { ifMatch: undefined, ifNoneMatch: { type: "any" } },
+  metadata: "name YQ==",
+};
+
+/** A peer whose uploads answer with `state`, and what they were asked. */
+async function peer(state: Partial<UploadState> = {}) {
+  const asked: unknown[] = [];
+  const parts: (Pick<UploadPart, "offset" | "checksum"> & { readonly bytes: string })[] = [];
+  const answer = (question: unknown): Promise<UploadState> => {
+    asked.push(question);
+    const known = { uploadId: "n2.x", sizeBytes: 10, offset: 4, metadata: "", expiresAt: 5, end: undefined };
+    return Promise.resolve({ ...known, ...state });
+  };
+  const uploads: UploadHolder = {
+    create: answer,
+    status: answer,
+    append: async (key, { offset, checksum, bytes }) => {
+      let text = "";
+      for await (const chunk of bytes) text += Buffer.from(chunk).toString();
+      parts.push({ offset, checksum, bytes: text });
+      return answer(key);
+    },
+    remove: async (key) => void (await answer(key)),
+  };
+  const { door, holder } = await pair({ uploads });
+  return {
+    remote: door.client().uploads(holder.id),
+    key: { clientId, uploadId: newUploadId(holder.id) },
+    asked,
+    parts,
+    uploads,
+  };
+}
+
+test("Uploads of a peer: what is asked arrives there as it was meant, and the answer comes back", async () => {
+  const end = { type: "refused", code: "precondition-failed", detail: "it is there" } as const;
+  const { remote, key, asked, parts } = await peer({ end });
+  assert.deepEqual((await remote.create(facts)).end, end);
+  assert.equal((await remote.status(key)).offset, 4);
+  const checksum = { algorithm: "sha1", digest: "a+b/c=" } as const;
+  async function* bytes(): AsyncGenerator<Uint8Array> {
+    yield bytesOf("01");
+    yield bytesOf("23");
+  }
+  assert.deepEqual((await remote.append(key, { offset: 3, checksum, bytes: bytes() })).end, end);
+  await remote.remove(key);
+  assert.deepEqual(asked, [facts, key, key, key]);
+  assert.deepEqual(parts, [{ offset: 3, checksum, bytes: "0123" }]);
+});
+
+const codes: readonly ErrorCode[] = ["upload-not-found", "upload-conflict", "checksum-mismatch", "not-enough-space"];
+for (const code of [...codes, "too-many-requests", "invalid-header", "size-mismatch"] as const) {
+  test(`Uploads of a peer: ${code} means the same here`, async () => {
+    const { remote, key, uploads } = await peer();
+    Object.assign(uploads, { status: () => Promise.reject(new DepositoError(code, "why")) });
+    await assert.rejects(remote.status(key), failsWith(code));
+  });
+}
+
+test("Uploads of a peer: what the client did wrong is said as if this node had seen it", async () => {
+  const { remote, key, uploads } = await peer();
+  const wrong = new DepositoError("checksum-mismatch", "the part has another checksum");
+  Object.assign(uploads, { status: () => Promise.reject(wrong) });
+  await assert.rejects(remote.status(key), { message: "the part has another checksum" });
+});

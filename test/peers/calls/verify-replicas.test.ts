@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import type { BlobInfo } from "../../../node/catalog/model/types.ts";
+import { maxBlobsPerRead } from "../../../node/peers/types.ts";
+import { factsOf } from "../support/nodes.ts";
+import { always, answerInPlaceOf, bytesOf, failsWith, never, pair } from "../support/pair.ts";
+
+const blobs = ["one", "two", "three"].map((text) => factsOf(bytesOf(text)));
+
+test("Proofs: a peer is told which replicas to read, and its verdicts come back in their order", async () => {
+  const asked: BlobInfo[] = [];
+  const { door, holder } = await pair({
+    prove: async (facts) => {
+      asked.push(...facts);
+      return facts.map((_, at) => at !== 1);
+    },
+  });
+  assert.deepEqual(await door.client().verify(holder.id, blobs, never), [true, false, true]);
+  assert.deepEqual(asked, blobs);
+});
+
+test("Proofs: a holder stops reading when its peer has gone", async () => {
+  const begun = Promise.withResolvers<void>();
+  const stopped = Promise.withResolvers<void>();
+  const { door, holder } = await pair({
+    prove: async (_, signal) => {
+      begun.resolve();
+      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      stopped.resolve();
+      throw signal.reason;
+    },
+  });
+  const asking = new AbortController();
+  const proof = door.client().verify(holder.id, blobs, asking.signal);
+  const failed = assert.rejects(proof, failsWith("no-quorum"));
+  await begun.promise;
+  asking.abort(new DepositoError("no-quorum", "this node is stopping"));
+  await Promise.all([failed, stopped.promise]);
+  assert.deepEqual(holder.fatal, []);
+});
+
+test("Proofs: a question about too many replicas, and an answer about too few, are refused", async () => {
+  const { group, door, holder } = await pair();
+  const many = Array.from({ length: maxBlobsPerRead + 1 }, () => blobs[0] as BlobInfo);
+  await assert.rejects(door.client().verify(holder.id, many, never), DepositoError);
+  await answerInPlaceOf(group, holder.id, always([true, true]));
+  await assert.rejects(door.client().verify(holder.id, blobs, never), failsWith("peer-refused"));
+});

@@ -1,0 +1,198 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect, type Socket } from "node:net";
+import { test } from "node:test";
+import {
+  connect as connectEncrypted,
+  createServer as createEncryptedServer,
+  getCACertificates,
+  setDefaultCACertificates,
+} from "node:tls";
+import { Encryption, type PeerEncryption } from "../../../node/peers/transport/encryption.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { factsOf, Group, ok, type TestNode } from "../support/nodes.ts";
+import { atEnd, failsWith, never, rawServer, readAll, start } from "../support/pair.ts";
+import { storeOne } from "../support/store-one.ts";
+import { heartbeat } from "../support/streams.ts";
+
+const bytes = Buffer.from("these words can be read by who listens ".repeat(10_000));
+
+/** n2, behind a proxy that keeps all that passes, and n1, which knows n2 by the proxy's address only. */
+async function overheard(encryption: { readonly n1: PeerEncryption; readonly n2: PeerEncryption }) {
+  const group = new Group();
+  group.add("n1");
+  const holder = await start(group, "n2", { peerEncryption: encryption.n2 });
+  const passed: Buffer[] = [];
+  await behindProxy(group, holder, (chunk) => passed.push(chunk));
+  const door = await start(group, "n1", { peerEncryption: encryption.n1 });
+  return { group, door, holder, isReadable: () => Buffer.concat(passed).includes("can be read by who listens") };
+}
+
+async function behindProxy(group: Group, node: TestNode, onBytes: (chunk: Buffer) => void): Promise<void> {
+  const member = ok(group.members.get(node.id));
+  const { port: target } = member.address;
+  const { port } = await rawServer((near) => {
+    const far = connect({ port: target, host: "127.0.0.1" });
+    atEnd(() => far.destroy());
+    const pass = (from: Socket, to: Socket) => {
+      from.on("error", () => to.destroy());
+      from.on("close", () => to.destroy());
+      from.on("data", (chunk: Buffer) => {
+        onBytes(chunk);
+        to.write(chunk);
+      });
+    };
+    pass(near, far);
+    pass(far, near);
+  });
+  member.address = { host: "127.0.0.1", port };
+}
+
+/** Everything that carries a file's bytes or a frame of consensus, once. */
+async function useAll(door: TestNode, holder: TestNode): Promise<void> {
+  const client = door.client();
+  const facts = factsOf(bytes);
+  const sink = await client.openSink(holder.id, facts.blobId);
+  await sink.write([bytes]);
+  await sink.commit(facts);
+  const range = { start: 0, end: bytes.length };
+  assert.deepEqual(await readAll(await client.readBlob(holder.id, facts.blobId, range, never)), bytes);
+  const small = bytes.subarray(0, 500);
+  const smallFacts = factsOf(small);
+  await storeOne(client, holder.id, smallFacts, small);
+  const whole = { start: 0, end: small.length };
+  assert.deepEqual(await readAll(await client.readBlob(holder.id, smallFacts.blobId, whole, never)), small);
+  await door.events.until("connected");
+  assert.ok(door.streams.send(holder.id, heartbeat(1)));
+  await holder.events.until("frame");
+}
+
+test("Encryption: nothing that travels can be read, of large blobs, of small ones, and of frames", async () => {
+  const { door, holder, isReadable } = await overheard({ n1: "on", n2: "on" });
+  await useAll(door, holder);
+  assert.equal(isReadable(), false);
+});
+
+test("Encryption: on loopback there is none unless it is asked for", async () => {
+  const { door, holder, isReadable } = await overheard({ n1: "auto", n2: "auto" });
+  await useAll(door, holder);
+  assert.equal(isReadable(), true);
+});
+
+for (const [n1, n2] of [
+  ["off", "on"],
+  ["on", "off"],
+  ["auto", "on"],
+  ["on", "required"],
+] as const) {
+  test(`Encryption: a node with "${n1}" and one with "${n2}" work together`, async () => {
+    const { door, holder, isReadable } = await overheard({ n1, n2 });
+    await useAll(door, holder);
+    assert.equal(isReadable(), n1 !== "on");
+  });
+}
+
+test("Encryption: where it is required, who comes without is refused and told why", async () => {
+  const { group, door, holder } = await overheard({ n1: "off", n2: "required" });
+  const facts = factsOf(bytes);
+  await assert.rejects(door.client().openSink(holder.id, facts.blobId), (error: Error) => {
+    assert.match(error.message, /only encrypted connections .* set peerEncryption/);
+    assert.doesNotMatch(error.message, /secret/, "that is not the cause");
+    return failsWith("not-a-member")(error);
+  });
+  await assert.rejects(door.client().hello(ok(group.members.get(holder.id)).address), /only encrypted connections/);
+});
+
+test("Encryption: another secret gets nothing, and its owner hears what may be wrong", async () => {
+  const { door, holder } = await overheard({ n1: "on", n2: "on" });
+  const client = door.client({ secret: "the secret of others" });
+  const facts = factsOf(bytes);
+  const refused = (error: Error) => {
+    assert.match(error.message, /secret/);
+    return failsWith("not-a-member")(error);
+  };
+  await assert.rejects(client.openSink(holder.id, facts.blobId), refused);
+  await assert.rejects(storeOne(client, holder.id, facts, bytes), refused);
+  assert.equal(holder.holder.blobs.size, 0);
+});
+
+test("Encryption: both secrets are taken while one follows the other, on either side", async () => {
+  const group = new Group();
+  const both = (secret: string, otherSecret: string) => ({ secret, otherSecret, peerEncryption: "required" as const });
+  const former = await start(group, "n1", both("the former secret", "the secret to come"));
+  const next = await start(group, "n2", both("the secret to come", "the former secret"));
+  await useAll(former, next);
+  await useAll(next, former);
+});
+
+test("Encryption: who presents a certificate in place of the secret is not believed", async () => {
+  const { door, holder, group } = await overheard({ n1: "on", n2: "on" });
+  const usual = getCACertificates("default");
+  setDefaultCACertificates([certificate.cert]);
+  atEnd(() => setDefaultCACertificates(usual));
+  const server = createEncryptedServer(certificate);
+  let isTrusted = false;
+  server.on("secureConnection", () => (isTrusted = true));
+  const { port } = await rawServer((socket) => server.emit("connection", socket));
+  ok(group.members.get(holder.id)).address = { host: "127.0.0.1", port };
+  await assert.rejects(door.client().openSink(holder.id, factsOf(bytes).blobId));
+  assert.equal(isTrusted, false);
+  const client = connectEncrypted({ port, host: "127.0.0.1" });
+  atEnd(() => client.destroy());
+  await once(client, "secureConnect"); // a client that trusts certificates believes it
+});
+
+test("Encryption: who has no key at all is not answered", async () => {
+  const { group, holder } = await overheard({ n1: "on", n2: "on" });
+  const { port } = ok(group.members.get(holder.id)).address;
+  const socket = connectEncrypted({ port, host: "127.0.0.1", rejectUnauthorized: false });
+  const ended = new Promise<string>((resolve) => {
+    socket.on("secureConnect", () => resolve("connected"));
+    socket.on("error", () => resolve("refused"));
+  });
+  assert.equal(await ended, "refused");
+  socket.destroy();
+});
+
+test("Encryption: who takes too long to prove the key is hung up on, however busy; who has proved it may stay", async () => {
+  const clock = new ManualClock();
+  const own = new Encryption({ secret: "the secret of this group", peerEncryption: "on" });
+  const encrypted = own.createAcceptor((socket) => socket.pipe(socket), clock, 1_000);
+  const { port, server } = await rawServer(encrypted);
+  const member = own.connect({ host: "127.0.0.1", port });
+  atEnd(() => member.destroy());
+  const echo = async (text: string) => {
+    member.write(text);
+    assert.equal(String((await once(member, "data"))[0]), text);
+  };
+  await echo("here");
+  const slow = connect({ port, host: "127.0.0.1" });
+  atEnd(() => slow.destroy());
+  await once(server, "connection");
+  slow.write(Buffer.of(0x16, 3, 1, 2, 0)); // the head of a record that never comes
+  clock.advance(1_000);
+  await once(slow.resume(), "close");
+  await echo("still here");
+});
+
+/** For 127.0.0.1, signed by itself. */
+const certificate = {
+  key: `-----BEGIN PRIVATE KEY-----
+MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQghW9exuh09iwsPzqs
+rm+fVG7ja/J5z4vh4O8r/jDCpuuhRANCAAR1djnbw6MnMk5UAqm5ojB4fHLtODyw
+JDXs34OewT/WSXGcFcw6Su/tf4jBBRFZl590Maxcns+zi79hM0oh/Pgs
+-----END PRIVATE KEY-----
+`,
+  cert: `-----BEGIN CERTIFICATE-----
+MIIBkDCCATagAwIBAgIUcNvbfbTlM294zdXsTx7GBY6yoPowCgYIKoZIzj0EAwIw
+FDESMBAGA1UEAwwJMTI3LjAuMC4xMCAXDTI2MTIyMDA3Mzg1OVoYDzIxMjYxMTI2
+MDczODU5WjAUMRIwEAYDVQQDDAkxMjcuMC4wLjEwWTATBgcqhkjOPQIBBggqhkjO
+PQMBBwNCAAR1djnbw6MnMk5UAqm5ojB4fHLtODywJDXs34OewT/WSXGcFcw6Su/t
+f4jBBRFZl590Maxcns+zi79hM0oh/Pgso2QwYjAdBgNVHQ4EFgQU/pcXpOTBoSJe
+vjUnEyDBwyv3AM0wHwYDVR0jBBgwFoAU/pcXpOTBoSJevjUnEyDBwyv3AM0wDwYD
+VR0TAQH/BAUwAwEB/zAPBgNVHREECDAGhwR/AAABMAoGCCqGSM49BAMCA0gAMEUC
+IQClQfkufqvYb6oQF08RbX6Rh3+REv/mVXsvJ4ijYp4WHwIgdZNUaKwoVEwOEH8K
+VyC2wpGo5G441H9bcAy5jJiIecI=
+-----END CERTIFICATE-----
+`,
+};

@@ -1,0 +1,190 @@
+import assert from "node:assert/strict";
+import { Duplex } from "node:stream";
+import { test } from "node:test";
+import { logIndex, term } from "../../../node/base/ids.ts";
+import { laneOf } from "../../../node/peers/streams/stream-frames.ts";
+import { FrameQueue } from "../../../node/peers/transport/frame-queue.ts";
+import { encodeFrame, FrameDecoder, frameTypes } from "../../../node/peers/transport/frames.ts";
+import { SendWindow } from "../../../node/peers/transport/send-window.ts";
+import type { RaftMessage } from "../../../node/raft/types.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+
+/** A connection whose other side takes bytes only when a test says so. */
+class SlowSocket extends Duplex {
+  readonly taken: Buffer[] = [];
+  /** How many bytes each write under way has, oldest first. */
+  readonly writes: number[] = [];
+  #done: (() => void) | undefined;
+
+  override _read(): void {}
+  override _writev(chunks: { chunk: Buffer }[], done: () => void): void {
+    const bytes = Buffer.concat(chunks.map(({ chunk }) => chunk));
+    this.taken.push(bytes);
+    this.writes.push(bytes.length);
+    this.#done = done;
+  }
+
+  /** The kernel has taken what was written. */
+  async drain(): Promise<void> {
+    const done = this.#done;
+    this.#done = undefined;
+    done?.();
+    await nextTurn();
+  }
+
+  get bytes(): Buffer {
+    return Buffer.concat(this.taken);
+  }
+}
+
+function nextTurn(): Promise<void> {
+  return new Promise((resolve) => setImmediate(resolve));
+}
+
+const frame = (sizeBytes: number, content: number) => [Buffer.alloc(sizeBytes, content)];
+
+test("Frame queue: frames of one turn leave in one write", async () => {
+  const socket = new SlowSocket();
+  const queue = new FrameQueue(socket, { maxQueuedBytes: 1 << 20 });
+  for (const content of [1, 2, 3]) assert.ok(queue.offer(frame(10, content), "bulk"));
+  assert.equal(queue.queuedBytes, 30);
+  await nextTurn();
+  assert.deepEqual(socket.writes, [30]);
+});
+
+test("Frame queue: an urgent frame overtakes bulk ones that the socket has not got yet, and no other urgent one", async () => {
+  const socket = new SlowSocket();
+  const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20 });
+  for (let at = 0; at < 20; at += 1) queue.offer(frame(100_000, 1), "bulk");
+  await nextTurn();
+  assert.equal(socket.writes[0], 262_144, "256 KiB are handed over");
+  queue.offer(frame(10, 2), "urgent");
+  queue.offer(frame(10, 3), "urgent");
+  await nextTurn();
+  assert.equal(socket.writes.length, 1, "not while the socket is busy");
+  await socket.drain();
+  const next = socket.taken[1];
+  const restBytes = 300_000 - 262_144;
+  assert.deepEqual([next?.[0], next?.[restBytes], next?.[restBytes + 10], next?.[restBytes + 20]], [1, 2, 3, 1]);
+  while (queue.queuedBytes > 0) await socket.drain();
+  assert.equal(socket.bytes.length, 2_000_020, "everything leaves, once");
+});
+
+test("Frame queue: urgent frames that fill a hand-over leave bulk ones for a later one", async () => {
+  const socket = new SlowSocket();
+  const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20 });
+  queue.offer(frame(10, 1), "bulk");
+  for (let at = 0; at < 6; at += 1) queue.offer(frame(100_000, 2), "urgent");
+  await nextTurn();
+  while (queue.queuedBytes > 0) await socket.drain();
+  assert.deepEqual([socket.bytes.length, socket.bytes.indexOf(1)], [600_010, 600_000]);
+});
+
+test("Frame queue: a frame with too much before it is refused; bulk does not stand before urgent", async () => {
+  const socket = new SlowSocket();
+  const queue = new FrameQueue(socket, { maxQueuedBytes: 1_000 });
+  assert.ok(queue.offer(frame(5_000, 1), "bulk"), "one larger than the bound goes when nothing waits");
+  assert.equal(queue.offer(frame(1, 1), "bulk"), false);
+  assert.ok(queue.offer(frame(999, 2), "urgent"));
+  assert.equal(queue.offer(frame(2, 2), "urgent"), false);
+  queue.add(frame(2, 2), "urgent");
+  assert.equal(queue.queuedBytes, 6_001);
+});
+
+test("Frame queue: a connection that is gone takes nothing, what waited for it included", async () => {
+  const socket = new SlowSocket();
+  const queue = new FrameQueue(socket, { maxQueuedBytes: 1_000 });
+  queue.offer(frame(10, 1), "bulk");
+  socket.destroy();
+  assert.equal(queue.offer(frame(10, 1), "urgent"), false);
+  await nextTurn();
+  assert.deepEqual(socket.writes, []);
+});
+
+test("Frame queue: appends and proposals are bulk; heartbeats, votes, acknowledgements and reads are urgent", () => {
+  const at = { index: logIndex(1), term: term(1) };
+  const lane = (message: RaftMessage) => laneOf({ type: "raft", message });
+  const append = {
+    type: "append-request",
+    term: term(1),
+    previous: at,
+    entries: [],
+    commitIndex: logIndex(0),
+  } as const;
+  assert.equal(lane(append), "bulk");
+  assert.equal(
+    lane({ type: "heartbeat-request", term: term(1), commitIndex: logIndex(0), commitTerm: term(0), round: 1 }),
+    "urgent",
+  );
+  assert.equal(lane({ type: "vote-request", term: term(2), last: at, transfer: false }), "urgent");
+  assert.equal(lane({ type: "heartbeat-response", term: term(1), round: 1 }), "urgent");
+  assert.equal(laneOf({ type: "proposals", proposals: [] }), "bulk");
+  assert.equal(laneOf({ type: "pong" }), "urgent");
+});
+
+test("Frame queue: a large frame leaves in parts, with urgent ones between them, and is put together again", async () => {
+  const socket = new SlowSocket();
+  const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, supportsParts: true });
+  const large = encodeFrame("raft", 0, Buffer.alloc(600_000, 1), Buffer.alloc(7, 2));
+  queue.offer(large, "bulk");
+  await nextTurn();
+  queue.offer(encodeFrame("status", 0), "urgent");
+  while (queue.queuedBytes > 0) await socket.drain();
+  const { frames } = new FrameDecoder().push(socket.bytes);
+  assert.deepEqual(
+    frames.map(({ type }) => type),
+    [frameTypes.status, frameTypes.raft],
+  );
+  assert.deepEqual(frames[1]?.payload, Buffer.concat(large.slice(1)));
+});
+
+test("Frame queue: no more bulk leaves than the link carries soon; urgent frames do not wait for that", async () => {
+  const socket = new SlowSocket();
+  const clock = new ManualClock();
+  const window = new SendWindow(clock, 60);
+  const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, window, supportsParts: true });
+  queue.offer(encodeFrame("raft", 0, Buffer.alloc(1 << 20)), "bulk");
+  const drained = async () => {
+    for (let turn = 0; turn < 20; turn += 1) await socket.drain();
+    return socket.bytes.length;
+  };
+  const first = await drained();
+  assert.ok(first > 16_000 && first < 40_000, `${first} bytes`);
+  queue.offer(encodeFrame("status", 0), "urgent");
+  assert.equal(await drained(), first + 9);
+  // The link is quick: all of it may leave after few answers.
+  const pings = () =>
+    new FrameDecoder().push(socket.bytes).frames.filter(({ type }) => type === frameTypes.ping).length;
+  let answered = 0;
+  for (; queue.queuedBytes > 0 && answered < 20; answered += 1) {
+    assert.ok(pings() > answered, "something is to be answered");
+    clock.advance(1);
+    queue.onPong();
+    await drained();
+  }
+  assert.ok(answered < 8, `${answered} answers`);
+});
+
+test("Frame queue: who waits for what it added hears of it when all has left, or the connection is gone", async () => {
+  const socket = new SlowSocket();
+  const queue = new FrameQueue(socket);
+  let written = 0;
+  const wait = () => void queue.written().then(() => (written += 1));
+  wait();
+  await nextTurn();
+  assert.equal(written, 1, "nothing was added");
+  queue.add(frame(300_000, 1), "bulk");
+  queue.add(frame(300_000, 1), "bulk");
+  wait();
+  await nextTurn();
+  await socket.drain();
+  assert.equal(written, 1, "a part of it waits");
+  await socket.drain();
+  await socket.drain();
+  assert.equal(written, 2);
+  queue.add(frame(10, 1), "bulk");
+  wait();
+  socket.destroy();
+  await nextTurn();
+  assert.equal(written, 3);
+});

@@ -1,0 +1,295 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, connect, Socket } from "node:net";
+import { test } from "node:test";
+import { hasCode } from "../../../node/base/errors.ts";
+import { type NodeId, newIncarnation, parseClusterId } from "../../../node/base/ids.ts";
+import { encodeStreamFrame } from "../../../node/peers/streams/stream-frames.ts";
+import { Encryption } from "../../../node/peers/transport/encryption.ts";
+import { encodeFrame } from "../../../node/peers/transport/frames.ts";
+import {
+  accept,
+  dial as dialNode,
+  socketErrorCode,
+  unreachableError,
+} from "../../../node/peers/transport/handshake.ts";
+import { PeerAuthenticator, proofBytes } from "../../../node/peers/transport/peer-authenticator.ts";
+import type { PeerDirectory } from "../../../node/peers/types.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { Group, nodeId, ok, secret } from "../support/nodes.ts";
+import { atEnd, failsWith, handshakeOf, never, rawServer, start } from "../support/pair.ts";
+import { dial, heartbeat, streamsOf } from "../support/streams.ts";
+
+const otherGroup = ok(parseClusterId("99999999-2222-3333-4444-555555555555"));
+
+/** n1, and n2 with a port. */
+async function two() {
+  const group = new Group();
+  const n1 = group.add("n1");
+  return { group, n1, node: await start(group, "n2"), directory: group.directory(n1) };
+}
+
+/** n1, and an n2 whose port the test answers itself. */
+async function playing(onConnection: (socket: Socket) => void) {
+  const group = new Group();
+  const [n1, n2] = [group.add("n1"), group.add("n2")];
+  const { port } = await rawServer(onConnection);
+  const address = { host: "127.0.0.1", port };
+  const clock = new ManualClock();
+  const closing = new AbortController();
+  const own = handshakeOf(group.directory(n1), { secret }, clock);
+  const dialed = { to: n2, address, purpose: "stream", signal: closing.signal } as const;
+  return { group, n2, clock, closing, dial: () => dialNode(own, dialed) };
+}
+
+/** A message of a handshake, as it is sent. */
+function message(proof: Uint8Array, text: string): Buffer {
+  const length = Buffer.alloc(4);
+  length.writeUInt32BE(proofBytes + text.length);
+  return Buffer.concat([length, proof, Buffer.from(text)]);
+}
+
+test("Handshake: refused are another secret, another group, a former incarnation, and a dialer that means another node", async () => {
+  const { group, n1, node, directory } = await two();
+  await assert.rejects(
+    dial(group, node, directory, { secret: "another secret altogether" }),
+    /is the cluster secret the same/,
+  );
+  const others: readonly (readonly [PeerDirectory, RegExp])[] = [
+    [group.directory(n1, { clusterId: otherGroup }), /another group/],
+    [group.directory(n1, { clusterId: undefined }), /another group/],
+    [group.directory(n1, { incarnation: newIncarnation() }), /not a member/],
+    [group.directory(n1, { nodeId: nodeId("n9") }), /not a member/],
+  ];
+  for (const [other, why] of others)
+    await assert.rejects(
+      dial(group, node, other),
+      (error) => failsWith("not-a-member")(error) && why.test(String(error)),
+    );
+  const own = handshakeOf(directory);
+  const { address } = ok(group.members.get(node.id));
+  const third = { to: nodeId("n3"), address, purpose: "calls", signal: never } as const;
+  await assert.rejects(dialNode(own, third), /this is node n2, not n3/);
+  assert.deepEqual([node.events.all, node.fatal], [[], []]);
+});
+
+test("Handshake: the group goes from one secret to another node by node, and the former one ends with the last step", () => {
+  const group = new Group();
+  const next = "the secret from now on";
+  const at = (id: NodeId, its: { secret: string; otherSecret?: string }) =>
+    new PeerAuthenticator({ ...its, directory: group.directory(id) });
+  const [n1, n2] = [group.add("n1"), group.add("n2")];
+  // Old alone; old, and the new one taken; new, and the old one taken; new alone.
+  const steps = [{ secret }, { secret, otherSecret: next }, { secret: next, otherSecret: secret }, { secret: next }];
+  for (const [place, its] of steps.entries())
+    for (const [otherPlace, others] of steps.entries()) {
+      const isKnown = at(n2, others).verify(["facts"], at(n1, its).prove(["facts"]));
+      const distance = Math.abs(place - otherPlace);
+      if (distance <= 1) assert.ok(isKnown, `step ${place} to ${otherPlace}`);
+      if (distance === 3) assert.ok(!isKnown);
+    }
+});
+
+test("Handshake: a proof is one over exactly its facts, however they are split", () => {
+  const group = new Group();
+  const membership = new PeerAuthenticator({ secret, directory: group.directory(group.add("n1")) });
+  const proof = membership.prove(["dial", "ab", "c"]);
+  assert.equal(membership.verify(["dial", "ab", "c"], proof), true);
+  for (const facts of [
+    ["dial", "a", "bc"],
+    ["dial", "abc"],
+    ["accept", "ab", "c"],
+  ])
+    assert.equal(membership.verify(facts, proof), false);
+  assert.equal(membership.verify(["dial", "ab", "c"], proof.subarray(1)), false);
+});
+
+test("Handshake: one that was recorded opens nothing, and neither does a guess", async () => {
+  const { group, n1, node, directory } = await two();
+  const { port } = node.server.address() as AddressInfo;
+  const recorded: Buffer[] = [];
+  const proxy = await rawServer((near) => {
+    const far = connect(port, "127.0.0.1");
+    atEnd(() => far.destroy());
+    far.on("error", () => {});
+    near.on("data", (chunk: Buffer) => {
+      recorded.push(chunk);
+      far.write(chunk);
+    });
+    far.on("data", (chunk: Buffer) => near.write(chunk));
+  });
+  const address = { host: "127.0.0.1", port: proxy.port };
+  const { socket: opened } = await dialNode(handshakeOf(directory), {
+    to: node.id,
+    address,
+    purpose: "stream",
+    signal: never,
+  });
+  opened.write(Buffer.concat(encodeStreamFrame(heartbeat(1))));
+  await node.events.until("frame");
+  opened.destroy();
+  const [greeting] = recorded;
+  for (const sent of [
+    Buffer.concat(recorded),
+    Buffer.concat([ok(greeting), message(Buffer.alloc(proofBytes, 1), "")]),
+  ]) {
+    const socket = connect(port, "127.0.0.1");
+    atEnd(() => socket.destroy());
+    socket.on("error", () => {}).resume();
+    socket.write(sent);
+    await once(socket, "close");
+  }
+  assert.equal(node.events.count("frame"), 1);
+  assert.ok(group.members.has(n1));
+});
+
+test("Handshake: what is no greeting is refused, whatever it says", async () => {
+  const { node, directory } = await two();
+  const { port } = node.server.address() as AddressInfo;
+  const membership = new PeerAuthenticator({ secret, directory });
+  const proved = (text: string) => message(membership.prove(["dial", text]), text);
+  for (const sent of [
+    message(Buffer.alloc(proofBytes), "{}"),
+    proved("{}"),
+    proved("nonsense"),
+    proved(JSON.stringify({ version: 1, purpose: "stream", nodeId: "-n1", incarnation: newIncarnation() })),
+    Buffer.from("0000000100", "hex"),
+    Buffer.from("00ffffff00", "hex"),
+  ]) {
+    const socket = connect(port, "127.0.0.1");
+    const chunks: Buffer[] = [];
+    socket.on("error", () => {}).on("data", (chunk: Buffer) => chunks.push(chunk));
+    socket.write(sent);
+    await once(socket, "close");
+    assert.match(Buffer.concat(chunks).toString(), /only members of the group are answered/);
+  }
+});
+
+test("Handshake: a connection for what only a newer node knows is refused by name, and so is one by a newer reason", async () => {
+  const { group, node, directory } = await two();
+  await assert.rejects(dial(group, node, directory, { purpose: "mirror" as never }), (error) => {
+    return (
+      failsWith("peer-unreachable")(error) && /invalid-request: .* without connections for "mirror"/.test(String(error))
+    );
+  });
+  const refusal = JSON.stringify({ refused: { code: "over-quota", detail: "come back tomorrow" } });
+  const { dial: dialPlayed } = await playing((socket) => socket.write(message(Buffer.alloc(proofBytes), refusal)));
+  await assert.rejects(dialPlayed(), (error) => {
+    return failsWith("peer-unreachable")(error) && /over-quota: come back tomorrow/.test(String(error));
+  });
+});
+
+test("Handshake: a dialer takes no answer without the peer's proof, nor one of an older incarnation", async () => {
+  const answers = [
+    message(Buffer.alloc(proofBytes, 1), JSON.stringify({ version: 1, nodeId: "n2", incarnation: newIncarnation() })),
+    Buffer.from("HTTP/1.1 200 OK\r\n\r\n"),
+    // Taken for the peer's own word, it would call a file lost.
+    message(Buffer.alloc(proofBytes), JSON.stringify({ refused: { code: "blob-not-found", detail: "gone" } })),
+  ];
+  for (const answer of answers) {
+    const { dial: dialPlayed } = await playing((socket) => socket.write(answer));
+    await assert.rejects(dialPlayed(), failsWith("not-a-member"));
+  }
+  const group = new Group();
+  const [n1, n2] = [group.add("n1"), group.add("n2")];
+  const older = handshakeOf(group.directory(n2, { incarnation: newIncarnation() }));
+  const { port } = await rawServer((socket) => void accept(older, socket, () => undefined).catch(() => undefined));
+  ok(group.members.get(n2)).address = { host: "127.0.0.1", port };
+  const { streams, events } = streamsOf(group, n1);
+  const dialed = { to: n2, address: { host: "127.0.0.1", port }, purpose: "stream", signal: never } as const;
+  await assert.rejects(dialNode(handshakeOf(group.directory(n1)), dialed), failsWith("not-a-member"));
+  assert.deepEqual([streams.isConnected(n2), events.all], [false, []]);
+});
+
+test("Handshake: a port without a listener is unreachable, with the socket's error code", async () => {
+  const group = new Group();
+  const [n1, n2] = [group.add("n1"), group.add("n2")];
+  const { server, port } = await rawServer(() => {});
+  server.close();
+  const dialed = { to: n2, address: { host: "127.0.0.1", port }, purpose: "calls", signal: never } as const;
+  await assert.rejects(
+    dialNode(handshakeOf(group.directory(n1)), dialed),
+    (error) => hasCode(error, "peer-unreachable") && socketErrorCode(error) === "ECONNREFUSED",
+  );
+  assert.equal(socketErrorCode(new Error("of no socket")), undefined);
+  assert.equal(socketErrorCode("no error at all"), undefined);
+});
+
+test("Handshake: a host of which no address answers is unreachable, and the error says why of each", () => {
+  const each = ["connect ECONNREFUSED ::1:4101", "connect ECONNREFUSED 127.0.0.1:4101"];
+  const all = new AggregateError(each.map((text) => new Error(text)));
+  assert.equal(unreachableError("node n2", all).message, `node n2: ${each.join("; ")}`);
+});
+
+for (const peerEncryption of ["on", "off"] as const)
+  test(`Handshake: a port that speaks HTTP is not taken for a node with another secret (encryption ${peerEncryption})`, async () => {
+    const group = new Group();
+    const [n1, n2] = [group.add("n1"), group.add("n2")];
+    const { port } = await rawServer((socket) =>
+      socket.once("data", () => socket.end("HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n")),
+    );
+    const own = handshakeOf(group.directory(n1), { secret, peerEncryption });
+    const dialed = { to: n2, address: { host: "127.0.0.1", port }, purpose: "stream", signal: never } as const;
+    await assert.rejects(dialNode(own, dialed), /node n2 does not speak this release's protocol/);
+  });
+
+test("Handshake: an acceptor that answers nothing is given up in time, and one that hangs up at once", async () => {
+  const reached = Promise.withResolvers<void>();
+  const silent = await playing((socket) => socket.once("data", () => reached.resolve()));
+  const unanswered = assert.rejects(silent.dial(), failsWith("peer-unreachable"));
+  await reached.promise;
+  silent.clock.advance(3_000);
+  await unanswered;
+  const busy = await playing((socket) => socket.end());
+  await assert.rejects(busy.dial(), failsWith("peer-unreachable"));
+});
+
+test("Handshake: an address to which there is no way is given up long before a busy node is", async () => {
+  const group = new Group();
+  const [n1, n2] = [group.add("n1"), group.add("n2")];
+  const clock = new ManualClock();
+  const socket = Object.assign(new Socket(), { connecting: true });
+  const encryption = new (class extends Encryption {
+    override connect(): Socket {
+      return socket;
+    }
+  })({ secret });
+  const own = { ...handshakeOf(group.directory(n1), { secret }, clock), handshakeMs: 10_000, encryption };
+  const address = { host: "127.0.0.1", port: 9 };
+  const dialed = dialNode(own, { to: n2, address, purpose: "calls", signal: never });
+  socket.emit("connectionAttempt", address.host, address.port, 4);
+  clock.advance(2_000);
+  await assert.rejects(dialed, failsWith("peer-unreachable"));
+});
+
+test("Handshake: a node that stops hangs up in the middle of it", async () => {
+  const hungUp = Promise.withResolvers<void>();
+  const { dial: dialPlayed, closing } = await playing((socket) => {
+    socket.once("close", () => hungUp.resolve());
+    socket.once("data", () => closing.abort(new Error("closed")));
+  });
+  await assert.rejects(dialPlayed(), failsWith("peer-unreachable"));
+  await hungUp.promise;
+});
+
+test("Handshake: it may come in pieces of any size, and frames right behind it", async () => {
+  const { node, directory } = await two();
+  const { port } = node.server.address() as AddressInfo;
+  const byteByByte = await rawServer((near) => {
+    const far = connect({ port, host: "127.0.0.1", noDelay: true });
+    atEnd(() => far.destroy());
+    far.on("error", () => {});
+    near.on("data", (chunk: Buffer) => {
+      for (const byte of chunk) far.write(Buffer.of(byte));
+    });
+    far.on("data", (chunk: Buffer) => {
+      for (const byte of chunk) near.write(Buffer.of(byte));
+    });
+  });
+  const address = { host: "127.0.0.1", port: byteByByte.port };
+  const { socket } = await dialNode(handshakeOf(directory), { to: node.id, address, purpose: "stream", signal: never });
+  atEnd(() => socket.destroy());
+  socket.write(Buffer.concat([...encodeFrame("ping", 0), ...encodeStreamFrame(heartbeat(1))]));
+  await node.events.until("frame");
+  assert.deepEqual(node.events.all, [{ type: "frame", from: "n1", frame: heartbeat(1) }]);
+});

@@ -1,0 +1,14 @@
+import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
+import { test } from "node:test";
+import { promisify } from "node:util";
+
+test("V8 settings: V8 may still inline promises afterwards", async () => {
+  const program = `
+    import { speedUpRareCode } from ${JSON.stringify(new URL("../../node/process/v8-flags.ts", import.meta.url).href)};
+    speedUpRareCode();
+  `;
+  const flags = ["--trace-protector-invalidation", "--input-type=module", "--eval", program];
+  const { stdout } = await promisify(execFile)(process.execPath, flags);
+  assert.doesNotMatch(stdout, /PromiseHook/);
+});

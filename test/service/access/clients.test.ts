@@ -1,0 +1,212 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { readClient } from "../../../node/catalog/tables/read-rows.ts";
+import { deriveKeyCredentials, deriveResetSecret } from "../../../node/service/access/derived-credentials.ts";
+import type { Grant } from "../../../node/service/request/grant.ts";
+import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
+import { commandIdFor } from "../../../node/service/request/propose-once.ts";
+import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { grantTo } from "../../support/grants.ts";
+
+const cluster = await DepotCluster.start({ nodes: 3 });
+
+test("Clients: a new client is known on every node by its secret, and its counters begin at nothing", async () => {
+  const { client, secret } = await cluster.node(0).service.registerClient("camera");
+  assert.equal(client.label, "camera");
+  assert.deepEqual([client.files, client.bytes, client.replicaBytes], [0, 0, 0]);
+  for (const { service } of cluster.nodes)
+    assert.deepEqual((await service.authenticate({ clientId: client.clientId, secret })).client, client);
+});
+
+test("Clients: the secret has 256 bits, and only its sha256 is in the catalog", async () => {
+  const { client, secret } = await cluster.node(0).service.registerClient(undefined);
+  assert.equal(Buffer.from(secret, "base64url").length, 32);
+  const stored = readClient(cluster.node(1).replication.catalog, client.clientId);
+  assert.ok(!JSON.stringify(stored).includes(secret));
+});
+
+test("Clients: an unknown id, no id at all, a wrong secret and none get the same answer", async () => {
+  const { service } = cluster.node(0);
+  const answers = [];
+  const attempts = [
+    [cluster.client, `${cluster.secret}x`],
+    [cluster.client, ""],
+    ["00000000-0000-4000-8000-000000000000", cluster.secret],
+    ["00000000-0000-4000-8000-000000000000", ""],
+    ["no uuid", cluster.secret],
+  ] as const;
+  for (const [clientId, secret] of attempts) {
+    answers.push(
+      await service.authenticate({ clientId, secret }).then(
+        () => assert.fail("authenticated"),
+        ({ code, message }) => ({ code, message }),
+      ),
+    );
+  }
+  assert.equal(new Set(answers.map((answer) => JSON.stringify(answer))).size, 1);
+  assert.equal(answers[0]?.code, "unauthenticated");
+});
+
+test("Clients: a rotated secret ends on every node with the answer, and the new one holds", async () => {
+  const { client, secret } = await cluster.node(0).service.registerClient(undefined);
+  const grants: Grant[] = [];
+  for (const { service } of cluster.nodes) {
+    const grant = await service.authenticate({ clientId: client.clientId, secret });
+    assert.equal(service.isValid(grant), true);
+    grants.push(grant);
+  }
+  const { secret: next } = await cluster.node(1).service.rotateSecret(grants[1] ?? assert.fail());
+  for (const { service } of cluster.nodes) {
+    await assert.rejects(service.authenticate({ clientId: client.clientId, secret }), { code: "unauthenticated" });
+    assert.equal((await service.authenticate({ clientId: client.clientId, secret: next })).clientId, client.clientId);
+    assert.equal(
+      grants.some((grant) => service.isValid(grant)),
+      false,
+    );
+  }
+});
+
+test("Clients: a late repetition brings back neither a key that was removed nor a secret that was replaced", async () => {
+  const { service } = cluster.node(0);
+  const { client, secret } = await service.registerClient(undefined);
+  const grant = await service.authenticate({ clientId: client.clientId, secret });
+  const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
+  const credentials = deriveKeyCredentials(randomUUID(), client.clientId);
+  const { key } = await service.addKey(grant, terms, { credentials });
+  await cluster.node(1).service.removeKey(grant, key.keyId);
+  await assert.rejects(service.addKey(grant, terms, { credentials }), { code: "invalid-header" });
+  assert.deepEqual(await service.keys(grant), []);
+
+  const first = await service.resetSecret(client.clientId, { secret: "first" });
+  assert.deepEqual(await cluster.node(1).service.resetSecret(client.clientId, { secret: "first" }), first);
+  await service.resetSecret(client.clientId, { secret: "second" });
+  await assert.rejects(service.resetSecret(client.clientId, { secret: "first" }), { code: "invalid-header" });
+  await service.authenticate({ clientId: client.clientId, secret: "second" });
+});
+
+test("Clients: one with a quota deposits no more than that, and one that is disabled nothing, until an operator says otherwise", async () => {
+  const { service } = cluster.node(0);
+  const { client, secret } = await service.registerClient("guest");
+  const { clientId } = client;
+  const edited = await service.editClient(clientId, { quotaBytes: 1000 });
+  assert.deepEqual([edited.label, edited.quotaBytes], ["guest", 1000]);
+  const deposit = (name: string) => cluster.deposit(1, name, someBytes(600), { grant: grantTo({ clientId }) });
+  await deposit("a");
+  await assert.rejects(deposit("b"), { code: "not-enough-space" });
+  let isWanted = false;
+  const large = { grant: grantTo(edited), declaredBytes: 1_000_000, requestBody: () => void (isWanted = true) };
+  await assert.rejects(cluster.deposit(1, "c", new Uint8Array(), large), { code: "not-enough-space" });
+  assert.equal(isWanted, false, "what is too large is refused before it is sent");
+  await cluster.node(1).service.editClient(clientId, { quotaBytes: 0, isDisabled: true });
+  for (const node of cluster.nodes)
+    await assert.rejects(node.service.authenticate({ clientId, secret }), { code: "unauthenticated" });
+  await service.editClient(clientId, { isDisabled: false, label: "" });
+  assert.equal((await service.authenticate({ clientId, secret })).client.label, undefined);
+  await deposit("b");
+  const { clients } = await service.clients({ after: undefined, limit: 1000 });
+  assert.equal(clients.find((each) => each.clientId === clientId)?.files, 2);
+  await assert.rejects(service.editClient("00000000-0000-4000-8000-000000000000" as typeof clientId, {}), {
+    code: "client-not-found",
+  });
+});
+
+test("Clients: a node that cannot reach a majority authenticates no one, for the secret may be revoked", async () => {
+  cluster.node(2).replication.isCut = true;
+  await assert.rejects(cluster.node(2).service.authenticate({ clientId: cluster.client, secret: cluster.secret }), {
+    code: "no-quorum",
+  });
+  cluster.node(2).replication.isCut = false;
+});
+
+test("Clients: one request passes one barrier, in authenticate", async () => {
+  await cluster.deposit(0, "one-barrier", someBytes(10));
+  const { service, replication } = cluster.node(0);
+  const before = replication.barriers;
+  await service.authenticate({ clientId: cluster.client, secret: cluster.secret });
+  await cluster.retrieve(0, "one-barrier");
+  assert.equal(replication.barriers, before + 1);
+});
+
+test("Clients: whom a node knows need not wait for the barrier, and is told when the secret does not hold any more", async () => {
+  const { client, secret } = await cluster.node(0).service.registerClient(undefined);
+  const credentials = { clientId: client.clientId, secret };
+  const { service, replication } = cluster.node(1);
+  const known = await service.authenticateOptimistically(credentials);
+  assert.deepEqual(known.grant.client, client);
+  await known.confirm();
+  const wrong = service.authenticateOptimistically({ ...credentials, secret: `${secret}x` });
+  await assert.rejects(wrong, { code: "unauthenticated" });
+
+  replication.isCut = true;
+  const ahead = await service.authenticateOptimistically(credentials);
+  await assert.rejects(ahead.confirm(), { code: "no-quorum" });
+  await cluster.node(0).service.resetSecret(client.clientId);
+  replication.isCut = false;
+  const rotated = service.authenticateOptimistically(credentials);
+  replication.catchUp(); // while the barrier is being passed
+  await assert.rejects((await rotated).confirm(), { code: "unauthenticated" });
+});
+
+test("Clients: a node that is cut off lists none, rather than say what each was allowed before", async () => {
+  const { clientId } = (await cluster.node(0).service.registerClient("camera")).client;
+  cluster.takeDown(2);
+  await cluster.node(0).service.editClient(clientId, { label: undefined, quotaBytes: undefined, isDisabled: true });
+  const list = () => cluster.node(2).service.clients({ after: undefined, limit: 1000 });
+  await assert.rejects(list(), { code: "no-quorum" });
+  cluster.bringBack(2);
+  const { clients } = await list();
+  assert.equal(clients.find((client) => client.clientId === clientId)?.isDisabled, true);
+});
+
+test("Clients: an operator's repeated request is answered by what holds now, also at a node that lags", async () => {
+  const { clientId } = (await cluster.node(0).service.registerClient(undefined)).client;
+  const [now, lagging] = [cluster.node(0).service, cluster.node(1)];
+  const unheard = async (change: () => Promise<unknown>) => {
+    lagging.replication.isCut = true;
+    await change();
+    lagging.replication.isCut = false;
+  };
+  const asker = { id: commandIdFor(randomUUID()) };
+  await now.editClient(clientId, { isDisabled: true }, asker);
+  await unheard(() => now.editClient(clientId, { isDisabled: false }));
+  assert.equal((await lagging.service.editClient(clientId, { isDisabled: true }, asker)).isDisabled, undefined);
+
+  const given = { secret: deriveResetSecret(randomUUID(), clientId) };
+  await now.resetSecret(clientId, given);
+  await unheard(() => now.resetSecret(clientId));
+  await assert.rejects(lagging.service.resetSecret(clientId, given), { message: /replaced since/ });
+});
+
+test("Clients: the removal of a key that the log has refused is carried out when it comes again", async () => {
+  const { service } = cluster.node(0);
+  const { client, secret: replaced } = await service.registerClient(undefined);
+  const { clientId } = client;
+  const before = await service.authenticate({ clientId, secret: replaced });
+  const { keyId } = (await service.addKey(before, { label: undefined, can: "read", folder: "", endsAt: undefined }))
+    .key;
+  const remove = (grant: Grant) => {
+    const idempotency = new RequestIdempotency({
+      grant,
+      name: parseFileName(keyId),
+      operation: "remove-key",
+      key: "the key",
+    });
+    return service.removeKey(grant, keyId, { idempotency });
+  };
+  const grant = await service.authenticate({ clientId, ...(await service.resetSecret(clientId)) });
+  await assert.rejects(remove(before), { code: "unauthenticated" });
+  await remove(grant);
+  assert.deepEqual(await service.keys(grant), []);
+  await remove(grant);
+});
+
+test("Clients: a repeated registration leaves the rules that were set since", async (t) => {
+  const { service } = (await DepotCluster.start({ nodes: 1, keepFormerMs: 1000 }, t)).node(0);
+  const { client, secret } = await service.registerClient(undefined);
+  const grant = grantTo(client);
+  await service.rules.set(grant, "", { keepFormerMs: 9000 });
+  await service.registerClient(undefined, { credentials: { clientId: client.clientId, secret } });
+  assert.deepEqual(await service.rules.list(grant), [{ folder: "", keepFormerMs: 9000 }]);
+});

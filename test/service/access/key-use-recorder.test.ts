@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { currentLevel } from "../../../node/catalog/model/level.ts";
+import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
+import { readClient } from "../../../node/catalog/tables/read-rows.ts";
+import { DepotCluster } from "../../support/depot-cluster.ts";
+
+const [minuteMs, hourMs] = [60_000, 3_600_000];
+
+test("Keys: their last use is known to the hour, and costs the log a command an hour at most, whatever is asked of whom", async () => {
+  const cluster = await DepotCluster.start({ nodes: 2 });
+  const { service, replication } = cluster.node(0);
+  const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
+  const { key, secret } = await service.addKey(cluster.grant, terms);
+  const told = () =>
+    cluster.nodes.flatMap((node) => node.replication.proposed.filter(({ type }) => type === "note-uses"));
+  const usedAt = () => [
+    readAccessKey(replication.catalog, key.keyId)?.usedAt,
+    readClient(replication.catalog, cluster.client)?.usedAt,
+  ];
+  assert.deepEqual(usedAt(), [undefined, undefined]);
+  for (const expected of [1, 2]) {
+    const hour = Math.floor(cluster.clock.wallMs() / hourMs) * hourMs;
+    for (let minutes = 0; minutes < 5; minutes += 1) {
+      for (const node of cluster.nodes)
+        node.service.recordUse(await node.service.authenticate({ clientId: key.keyId, secret }));
+      cluster.clock.advance(minuteMs);
+      await cluster.until(async () => usedAt()[0] === hour, "the use is noted");
+    }
+    assert.deepEqual(usedAt(), [hour, hour]);
+    assert.equal(told().length, expected);
+    cluster.clock.advance(hourMs);
+  }
+});
+
+test("Keys: uses are noted once the group knows the command", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1, level: 2 });
+  const { service, replication } = cluster.node(0);
+  const use = () => {
+    service.recordUse(cluster.grant);
+    cluster.clock.advance(minuteMs);
+  };
+  use();
+  assert.ok(replication.proposed.every(({ type }) => type !== "note-uses"));
+  await replication.propose({ type: "raise-level", level: currentLevel });
+  use();
+  await cluster.until(async () => cluster.grant.client.usedAt !== undefined, "the use is noted");
+});
+
+test("Keys: a door that is closed notes no more uses", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const { service, replication } = cluster.node(0);
+  service.recordUse(cluster.grant);
+  await service.close();
+  cluster.clock.advance(minuteMs);
+  assert.deepEqual(
+    replication.proposed.filter(({ type }) => type === "note-uses"),
+    [],
+  );
+});

@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { hiddenName, parseFileName } from "../../../node/catalog/model/names.ts";
+import { accessKeyRange } from "../../../node/catalog/tables/keys.ts";
+import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+
+const cluster = await DepotCluster.start({ nodes: 2 });
+
+const terms = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
+
+test("Clients: one is removed with its files, hidden ones too, and its keys, and no old secret opens anything again", async () => {
+  const [{ service }, other] = [cluster.node(0), cluster.node(1)];
+  const credentials = { clientId: "0e0e0e0e-0000-4000-8000-000000000001", secret: "a secret" };
+  const { client } = await service.registerClient("guest", { credentials });
+  const grant = await service.authenticate(credentials);
+  const { key, secret } = await service.addKey(grant, terms);
+  await cluster.deposit(0, "a", Buffer.from("a"), { grant });
+  await cluster.deposit(0, "b", Buffer.from("b"), { grant });
+  const hide = { name: parseFileName("b"), newName: hiddenName("part of an upload") };
+  await service.edit({ grant, ...hide, metadata: {}, preconditions: noPreconditions });
+  await cluster.deposit(0, "stays", Buffer.from("c"));
+  assert.equal(await service.removeClient(client.clientId), undefined);
+  for (const node of [service, other.service]) {
+    for (const old of [credentials, { clientId: key.keyId, secret }])
+      await assert.rejects(node.authenticate(old), { code: "unauthenticated" });
+    assert.equal(node.isValid(grant), false);
+    await assert.rejects(node.client(client.clientId), { code: "client-not-found" });
+  }
+  assert.deepEqual(await cluster.node(0).replication.catalog.range({ ...accessKeyRange(undefined), limit: 10 }), []);
+  await assert.rejects(service.registerClient("another", { credentials }), { code: "invalid-header" });
+  assert.equal((await cluster.record(1, "stays")).name, "stays");
+  assert.equal(await other.service.removeClient(client.clientId), undefined, "a repeated request is answered alike");
+});
+
+test("Clients: a removal that takes long says what is left, and the next request goes on, at any node", async () => {
+  const { service } = cluster.node(0);
+  const { client, secret } = await service.registerClient("large");
+  const grant = await service.authenticate({ clientId: client.clientId, secret });
+  for (let at = 0; at < 300; at += 1) await cluster.deposit(0, `file ${at}`, Buffer.from("1"), { grant });
+  for (const { replication } of cluster.nodes)
+    replication.interfere = (_, order) => {
+      cluster.clock.advance(1500);
+      return order();
+    };
+  const left = await service.removeClient(client.clientId);
+  assert.deepEqual([left?.files, left?.bytes, left?.isDisabled], [44, 44, true]);
+  await assert.rejects(cluster.deposit(1, "late", Buffer.from("1"), { grant }), { code: "unauthenticated" });
+  assert.equal(await cluster.node(1).service.removeClient(client.clientId), undefined);
+});
+
+test("Clients: none is begun to be removed while the group cannot end that", async () => {
+  const older = await DepotCluster.start({ nodes: 1, level: 2 });
+  await assert.rejects(older.node(0).service.removeClient(older.client), { code: "no-quorum" });
+  assert.equal((await older.node(0).service.client(older.client)).isDisabled, undefined);
+});

@@ -1,0 +1,66 @@
+import assert from "node:assert/strict";
+import { afterEach, test } from "node:test";
+import type { UploadId } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { type SecretFingerprint, secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
+import { readClient } from "../../../node/catalog/tables/read-rows.ts";
+import type { Grant } from "../../../node/service/request/grant.ts";
+import { chunksOf, DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { grantOf } from "../../support/grants.ts";
+
+const cluster = await DepotCluster.start({ nodes: 3 });
+afterEach(() => {
+  for (const { replication } of cluster.nodes) replication.interfere = (_, order) => order();
+});
+
+function markNow(): SecretFingerprint {
+  const client = readClient(cluster.node(0).replication.catalog, cluster.client);
+  assert.ok(client);
+  return secretFingerprint(client.secretHash);
+}
+
+/** The mark of the secret that is replaced when the next command is already on its way into the log. */
+function replacedOnTheWay(): SecretFingerprint {
+  const mark = markNow();
+  const { replication } = cluster.node(0);
+  replication.interfere = async (_, order) => {
+    replication.interfere = (_command, next) => next();
+    await cluster.node(1).service.rotateSecret(cluster.grant);
+    return order();
+  };
+  return mark;
+}
+
+function grantReplacedOnTheWay(): Grant {
+  return grantOf(cluster.node(0).replication.catalog, cluster.client, replacedOnTheWay());
+}
+
+const name = parseFileName("file");
+// As for wrong credentials: the client is registered, and must not be sent to register another one.
+const refused = { code: "unauthenticated", message: "give the id and the secret of a registered client" };
+
+test("Secrets: what was begun with a secret that is replaced before the order is refused by the log", async () => {
+  const { service } = cluster.node(0);
+  await cluster.deposit(0, name, someBytes(10));
+  const { blob } = await service.record(cluster.grant, name);
+  await assert.rejects(cluster.deposit(0, name, someBytes(20), { grant: grantReplacedOnTheWay() }), refused);
+  const edit = { name, metadata: { replicas: 3 }, preconditions: noPreconditions };
+  await assert.rejects(service.edit({ ...edit, grant: grantReplacedOnTheWay() }), refused);
+  await assert.rejects(service.remove(name, { ...noPreconditions, grant: grantReplacedOnTheWay() }), refused);
+  assert.deepEqual((await service.record(cluster.grant, name)).blob, blob);
+});
+
+test("Secrets: an upload whose last byte came with a replaced secret goes on with the new one, at any door", async () => {
+  const bytes = someBytes(100);
+  const uploads = cluster.uploadsAt(1);
+  const facts = { clientId: cluster.client, name: parseFileName("parts"), sizeBytes: bytes.length, metadata: "" };
+  const terms = { sha256: undefined, contentType: undefined, replicas: undefined, preconditions: noPreconditions };
+  const { uploadId } = await cluster.uploadsAt(0).create({ ...facts, ...terms });
+  const key = { clientId: cluster.client, uploadId: uploadId as UploadId };
+  const part = { offset: 0, checksum: undefined, bytes: chunksOf(bytes), provenBy: replacedOnTheWay() };
+  await assert.rejects(uploads.append(key, part), refused);
+  const { offset } = await uploads.status(key);
+  const rest = { offset, checksum: undefined, bytes: chunksOf(bytes.subarray(offset)) };
+  const { end } = await uploads.append(key, { ...rest, provenBy: markNow() });
+  assert.equal(end?.type, "deposited");
+});

@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { systemRandom } from "../../../node/base/random-source.ts";
+import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
+import { readClient } from "../../../node/catalog/tables/read-rows.ts";
+import { SealedSecrets } from "../../../node/service/access/sealed-secrets.ts";
+import { DepotCluster } from "../../support/depot-cluster.ts";
+
+const former = "the former secret of the cluster";
+const next = "the secret of the cluster to come";
+const random = systemRandom;
+
+test("Secrets: who signs requests goes on once the cluster's former secret is forgotten", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: former });
+  const { replication, service } = cluster.node(0);
+  const { client, secret } = await service.registerClient("signs");
+  const { clientId, secretHash } = client;
+  const sealedSecret = await new SealedSecrets({ secret: former, random }).seal(client, secret);
+  await replication.propose({ type: "seal-secret", clientId, secretHash, sealedSecret });
+  const known = () => {
+    const now = readClient(replication.catalog, clientId);
+    assert.ok(now);
+    return now;
+  };
+  const lastRound = new SealedSecrets({ secret: next, random });
+  assert.equal(await lastRound.open(known()), undefined);
+  service.start();
+  await cluster.until(async () => (await lastRound.open(known())) === secret, "it is sealed under the new secret");
+});
+
+test("Secrets: so does a further key", async () => {
+  const secrets = { clusterSecret: next, otherClusterSecret: former };
+  const cluster = await DepotCluster.start({ nodes: 1, ...secrets });
+  const { replication, service } = cluster.node(0);
+  const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
+  const { key, secret } = await service.addKey(cluster.grant, terms);
+  const { keyId: clientId, secretHash } = key;
+  const sealedSecret = await new SealedSecrets({ secret: former, random }).seal({ clientId }, secret);
+  await replication.propose({ type: "seal-secret", clientId, secretHash, sealedSecret });
+  const lastRound = new SealedSecrets({ secret: next, random });
+  const open = async () => {
+    const now = readAccessKey(replication.catalog, clientId);
+    return now && (await lastRound.open({ ...now, clientId }));
+  };
+  assert.equal(await open(), undefined);
+  service.start();
+  await cluster.until(async () => (await open()) === secret, "it is sealed under the new secret");
+});
+
+test("Secrets: a node without a majority stops at once, though clients' secrets are still to be sealed anew", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: former });
+  const { replication, service } = cluster.node(0);
+  const asked = Promise.withResolvers<void>();
+  replication.barrier = () => {
+    asked.resolve();
+    return new Promise(() => undefined);
+  };
+  service.start();
+  await asked.promise;
+});

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { createCipheriv, createDecipheriv, hkdfSync } from "node:crypto";
+import { test } from "node:test";
+import { newClientId } from "../../../node/base/ids.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { SealedCursors, type SealedCursorsOptions } from "../../../node/service/access/sealed-cursors.ts";
+
+const adminToken = "the token of operators";
+const place = { clientId: newClientId(), name: parseFileName("taxes/2026 #1.pdf") };
+/** As the releases before this one made it. */
+const formerKey = new Uint8Array(hkdfSync("sha256", adminToken, "", "places in lists of files", 32));
+
+function placesOf(more: Partial<SealedCursorsOptions> = {}): SealedCursors {
+  const secrets = { secret: "the secret of the cluster", clusterId: "this group", adminToken };
+  return new SealedCursors({ ...secrets, level: () => 3, random: systemRandom, ...more });
+}
+
+function sealedByFormerRelease(): string {
+  const nonce = systemRandom.secret(12);
+  const sealing = createCipheriv("aes-256-gcm", formerKey, nonce);
+  const sealed = [sealing.update(place.clientId + place.name, "utf8"), sealing.final()];
+  return Buffer.concat([nonce, sealing.getAuthTag(), ...sealed]).toString("base64url");
+}
+
+test("Sealed places: the right guess of the operators' token opens none", async () => {
+  const bytes = Buffer.from(await placesOf().seal(place), "base64url");
+  const opening = createDecipheriv("aes-256-gcm", formerKey, bytes.subarray(0, 12), { authTagLength: 16 });
+  opening.setAuthTag(bytes.subarray(12, 28)).update(bytes.subarray(28));
+  assert.throws(() => opening.final(), /unable to authenticate/);
+});
+
+test("Sealed places: each node of the group opens them, also while the cluster's secret is changed, and no other does", async () => {
+  const sealed = await placesOf().seal(place);
+  assert.deepEqual(await placesOf({ adminToken: "another token" }).open(sealed), place);
+  const next = { secret: "the next secret of the cluster", otherSecret: "the secret of the cluster" };
+  assert.deepEqual(await placesOf(next).open(sealed), place);
+  await assert.rejects(placesOf({ clusterId: "another group" }).open(sealed), { code: "invalid-query" });
+});
+
+test("Sealed places: a list that began at an older node goes on during an upgrade, and no guess can be tried after it", async () => {
+  const sealed = sealedByFormerRelease();
+  assert.deepEqual(await placesOf({ level: () => 2 }).open(sealed), place);
+  await assert.rejects(placesOf({ level: () => 3 }).open(sealed), { code: "invalid-query" });
+});

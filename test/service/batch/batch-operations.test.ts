@@ -1,0 +1,245 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
+import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+
+const file = (name: string, text = name) => ({
+  name: parseFileName(name),
+  bytes: Buffer.from(text),
+  metadata: {},
+  preconditions: noPreconditions,
+});
+
+async function entriesOf(cluster: DepotCluster, act: () => Promise<unknown>): Promise<number> {
+  const { replication } = cluster.node(0);
+  const before = replication.applied;
+  await act();
+  return replication.applied - before;
+}
+
+test("Many files: they are one entry of the log, and in a group of an earlier level one each", async () => {
+  for (const [level, entries] of [
+    [3, 1],
+    [2, 5],
+  ] as const) {
+    const cluster = await DepotCluster.start({ nodes: 3, level });
+    const { service } = cluster.node(0);
+    const { grant } = cluster;
+    const files = ["a", "b", "c", "d", "e"].map((name) => file(name));
+    assert.equal(await entriesOf(cluster, () => service.depositBatch({ grant }, files)), entries);
+    const removals = files.map(({ name, preconditions }) => ({ type: "remove", name, preconditions }) as const);
+    assert.equal(await entriesOf(cluster, () => service.changeBatch({ grant }, removals)), entries);
+  }
+});
+
+test("Many files: a request that is repeated in other parts finds what came of each file", async () => {
+  const cluster = await DepotCluster.start({ nodes: 3 });
+  const { grant } = cluster;
+  const asked = () => ({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) });
+  const first = asked();
+  for (const some of [["a", "b"], ["c"]])
+    await cluster.node(0).service.depositBatch(
+      first,
+      some.map((name) => file(name)),
+    );
+  const repeat = async () => {
+    const results = await cluster.node(1).service.depositBatch(
+      asked(),
+      ["b", "c", "d"].map((name) => file(name)),
+    );
+    return results.map((result) => ("value" in result ? result.value.outcome : result.refusal.code));
+  };
+  assert.equal(
+    await entriesOf(cluster, async () => assert.deepEqual(await repeat(), ["created", "created", "created"])),
+    1,
+  );
+  assert.equal(
+    await entriesOf(cluster, async () => assert.deepEqual(await repeat(), ["created", "created", "created"])),
+    0,
+  );
+});
+
+test("Many files: changes of one file among them are made one after the other", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const { service } = cluster.node(0);
+  const { grant } = cluster;
+  await service.depositBatch({ grant }, [file("a")]);
+  const [a, b] = [parseFileName("a"), parseFileName("b")];
+  const common = { preconditions: noPreconditions };
+  const results = await service.changeBatch({ grant }, [
+    { type: "edit", name: a, newName: b, metadata: {}, ...common },
+    { type: "edit", name: b, newName: a, metadata: {}, ...common },
+    { type: "remove", name: a, ...common },
+  ]);
+  assert.ok(results.every((result) => "value" in result));
+  await assert.rejects(cluster.record(0, "a"), { code: "file-not-found" });
+});
+
+test("Many files: so they are in a group of an earlier level, where each is an entry", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1, level: 2 });
+  const { service } = cluster.node(0);
+  const { grant } = cluster;
+  await service.depositBatch({ grant }, [file("a")]);
+  const common = { name: parseFileName("a"), preconditions: noPreconditions };
+  const results = await service.changeBatch({ grant }, [
+    { type: "edit", metadata: { contentType: "text/x-a" }, ...common },
+    { type: "remove", ...common },
+  ]);
+  assert.deepEqual(
+    results.map((result) => ("value" in result ? result.value.type : result.refusal.code)),
+    ["edited", "removed"],
+  );
+});
+
+test("Many files: in a group of an earlier level a second change of one kind is not taken for the repetition of the first", async (t) => {
+  const cluster = await DepotCluster.start({ nodes: 1, level: 2 }, t);
+  const { service } = cluster.node(0);
+  const { grant } = cluster;
+  const common = { name: parseFileName("a"), preconditions: noPreconditions };
+  const edit = (contentType: string) => ({ type: "edit", metadata: { contentType }, ...common }) as const;
+  const asked = () => ({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) });
+  const editTwice = () => service.changeBatch(asked(), [edit("text/x-a"), edit("text/x-b")]);
+  await service.depositBatch({ grant }, [file("a")]);
+  assert.ok((await editTwice()).every((result) => "value" in result));
+  assert.equal((await cluster.record(0, "a")).contentType, "text/x-b");
+  assert.equal(await entriesOf(cluster, editTwice), 0);
+});
+
+test("Many files: a slow majority holds them up and refuses none, whether their entry was decided or not", async (t) => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const { service, replication } = cluster.node(0);
+  const { grant } = cluster;
+  await service.depositBatch({ grant }, [file("there")]);
+  const propose = replication.propose.bind(replication);
+  const isDecided = [false, true];
+  t.mock.method(replication, "propose", async (...order: Parameters<typeof propose>) => {
+    const lost = isDecided.shift();
+    const outcome = lost === false ? undefined : await propose(...order);
+    if (lost !== undefined) throw new DepositoError("no-quorum", "no majority answered in time");
+    return outcome;
+  });
+  const idempotency = new BatchIdempotency({ grant, key: "a key" });
+  const onlyNew = { ...noPreconditions, ifNoneMatch: { type: "any" } } as const;
+  const files = ["a", "b", "there"].map((name) => ({ ...file(name, `new ${name}`), preconditions: onlyNew }));
+  const results = await service.depositBatch({ grant, idempotency }, files);
+  assert.deepEqual(
+    results.map((result) => ("value" in result ? result.value.outcome : result.refusal.code)),
+    ["created", "created", "precondition-failed"],
+  );
+  assert.equal(isDecided.length, 0);
+
+  isDecided.push(true);
+  const removals = ["a", "missing"].map((name) => {
+    return { type: "remove", name: parseFileName(name), preconditions: noPreconditions } as const;
+  });
+  const removed = await service.changeBatch(
+    { grant, idempotency: new BatchIdempotency({ grant, key: "another" }) },
+    removals,
+  );
+  assert.deepEqual(
+    removed.map((result) => ("value" in result ? result.value.type : result.refusal.code)),
+    ["removed", "file-not-found"],
+  );
+});
+
+test("Many files: behind a batch that was given up none is proposed, so that a repeated request finds no gap", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const { grant } = cluster;
+  const commands = new BatchIdempotency({ grant, key: "a key" });
+  const proposed: string[] = [];
+  const first = commands.proposeNext(async () => {
+    proposed.push("first");
+    throw new DepositoError("no-quorum", "no majority answered in time");
+  });
+  const second = commands.proposeNext(async () => proposed.push("second"));
+  await assert.rejects(first, { code: "no-quorum" });
+  await assert.rejects(second, { code: "no-quorum" });
+  assert.deepEqual(proposed, ["first"]);
+});
+
+test("Many files: one that was moved before its lost answer was found keeps its replicas", async (t) => {
+  const cluster = await DepotCluster.start({ nodes: 3 });
+  const { grant } = cluster;
+  const { service, replication } = cluster.node(0);
+  const propose = replication.propose.bind(replication);
+  t.mock.method(replication, "propose", async (...order: Parameters<typeof propose>) => {
+    await propose(...order);
+    const change = {
+      name: parseFileName("a"),
+      newName: parseFileName("moved"),
+      metadata: {},
+      preconditions: noPreconditions,
+    };
+    await cluster.node(1).service.edit({ grant, ...change });
+    throw new DepositoError("no-quorum", "no majority answered in time");
+  });
+  const idempotency = new BatchIdempotency({ grant, key: "a key" });
+  const [result] = await service.depositBatch({ grant, idempotency }, [file("a")]);
+  assert.ok(result !== undefined && "refusal" in result);
+  assert.equal(result.refusal.code, "precondition-failed");
+  assert.equal(String(await cluster.retrieve(2, "moved")), "a");
+});
+
+test("Many files: of two changes of one file, the second is carried out by a repeated request if only the first was before", async (t) => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const { grant } = cluster;
+  const { service, replication } = cluster.node(0);
+  await service.depositBatch({ grant }, [file("a")]);
+  const common = { name: parseFileName("a"), preconditions: noPreconditions };
+  const changes = [
+    { type: "edit", metadata: { contentType: "text/x-a" }, ...common },
+    { type: "remove", ...common },
+  ] as const;
+  const asked = () => ({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) });
+  const propose = replication.propose.bind(replication);
+  let entries = 0;
+  const lost = t.mock.method(replication, "propose", async (...order: Parameters<typeof propose>) => {
+    if (entries++ === 0) return await propose(...order);
+    throw new DepositoError("no-quorum", "no majority answered in time");
+  });
+  const first = await service.changeBatch(asked(), changes);
+  assert.deepEqual(
+    first.map((result) => ("value" in result ? result.value.type : result.refusal.code)),
+    ["edited", "no-quorum"],
+  );
+  lost.mock.restore();
+  // As the library does: what was done is not asked for again.
+  const [again] = await service.changeBatch(asked(), changes.slice(1));
+  assert.ok(again !== undefined && "value" in again);
+  await assert.rejects(cluster.record(0, "a"), { code: "file-not-found" });
+});
+
+test("Many files: a change that was refused is not made behind later ones of the file when the request is repeated", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const { grant } = cluster;
+  const { service } = cluster.node(0);
+  await service.depositBatch({ grant }, [file("new")]);
+  const [now, old] = [parseFileName("new"), parseFileName("old")];
+  const repeat = async () => {
+    const results = await service.changeBatch({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) }, [
+      { type: "remove", name: old, preconditions: noPreconditions },
+      { type: "edit", name: now, newName: old, metadata: {}, preconditions: noPreconditions },
+    ]);
+    return results.map((result) => ("value" in result ? result.value.type : result.refusal.code));
+  };
+  assert.deepEqual(await repeat(), ["file-not-found", "edited"]);
+  assert.deepEqual(await repeat(), ["precondition-failed", "edited"]);
+  assert.equal(String(await cluster.retrieve(0, "old")), "new");
+});
+
+test("Many files: one that a request removes twice, and another program has made since, stays when it is repeated", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const { grant } = cluster;
+  const { service } = cluster.node(0);
+  const removal = () => ({ type: "remove", name: parseFileName("a"), preconditions: noPreconditions }) as const;
+  for (const code of ["file-not-found", undefined]) {
+    await service.depositBatch({ grant }, [file("a")]);
+    const idempotency = new BatchIdempotency({ grant, key: "a key" });
+    const [first, second] = await service.changeBatch({ grant, idempotency }, [removal(), removal()]);
+    assert.ok(first !== undefined && "value" in first);
+    assert.equal(second !== undefined && "refusal" in second ? second.refusal.code : undefined, code);
+  }
+  assert.equal(String(await cluster.retrieve(0, "a")), "a");
+});

@@ -1,0 +1,149 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { NodeId } from "../../../node/base/ids.ts";
+import { logIndex } from "../../../node/base/ids.ts";
+import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
+import { registerStatusMetrics } from "../../../node/service/cluster/status-metrics.ts";
+import { HttpClient } from "../../api/s3/support/http-client.ts";
+import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { metricValue } from "../../support/metric-value.ts";
+import { quietFollower } from "../../support/node-status.ts";
+import { nextPosition } from "../../support/report-positions.ts";
+
+test("Cluster status: members, who is up, and replicas wanted, present and missing; also without a majority", async () => {
+  const cluster = await DepotCluster.start({ nodes: 3 });
+  cluster.takeDown(2);
+  await cluster.deposit(0, "file", someBytes(100), { replicas: 3 });
+  cluster.node(0).replication.isCut = true;
+  const status = await cluster.node(0).service.clusterStatus();
+  assert.equal(status.cluster, "depot-tests");
+  assert.deepEqual(
+    status.nodes.map(({ member, state }) => [member.id, state]),
+    [
+      ["n1", "up"],
+      ["n2", "up"],
+      ["n3", "down"],
+    ],
+  );
+  const { nodes, ...files } = status.totals;
+  const expected = {
+    files: 1,
+    bytes: 100,
+    wanted: 3,
+    present: 2,
+    missing: 1,
+    damaged: 0,
+    unplaced: 0,
+    short: 1,
+    single: 0,
+    none: 0,
+    surplus: 0,
+  };
+  assert.deepEqual(files, expected);
+  assert.deepEqual(nodes.get("n3" as NodeId), { present: 0, missing: 1, doomed: 0, bytes: 0, missingBytes: 100 });
+});
+
+test("Cluster status: replicas on nodes that are away count apart, holders and conditions say so, and gauges show it", async () => {
+  const cluster = await DepotCluster.start({ nodes: 4 });
+  const { service, replication } = cluster.node(0);
+  const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
+  const [first, second, third] = record.holders.map(({ node }) => node) as [NodeId, NodeId, NodeId];
+  const fourth = cluster.ids.find((id) => ![first, second, third].includes(id)) ?? assert.fail();
+  const life = logIndex(1);
+  await replication.propose({ type: "note-away", node: second, life, away: true });
+  const lost = { type: "lost", blobId: record.blob.blobId } as const;
+  await replication.propose({
+    type: "report-replicas",
+    node: third,
+    life,
+    position: nextPosition(),
+    reports: [lost],
+  });
+  await replication.propose({ type: "drain-member", node: fourth, life, cancel: false });
+  const { placement: placed, state } = service.health(await cluster.record(0, "f"));
+  assert.equal(state, "at-risk");
+  assert.deepEqual(
+    placed.filter(({ node }) => node !== fourth).map(({ node, state }) => ({ node, state })),
+    [
+      { node: first, state: "present" },
+      { node: second, state: "away" },
+      { node: third, state: "damaged" },
+    ],
+  );
+  while (!(await service.clusterStatus()).risk.isExact);
+  const status = await service.clusterStatus();
+  assert.deepEqual(status.replicas, { wanted: 3, present: 1, missing: 1, damaged: 1, away: 1, unplaced: 0 });
+  const conditionOf = (id: NodeId) => status.nodes.find(({ member }) => member.id === id)?.condition;
+  assert.deepEqual([first, second, third, fourth].map(conditionOf), ["up", "away", "up", "draining"]);
+  const metrics = createMetrics();
+  registerStatusMetrics(metrics, () => status);
+  const text = await metrics.metrics();
+  for (const line of [
+    'deposito_cluster_replicas{state="away"} 1',
+    'deposito_cluster_replicas{state="damaged"} 1',
+    'deposito_cluster_files{state="short"} 1',
+    'deposito_cluster_files{state="at-risk"} 1',
+    `deposito_node_replicas{node="${third}",state="missing"} 1`,
+    `deposito_node_condition{node="${fourth}",condition="draining"} 1`,
+  ])
+    assert.ok(text.includes(`${line}\n`), `${line} in ${text}`);
+});
+
+test("Cluster status: every door tells what the leader told of its followers, and who takes bytes; gauges show that", async () => {
+  const cluster = await DepotCluster.start({ nodes: 3 });
+  const [leader, behind, onPar] = cluster.ids as [NodeId, NodeId, NodeId];
+  for (const { replication } of cluster.nodes) replication.follow(leader);
+  cluster.told.set(leader, {
+    match: logIndex(40),
+    consensus: {
+      ...quietFollower,
+      role: "leader",
+      followers: [
+        { node: behind, matchIndex: logIndex(7), state: "snapshot", isActive: false },
+        { node: onPar, matchIndex: logIndex(40), state: "replicate", isActive: true },
+      ],
+    },
+  });
+  cluster.freeBytes.set(behind, 0);
+  for (const { service } of cluster.nodes) {
+    const { nodes } = await service.clusterStatus();
+    const progressOf = (id: NodeId) => nodes.find(({ member }) => member.id === id)?.progress;
+    assert.deepEqual(progressOf(behind), {
+      matchIndex: logIndex(7),
+      lagEntries: 33,
+      state: "snapshot",
+      isActive: false,
+    });
+    assert.deepEqual([progressOf(onPar)?.lagEntries, progressOf(leader)], [0, undefined]);
+  }
+  const metrics = createMetrics();
+  const status = await cluster.node(0).service.clusterStatus();
+  registerStatusMetrics(metrics, () => status);
+  const text = await metrics.metrics();
+  assert.equal(metricValue(text, `deposito_node_takes_bytes{node="${behind}"}`), 0);
+  assert.equal(metricValue(text, `deposito_node_takes_bytes{node="${onPar}"}`), 1);
+});
+
+test("Cluster status: former versions count apart from files, in all, in each account and in the gauges", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const api = await HttpClient.open(cluster, 0);
+  const { service, metrics } = cluster.node(0);
+  await service.rules.set(cluster.grant, "", { keepFormerMs: 86_400_000 });
+  for (const sizeBytes of [100, 30, 5]) await cluster.deposit(0, "a", someBytes(sizeBytes));
+  const authorization = `Basic ${btoa(`${cluster.client}:${cluster.secret}`)}`;
+  const read = async (path: string) => {
+    const answer = await fetch(`http://127.0.0.1:${api.port}${path}`, { headers: { authorization } });
+    return (await answer.json()) as {
+      readonly files: unknown;
+      readonly bytes: unknown;
+      readonly formerVersions: unknown;
+    };
+  };
+  const [status, account] = [await read("/v1/cluster"), await read("/v1/clients/me")];
+  assert.equal((status.files as { readonly total: number }).total, 1);
+  assert.deepEqual([account.files, account.bytes], [1, 5]);
+  for (const { formerVersions } of [status, account]) assert.deepEqual(formerVersions, { count: 2, bytes: 130 });
+  const text = await metrics.metrics();
+  assert.match(text, /^deposito_cluster_files\{state="total"\} 1$/m);
+  assert.match(text, /^deposito_cluster_files\{state="former"\} 2$/m);
+});

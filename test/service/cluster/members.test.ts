@@ -1,0 +1,309 @@
+import assert from "node:assert/strict";
+import { beforeEach, describe, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { logIndex, type NodeId, newIncarnation } from "../../../node/base/ids.ts";
+import { firstLevel } from "../../../node/catalog/model/level.ts";
+import type { MemberInfo } from "../../../node/catalog/model/types.ts";
+import { blankHello } from "../../../node/consensus/membership/founding.ts";
+import type { Gossip } from "../../../node/consensus/types.ts";
+import { sourcesOf } from "../../../node/maintenance/read-sources.ts";
+import type { Hello, Roster } from "../../../node/peers/calls/hello.ts";
+import type { ClusterEvent } from "../../../node/service/types.ts";
+import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+
+const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];
+const at = { host: "10.0.0.4", port: 4104 };
+
+function facts(id: NodeId): MemberInfo {
+  const api = { host: "0.0.0.0", port: 4004 };
+  return { id, incarnation: newIncarnation(), role: "voter", zone: "d", api, peer: { host: "0.0.0.0", port: 4104 } };
+}
+const blank = (id: NodeId): Hello => blankHello(facts(id));
+
+let cluster: DepotCluster;
+beforeEach(async (t) => {
+  cluster = await DepotCluster.start({ nodes: 3 }, t);
+});
+
+function refused(promise: Promise<unknown>, code: string, says: RegExp): Promise<void> {
+  return assert.rejects(promise, (error: unknown) => {
+    assert.ok(error instanceof DepositoError, String(error));
+    assert.equal(error.code, code, error.message);
+    assert.match(error.message, says);
+    return true;
+  });
+}
+
+describe("adding a node", () => {
+  test("a blank node that answers by its name is a learner, with the address it was found at", async () => {
+    const { self } = blank(n4);
+    cluster.onHello = (address) => {
+      assert.deepEqual(address, at);
+      return { ...blank(n4), self };
+    };
+    assert.deepEqual(await cluster.node(1).service.addMember(n4, at), { node: n4, membership: "learner" });
+    const { nodes } = await cluster.node(0).service.clusterStatus();
+    const added = nodes.find(({ member }) => member.id === n4);
+    assert.equal(added?.membership, "learner");
+    assert.deepEqual(added?.member.peer, at);
+    assert.deepEqual(added?.member.api, self.api);
+    assert.equal(added?.member.incarnation, self.incarnation);
+  });
+
+  test("no node there, another node there, a node of another group, one that is too old: each says what to do, and nothing is changed", async () => {
+    const { service } = cluster.node(0);
+    await refused(service.addMember(n4, at), "node-unreachable", /10\.0\.0\.4:4104: start it first/);
+    cluster.onHello = () => {
+      throw new DepositoError("peer-refused", "this node is starting");
+    };
+    await refused(service.addMember(n4, at), "node-unreachable", /starting/);
+    cluster.onHello = () => blank(n3);
+    await refused(service.addMember(n4, at), "node-mismatch", /answers node n3, not n4/);
+    cluster.onHello = () => {
+      throw new DepositoError("not-a-member", "401: is the cluster secret the same on both nodes?");
+    };
+    await refused(service.addMember(n4, at), "node-mismatch", /cluster secret/);
+    cluster.onHello = () => ({ ...blank(n4), level: firstLevel });
+    await refused(service.addMember(n4, at), "node-mismatch", /older deposito/);
+    await refused(service.addMember(n4, { ...at, host: "0.0.0.0" }), "node-mismatch", /leads each node to itself/);
+    assert.equal((await service.clusterStatus()).nodes.length, 3);
+  });
+
+  test("a node with the directory of a former membership is not added; a present member is told that it is one", async () => {
+    const { service, replication } = cluster.node(0);
+    const members = replication.members();
+    const roster = { clusterName: "x", applied: logIndex(1), members } as unknown as Roster;
+    cluster.onHello = () => ({ self: facts(n4), roster });
+    await refused(service.addMember(n4, at), "node-mismatch", /empty the directory/);
+    const self = members.find(({ id }) => id === n3);
+    assert.ok(self);
+    cluster.onHello = () => ({ self, roster });
+    await refused(service.addMember(n3, at), "already-a-member", /nothing to do/);
+    cluster.onHello = () => blank(n3);
+    await refused(service.addMember(n3, at), "already-a-member", /remove it first/);
+  });
+
+  test("a failure that is not the network's is not blamed on the node", async () => {
+    cluster.onHello = () => {
+      throw new TypeError("a bug");
+    };
+    await assert.rejects(cluster.node(0).service.addMember(n4, at), TypeError);
+  });
+});
+
+describe("removing a node", () => {
+  test("it is leaving, and every other change is busy", async () => {
+    const { service } = cluster.node(0);
+    assert.deepEqual(await service.removeMember(n3, { acceptLoss: false }), { node: n3, membership: "leaving" });
+    await refused(service.removeMember(n2, { acceptLoss: false }), "node-busy", /n3 is being removed/);
+    assert.equal((await service.clusterStatus()).nodes[2]?.membership, "leaving");
+    await refused(service.removeMember(n4, { acceptLoss: false }), "node-not-found", /no node n4/);
+  });
+
+  test("where too few of the other voters can be reached it is not begun", async () => {
+    cluster.takeDown(1);
+    const { service } = cluster.node(0);
+    await refused(service.removeMember(n3, { acceptLoss: false }), "node-unreachable", /bring n2 back/);
+    assert.deepEqual(await service.removeMember(n2, { acceptLoss: true }), { node: n2, membership: "leaving" });
+  });
+
+  test("locked files are not given up with a node that answers", async () => {
+    const { service } = cluster.node(0);
+    await cluster.node(0).service.rules.set(cluster.grant, "photos/", { s3Versions: "enabled", hasLocks: true });
+    await refused(service.removeMember(n3, { acceptLoss: true }), "node-busy", /n3 answers, and may have the only/);
+    cluster.takeDown(2);
+    assert.deepEqual(await service.removeMember(n3, { acceptLoss: true }), { node: n3, membership: "leaving" });
+  });
+
+  test("a deposit whose node left while the bytes were on their way is made on another one", async () => {
+    const { replication } = cluster.node(0);
+    let left: NodeId | undefined;
+    cluster.onCall = async ({ type, to }) => {
+      if (type !== "commit" || left !== undefined || to === n1) return;
+      left = to;
+      await replication.propose({ type: "remove-member", node: to, acceptLoss: false });
+    };
+    const { record } = await cluster.deposit(0, "f", someBytes(300_000), { replicas: 2 });
+    assert.ok(left !== undefined);
+    const holders = record.holders.map(({ node, state }) => `${node} ${state}`).sort();
+    assert.deepEqual(
+      holders,
+      [n1, ...[n2, n3].filter((id) => id !== left)].map((id) => `${id} present`),
+    );
+  });
+});
+
+describe("draining a node", () => {
+  test("it stays a voter and takes no replicas, until that is cancelled", async () => {
+    const { service } = cluster.node(0);
+    assert.deepEqual(await service.drainMember(n3, { cancel: false }), { node: n3, membership: "voter" });
+    assert.equal((await service.clusterStatus()).nodes[2]?.member.state, "draining");
+    const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 2 });
+    assert.deepEqual(record.holders.map(({ node }) => node).sort(), [n1, n2]);
+    await service.drainMember(n3, { cancel: true });
+    assert.equal((await service.clusterStatus()).nodes[2]?.member.state, "member");
+  });
+
+  test("an unknown one, one that is being removed, and the last that takes replicas are refused", async () => {
+    const { service } = cluster.node(0);
+    await refused(service.drainMember(n4, { cancel: false }), "node-not-found", /no node n4/);
+    await service.drainMember(n1, { cancel: false });
+    await service.drainMember(n2, { cancel: false });
+    await refused(service.drainMember(n3, { cancel: false }), "node-busy", /no other node than n3 takes replicas/);
+    await service.removeMember(n2, { acceptLoss: false });
+    await refused(service.drainMember(n2, { cancel: true }), "node-busy", /n2 is being removed/);
+  });
+});
+
+describe("a node that is away", () => {
+  test("takes copies when it lives and they are needed, and else the others do", async () => {
+    await cluster.node(0).replication.propose({ type: "note-away", node: n3, life: logIndex(1), away: true });
+    const holders = async (name: string, replicas: number) =>
+      (await cluster.deposit(1, name, someBytes(100), { replicas })).record.holders
+        .map(({ node, state }) => `${node} ${state}`)
+        .sort();
+    assert.deepEqual(await holders("f", 2), ["n1 present", "n2 present"]);
+    assert.deepEqual(await holders("g", 3), ["n1 present", "n2 present", "n3 present"]);
+  });
+});
+
+describe("files at risk", () => {
+  test("the status counts them while a node is away", async () => {
+    const { service, replication } = cluster.node(0);
+    await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
+    await cluster.deposit(0, "g", someBytes(100), { replicas: 1 });
+    assert.deepEqual((await service.clusterStatus()).risk, {
+      short: 0,
+      atRisk: 0,
+      unreadable: 0,
+      lost: 0,
+      isExact: true,
+    });
+    for (const node of [n2, n3]) await replication.propose({ type: "note-away", node, life: logIndex(1), away: true });
+    while (!(await service.clusterStatus()).risk.isExact);
+    const { risk, replicas } = await service.clusterStatus();
+    assert.deepEqual([risk.short, risk.atRisk], [1, 1]);
+    assert.deepEqual([replicas.present + replicas.away, replicas.away >= 2], [4, true]);
+  });
+
+  test("who asks once is told how it is, and not how it was when it was asked last", async () => {
+    const { service, replication } = cluster.node(0);
+    await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
+    for (const node of [n2, n3]) await replication.propose({ type: "note-away", node, life: logIndex(1), away: true });
+    const { short, atRisk, isExact } = (await service.clusterStatus()).risk;
+    assert.deepEqual({ short, atRisk, isExact }, { short: 1, atRisk: 1, isExact: true });
+    await cluster.deposit(0, "g", someBytes(100), { replicas: 3 });
+    cluster.clock.advance(3_600_000);
+    assert.equal((await service.clusterStatus()).risk.atRisk, 2);
+  });
+});
+
+describe("a leaving node", () => {
+  test("is asked for bytes last of those that live", async () => {
+    const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
+    const { service, replication } = cluster.node(0);
+    const gossip = { of: (node: NodeId) => ({ alive: node !== n3 }) } as unknown as Gossip;
+    const order = () => sourcesOf({ self: n4, gossip, replication }, record);
+    const first = order()[0];
+    assert.ok(first !== undefined && first !== n3);
+    await service.removeMember(first, { acceptLoss: false });
+    assert.deepEqual(order(), [first === n1 ? n2 : n1, first, n3]);
+  });
+});
+
+describe("handing leadership over", () => {
+  test("resolves once this node sees the new leader, asking again where the request was lost", async () => {
+    const { service, replication } = cluster.node(0);
+    const moving = service.moveLeadership(n2);
+    assert.deepEqual(replication.transfers, [n2]);
+    cluster.clock.advance(2500);
+    await new Promise((resolve) => setImmediate(resolve));
+    assert.deepEqual(replication.transfers, [n2, n2]);
+    replication.follow(undefined);
+    replication.follow(n2);
+    assert.deepEqual(await moving, { term: 1 });
+    assert.deepEqual(await service.moveLeadership(n2), { term: 1 }, "it leads already");
+    assert.equal(replication.transfers.length, 2);
+  });
+
+  test("an unknown node, one that does not vote, one that is silent, and one that does not take over", async () => {
+    const { service, replication } = cluster.node(0);
+    await refused(service.moveLeadership(n4), "node-not-found", /no node n4/);
+    cluster.onHello = () => blank(n4);
+    await service.addMember(n4, at);
+    await refused(service.moveLeadership(n4), "node-mismatch", /does not vote/);
+    cluster.takeDown(2);
+    await refused(service.moveLeadership(n3), "node-unreachable", /cannot be reached/);
+    assert.deepEqual(replication.transfers, []);
+    const late = refused(service.moveLeadership(n2), "node-unreachable", /5000 ms/);
+    for (let seconds = 0; seconds < 6; seconds++) {
+      cluster.clock.advance(1000);
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    await late;
+  });
+});
+
+describe("events", () => {
+  test("a listener is told how things stand, then what changes, and nothing once it ended", async () => {
+    const { service, replication } = cluster.node(0);
+    const told: ClusterEvent[] = [];
+    const end = service.clusterEvents((event) => told.push(event));
+    assert.deepEqual(told.splice(0), [
+      { type: "leader", leader: n1, term: 1 },
+      { type: "repair", missing: 0, damaged: 0, away: 0, unplaced: 0, short: 0, atRisk: 0, unreadable: 0, lost: 0 },
+      ...[n1, n2, n3].flatMap((node) => [
+        { type: "node", node, state: "up" },
+        { type: "member", node, membership: "voter" },
+      ]),
+    ]);
+    replication.follow(n3);
+    assert.deepEqual(told.splice(0), [{ type: "leader", leader: n3, term: 1 }]);
+    cluster.takeDown(1);
+    cluster.clock.advance(500);
+    assert.deepEqual(told.splice(0), [{ type: "node", node: n2, state: "down" }]);
+    await service.removeMember(n3, { acceptLoss: false }).catch(() => undefined);
+    cluster.bringBack(1);
+    await service.removeMember(n3, { acceptLoss: false });
+    assert.ok(told.some((event) => event.type === "member" && event.node === n3 && event.membership === "leaving"));
+    end();
+    end();
+    told.splice(0);
+    replication.follow(n1);
+    cluster.clock.advance(5000);
+    assert.deepEqual(told, []);
+  });
+
+  test("what is lacking is told of, and what a node that is drained still has", async () => {
+    const { service } = cluster.node(0);
+    const told: ClusterEvent[] = [];
+    await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
+    const end = service.clusterEvents((event) => told.push(event));
+    const none = { missing: 0, damaged: 0, away: 0, unplaced: 0, short: 0, atRisk: 0, unreadable: 0, lost: 0 };
+    assert.deepEqual(
+      told.filter(({ type }) => type === "repair"),
+      [{ type: "repair", ...none }],
+    );
+    await service.drainMember(n3, { cancel: false });
+    const emptying = told.filter(({ type }) => type === "emptying");
+    assert.deepEqual(emptying.length, 1);
+    assert.ok(emptying[0]?.type === "emptying" && emptying[0].replicas.present === 1 && emptying[0].node === n3);
+    end();
+  });
+
+  test("a node that is forgotten is told of as removed, and who comes later begins with what is", async () => {
+    const { service, replication } = cluster.node(0);
+    const told: ClusterEvent[] = [];
+    cluster.onHello = () => blank(n4);
+    await service.addMember(n4, at);
+    const end = service.clusterEvents((event) => told.push(event));
+    const life = replication.members().find(({ id }) => id === n4)?.life ?? logIndex(0);
+    await service.removeMember(n4, { acceptLoss: false });
+    await replication.propose({ type: "forget-member", node: n4, life });
+    assert.deepEqual(told.at(-1), { type: "member", node: n4, membership: "removed" });
+    const later: ClusterEvent[] = [];
+    service.clusterEvents((event) => later.push(event))();
+    assert.ok(later.length > 0 && later.every((event) => !("node" in event && event.node === n4)));
+    end();
+  });
+});

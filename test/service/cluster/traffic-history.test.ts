@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { logIndex, type NodeId, staged } from "../../../node/base/ids.ts";
+import { latencyAt, RequestLatencies } from "../../../node/service/cluster/request-latencies.ts";
+import { sampleEveryMs, TrafficHistory } from "../../../node/service/cluster/traffic-history.ts";
+import { member } from "../../consensus/support/node-disk.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+
+const nodes = ["n1", "n2"] as NodeId[];
+
+/** Two doors that are heard of without delay, and the history that one of them keeps. */
+function twoDoors() {
+  const clock = new ManualClock();
+  const tallies = new Map(nodes.map((id) => [id, new RequestLatencies(clock)]));
+  const history = new TrafficHistory({
+    clock,
+    replication: {
+      members: () =>
+        nodes.map((id) => ({
+          ...member(id),
+          state: "member",
+          away: false,
+          life: logIndex(1),
+          collectionFence: staged(0),
+        })),
+    },
+    gossip: {
+      isSilent: () => false,
+      of: (id) => ({
+        status: nodeStatus(id, { door: tallies.get(id)?.report() }),
+        lastSeenWallMs: clock.wallMs(),
+        alive: true,
+      }),
+    },
+  });
+  const tally = (id: string) => {
+    const found = tallies.get(id as NodeId);
+    assert.ok(found);
+    return found;
+  };
+  return { clock, history, tallies, tally, end: history.start() };
+}
+
+describe("traffic", () => {
+  test("what all doors answered between two samples is a rate, with the delays of all of them", () => {
+    const { clock, history, tally } = twoDoors();
+    clock.advance(sampleEveryMs);
+    for (let count = 0; count < 99; count += 1) tally("n1").recordDeposit(4);
+    tally("n2").recordDeposit(400);
+    tally("n2").recordRetrieval(1);
+    clock.advance(sampleEveryMs);
+    const [first, second] = history.after(undefined);
+    assert.deepEqual(first?.deposits, { perSecond: 0, medianMs: undefined, p99Ms: undefined });
+    assert.equal(second?.at, clock.wallMs());
+    assert.equal(second?.deposits.perSecond, 50);
+    assert.equal(second?.retrievals.perSecond, 0.5);
+    assert.ok((second?.deposits.medianMs ?? 0) > 3 && (second?.deposits.medianMs ?? 0) < 6);
+    clock.advance(sampleEveryMs);
+    assert.equal(history.after(undefined)[2]?.deposits.perSecond, 0);
+  });
+
+  test("a node that started anew counts from nothing, which is no negative rate", () => {
+    const { clock, history, tallies, tally } = twoDoors();
+    tally("n2").recordDeposit(1);
+    clock.advance(sampleEveryMs);
+    const young = new ManualClock();
+    tallies.set(nodes[1] as NodeId, new RequestLatencies({ monotonicMs: () => young.monotonicMs() - 999_000 }));
+    tally("n2").recordDeposit(1);
+    clock.advance(sampleEveryMs);
+    assert.equal(history.after(undefined)[1]?.deposits.perSecond, 0);
+    young.advance(sampleEveryMs);
+    tally("n2").recordDeposit(1);
+    clock.advance(sampleEveryMs);
+    assert.equal(history.after(undefined)[2]?.deposits.perSecond, 0.5);
+  });
+
+  test("neither is it where the node took longer to start than it had run before", () => {
+    const { clock, history, tallies, tally } = twoDoors();
+    for (let count = 0; count < 9; count += 1) tally("n2").recordDeposit(1);
+    clock.advance(sampleEveryMs);
+    tallies.set(nodes[1] as NodeId, new RequestLatencies(clock));
+    tally("n2").recordDeposit(1);
+    clock.advance(sampleEveryMs);
+    assert.equal(history.after(undefined)[1]?.deposits.perSecond, 0);
+  });
+
+  test("a quarter of an hour is kept, and who knows a part of it is told the rest", () => {
+    const { clock, history, end } = twoDoors();
+    clock.advance(20 * 60_000);
+    const all = history.after(undefined);
+    assert.equal(all.length * sampleEveryMs, 15 * 60_000);
+    assert.deepEqual(history.after(all.at(-3)?.at), all.slice(-2));
+    end();
+    clock.advance(60_000);
+    assert.equal(history.after(undefined).at(-1), all.at(-1));
+  });
+
+  test("a delay is told to a fifth of it, the shortest and the longest included", () => {
+    for (const ms of [0.3, 1, 7, 90, 2500, 30_000]) {
+      const tally = new RequestLatencies(new ManualClock());
+      for (let count = 0; count < 10; count += 1) tally.recordRetrieval(ms);
+      const told = latencyAt(tally.report().retrievals, 0.5);
+      assert.ok(told !== undefined && Math.abs(told / ms - 1) <= 0.2, `${ms} ms became ${told}`);
+    }
+    const extreme = new RequestLatencies(new ManualClock());
+    extreme.recordDeposit(0);
+    extreme.recordDeposit(1e9);
+    assert.equal(
+      extreme.report().deposits.reduce((sum, count) => sum + count),
+      2,
+    );
+  });
+});

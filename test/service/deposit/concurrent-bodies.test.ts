@@ -1,0 +1,119 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { systemClock } from "../../../node/base/clock.ts";
+import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
+import { chunksOf, DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { grantTo } from "../../support/grants.ts";
+
+const sizeBytes = 512 * 1024;
+const cluster = await DepotCluster.start({ nodes: 1 });
+
+function deposit(name: string, body: AsyncIterable<Uint8Array>) {
+  return cluster.deposit(0, name, someBytes(0), { body, declaredBytes: sizeBytes, replicas: 1 });
+}
+
+test("Deposit: of many large bodies that come at once few are in memory, and all get through", async () => {
+  const disk = Promise.withResolvers<void>();
+  const full = Promise.withResolvers<void>();
+  let writing = 0;
+  cluster.onCall = async ({ type }) => {
+    if (type !== "write") return;
+    if (++writing === 64) full.resolve();
+    await disk.promise;
+  };
+  const begun = new Set<number>();
+  async function* watched(at: number) {
+    for await (const chunk of chunksOf(someBytes(sizeBytes))) {
+      begun.add(at);
+      yield chunk;
+    }
+  }
+  const deposits = Array.from({ length: 200 }, (_, at) => deposit(`many/${at}`, watched(at)));
+  await full.promise;
+  for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
+  assert.ok(begun.size < 100, `${begun.size} of 200`);
+  cluster.onCall = () => undefined;
+  disk.resolve();
+  const answers = await Promise.all(deposits);
+  assert.ok(answers.every(({ outcome }) => outcome === "created"));
+});
+
+test("Deposit: of many large bodies that come at once, the first are whole long before the last are read", async () => {
+  const count = 200;
+  const bytes = someBytes(sizeBytes);
+  const [halfway, reads] = [Promise.withResolvers<void>(), new TickLimiter(systemClock)];
+  let takenBytes = 0;
+  // All of it has come, and it is read in turn with that of the others.
+  async function* paced() {
+    for await (const chunk of chunksOf(bytes)) {
+      await reads.acquire();
+      takenBytes += chunk.length;
+      if (takenBytes > (count * sizeBytes) / 2) halfway.resolve();
+      yield chunk;
+    }
+  }
+  let ended = 0;
+  const deposits = Array.from({ length: count }, async (_, at) => {
+    const whole = { body: paced(), hasUnreadBytes: () => true, replicas: 1 };
+    await cluster.deposit(0, `first/${at}`, bytes, whole);
+    ended += 1;
+  });
+  await halfway.promise;
+  assert.ok(ended > count / 10, `${ended} of ${count} were whole`);
+  await Promise.all(deposits);
+});
+
+test("Deposit: however many clients say nothing for a while, others are not held up", async () => {
+  const more = Promise.withResolvers<void>();
+  const bytes = someBytes(sizeBytes);
+  async function* slow() {
+    yield bytes.subarray(0, 40_000);
+    await more.promise;
+    yield bytes.subarray(40_000);
+  }
+  const slowOnes = Array.from({ length: 100 }, (_, at) => deposit(`slow/${at}`, slow()));
+  const { outcome } = await cluster.during(deposit("quick", chunksOf(bytes)));
+  assert.equal(outcome, "created");
+  more.resolve();
+  await Promise.all(slowOnes);
+});
+
+for (const { kind, type, count, calls, bytesOfEach } of [
+  { kind: "large", type: "commit", count: 64, calls: 64, bytesOfEach: sizeBytes },
+  // They fill the memory budget, in batches of 4 MiB.
+  { kind: "small", type: "store", count: 512, calls: 8, bytesOfEach: 64 * 1024 },
+])
+  test(`Deposit: disks that hang hold up the ${kind} bodies on their way to them, and no others`, async () => {
+    const disk = Promise.withResolvers<void>();
+    const full = Promise.withResolvers<void>();
+    let waiting = 0;
+    cluster.onCall = async (call) => {
+      if (call.type !== type || waiting === calls) return;
+      if (++waiting === calls) full.resolve();
+      await disk.promise;
+    };
+    const bytes = someBytes(bytesOfEach);
+    const hanging = Array.from({ length: count }, (_, at) =>
+      cluster.deposit(0, `${kind}/${at}`, bytes, { replicas: 1 }),
+    );
+    await full.promise;
+    const { outcome } = await cluster.during(cluster.deposit(0, `${kind}/beside`, bytes, { replicas: 1 }));
+    assert.equal(outcome, "created");
+    disk.resolve();
+    await Promise.all(hanging);
+  });
+
+test("Deposit: a client with one large body does not wait behind hundreds of another", async () => {
+  cluster.onCall = () => new Promise((resolve) => setImmediate(resolve));
+  let ended = 0;
+  const others = Array.from({ length: 300 }, (_, at) =>
+    deposit(`crowd/${at}`, chunksOf(someBytes(sizeBytes))).then(() => {
+      ended += 1;
+    }),
+  );
+  const { client } = await cluster.node(0).service.registerClient("alone");
+  const bytes = someBytes(sizeBytes);
+  await cluster.deposit(0, "alone", bytes, { grant: grantTo(client), replicas: 1 });
+  assert.ok(ended < 150, `${ended} of 300 came first`);
+  await Promise.all(others);
+});

@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { afterEach, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { DepositResult } from "../../../node/service/types.ts";
+import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+
+const megabyte = 1024 * 1024;
+const cluster = await DepotCluster.start({ nodes: 4 });
+afterEach(() => {
+  cluster.onCall = () => undefined;
+  for (const at of [0, 1, 2, 3]) cluster.bringBack(at);
+});
+
+/** Deposits the bytes of `from` under another name, at the second node. */
+async function copy(from: string, name: string, replicas: number): Promise<DepositResult> {
+  const retrieval = await cluster.node(1).service.retrieve(cluster.grant, parseFileName(from));
+  const { record } = retrieval;
+  cluster.calls.length = 0;
+  return await cluster.deposit(1, name, Buffer.alloc(0), {
+    replicas,
+    copySource: record,
+    body: retrieval.read({ start: 0, end: record.blob.sizeBytes }, new AbortController().signal),
+    declaredBytes: record.blob.sizeBytes,
+    declaredSha256: record.blob.sha256,
+  });
+}
+
+const stepsBetweenNodes = () => new Set(cluster.calls.filter(({ from, to }) => from !== to).map(({ type }) => type));
+
+for (const sizeBytes of [0, 1000, megabyte, 3 * megabyte])
+  test(`Copies: ${sizeBytes} bytes cross no network, and stay when the source goes`, async () => {
+    const [source, name] = [`source/${sizeBytes}`, `copy/${sizeBytes}`];
+    const bytes = someBytes(sizeBytes);
+    const { record } = await cluster.deposit(0, source, bytes, { replicas: 3 });
+    const copied = await copy(source, name, 3);
+    assert.equal(copied.outcome, "created");
+    assert.deepEqual([...stepsBetweenNodes()], ["copy"]);
+    assert.notEqual(copied.record.blob.blobId, record.blob.blobId);
+    const present = copied.record.holders.filter(({ state }) => state === "present");
+    assert.deepEqual(new Set(present.map(({ node }) => node)), new Set(record.holders.map(({ node }) => node)));
+    await cluster.node(0).service.remove(parseFileName(source), { ...noPreconditions, grant: cluster.grant });
+    for (const { node } of record.holders) await cluster.holder(node).discard([record.blob.blobId]);
+    for (const at of [0, 1, 2, 3]) assert.ok((await cluster.retrieve(at, name)).equals(bytes), `node ${at}`);
+  });
+
+test("Copies: a node without the source, or of an older release, gets the bytes from one that has made its copy", async () => {
+  const bytes = someBytes(megabyte);
+  const { record } = await cluster.deposit(0, "two", bytes, { replicas: 2 });
+  const [older] = record.holders;
+  cluster.onCall = ({ type, to }) => {
+    if (type === "copy" && to === older?.node) throw new DepositoError("peer-refused", 'there is no call "copy" here');
+  };
+  const copied = await copy("two", "four", 4);
+  assert.deepEqual([...stepsBetweenNodes()].sort(), ["copy", "pull", "read"]);
+  assert.equal(copied.record.holders.filter(({ state }) => state === "present").length, 4);
+  for (const at of [0, 1, 2, 3]) assert.ok((await cluster.retrieve(at, "four")).equals(bytes));
+});
+
+test("Copies: none of a large file waits for others that are pulled, since it could be collected meanwhile", async () => {
+  await cluster.deposit(0, "large", someBytes(17 * megabyte), { replicas: 2 });
+  await copy("large", "large/2", 2);
+  assert.deepEqual([...stepsBetweenNodes()], ["copy"]);
+  const { record } = await copy("large", "large/3", 3);
+  assert.equal(record.holders.filter(({ state }) => state === "present").length, 3);
+  assert.deepEqual([stepsBetweenNodes().has("copy"), stepsBetweenNodes().has("pull")], [false, false]);
+});
+
+test("Copies: where no holder can copy its replica, the door sends the bytes", async () => {
+  const bytes = someBytes(megabyte);
+  await cluster.deposit(0, "old", bytes, { replicas: 3 });
+  cluster.onCall = ({ type }) => {
+    if (type === "copy") throw new DepositoError("peer-refused", 'there is no call "copy" here');
+  };
+  const { record } = await copy("old", "sent", 3);
+  assert.equal(record.holders.filter(({ state }) => state === "present").length, 3);
+  assert.ok((await cluster.retrieve(2, "sent")).equals(bytes));
+});
+
+test("Copies: bytes that a name has already are not written again", async () => {
+  await cluster.deposit(0, "one", Buffer.from("the same"));
+  await cluster.deposit(0, "other", Buffer.from("the same"));
+  const { outcome } = await copy("one", "other", 2);
+  assert.deepEqual([outcome, stepsBetweenNodes().has("copy")], ["unchanged", false]);
+});

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { test } from "node:test";
+import { newBlobId } from "../../../node/base/ids.ts";
+import { markTransient } from "../../../node/base/transient-buffers.ts";
+import { encodeMessage } from "../../../node/peers/rpc/exchange.ts";
+import type { SocketConnection } from "../../../node/peers/transport/connection.ts";
+import { encodeFrame, frameTypes } from "../../../node/peers/transport/frames.ts";
+import { CopyFanOut } from "../../../node/service/deposit/stream-copies.ts";
+import { answerInPlaceOf, pair } from "../../peers/support/pair.ts";
+
+/** One frame, and more than the system keeps of what one side of a connection has sent and the other has not read. */
+const longBytes = 15 * 1024 * 1024;
+
+test("Copies: what is on its way to a node that refuses in the middle is sent as it was", async () => {
+  const { group, door, holder } = await pair();
+  const began = Promise.withResolvers<{ readonly line: SocketConnection; readonly number: number }>();
+  const arrived = Promise.withResolvers<Buffer>();
+  await answerInPlaceOf(
+    group,
+    holder.id,
+    ({ type, number, payload }, line) => {
+      if (type === frameTypes.call) return line.send(encodeFrame("piece", number), "bulk");
+      if (payload.length > 1) return arrived.resolve(payload);
+      line.pause();
+      began.resolve({ line, number });
+    },
+    (socket) => socket.on("close", () => arrived.reject(new Error("the connection broke"))),
+  );
+  const client = door.client();
+  const fanOut = new CopyFanOut();
+  await fanOut.open([holder.id], 1, (node) => client.openSink(node, newBlobId()));
+  await fanOut.write([Buffer.alloc(1)]);
+  const { line, number } = await began.promise;
+  const bytes = randomBytes(longBytes);
+  const writing = fanOut.write([markTransient(Buffer.from(bytes))]);
+  line.send(encodeMessage("refusal", number, { code: "not-enough-space", detail: "full" }), "urgent");
+  await writing;
+  assert.deepEqual(
+    fanOut.failed.map(({ error }) => error.code),
+    ["not-enough-space"],
+  );
+  line.resume();
+  assert.ok((await arrived.promise).equals(bytes));
+});

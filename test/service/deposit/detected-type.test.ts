@@ -1,0 +1,18 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+
+test("Deposit: a type that was not given comes from the name and the bytes; one that was chosen stays", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const typeOf = async (name: string, bytes: Buffer, more = {}) =>
+    (await cluster.deposit(0, name, bytes, { replicas: 1, ...more })).record.contentType;
+  const text = Buffer.from("São João\n".repeat(10_000)); // more than is held in memory, with characters that are cut
+  assert.equal(await typeOf("notes.txt", text), "text/plain; charset=utf-8");
+  assert.equal(await typeOf("notes.txt", Buffer.from("São", "latin1")), "text/plain", "other bytes, another charset");
+  assert.equal(await typeOf("cat.jpg", someBytes(100)), "image/jpeg");
+  assert.equal(await typeOf("cat", someBytes(100)), "application/octet-stream");
+  assert.equal(await typeOf("chosen.txt", text, { contentType: "text/markdown" }), "text/markdown");
+  assert.equal(await typeOf("chosen.txt", Buffer.from("more")), "text/markdown");
+  const again = await cluster.deposit(0, "notes.txt", Buffer.from("São", "latin1"), { replicas: 1 });
+  assert.equal(again.outcome, "unchanged");
+});

@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { afterEach, test } from "node:test";
+import { chunksOf, DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+
+const mebibyte = 1024 * 1024;
+const cluster = await DepotCluster.start({ nodes: 1 });
+afterEach(() => {
+  cluster.onCall = () => undefined;
+});
+
+/** Deposits the bytes and reads them back. @returns the sizes of the pieces that the holder got, without the last. */
+async function piecesOf(name: string, bytes: Buffer, chunkBytes?: number): Promise<readonly number[]> {
+  const starts: number[] = [];
+  cluster.onCall = ({ type, bytes: sentBytes }) => {
+    if (type === "write") starts.push(sentBytes);
+  };
+  await cluster.deposit(0, name, bytes, { body: chunksOf(bytes, chunkBytes), replicas: 1 });
+  assert.ok((await cluster.retrieve(0, name)).equals(bytes));
+  return starts.slice(1).map((start, at) => start - (starts[at] ?? 0));
+}
+
+test("Deposit: the pieces of a large body grow to 1 MiB", async () => {
+  const pieces = await piecesOf("large", someBytes(4 * mebibyte + 1));
+  assert.ok((pieces[0] ?? 0) <= 256 * 1024);
+  assert.deepEqual(pieces.slice(-2), [mebibyte, mebibyte]);
+});
+
+test("Deposit: tiny chunks are passed on in small pieces, so that they are not joined again and again", async () => {
+  const pieces = await piecesOf("tiny chunks", someBytes(mebibyte), 200);
+  assert.ok(Math.max(...pieces) < 64 * 1024, `${Math.max(...pieces)} bytes`);
+});
+
+test("Deposit: only a few bodies of a client have large pieces, and the next one has them when these have ended", async () => {
+  const bytes = someBytes(4 * mebibyte);
+  const resume = Promise.withResolvers<void>();
+  const paused: Promise<unknown>[] = [];
+  for (let at = 0; at < 6; at++) {
+    const begun = Promise.withResolvers<void>();
+    const body = (async function* () {
+      begun.resolve();
+      await resume.promise;
+      yield bytes.subarray(0, 100_000);
+    })();
+    paused.push(cluster.deposit(0, `paused/${at}`, bytes, { body, declaredBytes: 100_000, replicas: 1 }));
+    await begun.promise;
+  }
+  assert.ok(Math.max(...(await piecesOf("beside", bytes))) <= 256 * 1024);
+  resume.resolve();
+  await Promise.all(paused);
+  assert.equal(Math.max(...(await piecesOf("after", bytes))), mebibyte);
+});

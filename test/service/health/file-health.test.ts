@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { logIndex, type NodeId, newBlobId, parseBlobId, staged } from "../../../node/base/ids.ts";
+import type { Holder } from "../../../node/catalog/model/types.ts";
+import { healthOf } from "../../../node/service/health/file-health.ts";
+import { DepotCluster } from "../../support/depot-cluster.ts";
+
+test("Placement: a holder was verified as far back as its own scrub tells, and a missing one never", async () => {
+  const cluster = await DepotCluster.start({ nodes: 3 });
+  const { replication, service } = cluster.node(0);
+  assert.equal(replication.epoch, logIndex(1));
+  const status = (await service.clusterStatus()).nodes[1]?.status ?? assert.fail();
+  const low = parseBlobId("00000000-0000-4000-8000-000000000000") ?? assert.fail();
+  const scrub = { roundStartedAt: 2000, cursor: low, previousRoundStartedAt: 1000 };
+  const of = () => ({ status: { ...status, scrub }, lastSeenWallMs: 0, alive: true });
+  const present = (node: string): Holder => ({
+    node: node as NodeId,
+    state: "present",
+    staged: staged(1),
+    yielding: false,
+  });
+  const missing: Holder = { node: "n3" as NodeId, state: "missing", lane: "repair", damaged: false };
+  const verified = (blobId: typeof low, createdAt = 0) => {
+    const blob = { blobId, sizeBytes: 1, sha256: "0".repeat(64) as never };
+    const { placement } = healthOf(
+      { replication, gossip: { of, isSilent: () => false } },
+      { holders: [present("n2"), missing], blob, createdAt, replicas: 2 as never },
+    );
+    return placement.map(({ verifiedAt }) => verifiedAt);
+  };
+  assert.deepEqual(verified(low), [2000, undefined], "this round has read it");
+  assert.deepEqual(verified(newBlobId()), [1000, undefined], "the last one had");
+  assert.deepEqual(verified(low, 2001), [undefined, undefined], "the file was not there when the round began");
+});

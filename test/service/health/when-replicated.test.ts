@@ -1,0 +1,115 @@
+import assert from "node:assert/strict";
+import { beforeEach, describe, test } from "node:test";
+import { logIndex, type NodeId, newClientId } from "../../../node/base/ids.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import type { FileEvent } from "../../../node/service/types.ts";
+import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { grantTo } from "../../support/grants.ts";
+import { nextPosition } from "../../support/report-positions.ts";
+
+let cluster: DepotCluster;
+beforeEach(async (t) => {
+  cluster = await DepotCluster.start({ nodes: 3 }, t);
+});
+
+async function raised(replicas: number): Promise<FileRecord> {
+  const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 1 });
+  return edit(record, replicas);
+}
+
+function edit({ clientId, name }: FileRecord, replicas: number): Promise<FileRecord> {
+  const preconditions = noPreconditions;
+  return cluster.node(0).service.edit({ grant: grantTo({ clientId }), name, metadata: { replicas }, preconditions });
+}
+
+function wait(record: FileRecord, signal = new AbortController().signal) {
+  return cluster.node(0).service.whenReplicated(record, { withinMs: 5000, signal });
+}
+
+const turn = () => new Promise((resolve) => setImmediate(resolve));
+
+/** Whether `promise` is still pending after everything that is ready has happened. */
+async function isPending(promise: Promise<unknown>): Promise<boolean> {
+  const pending = Symbol("pending");
+  await turn();
+  return (await Promise.race([promise, turn().then(() => pending)])) === pending;
+}
+
+async function make(record: FileRecord): Promise<void> {
+  const { blobId } = record.blob;
+  for (const { node, state } of record.holders) {
+    if (state !== "missing") continue;
+    const reports = [{ type: "made", blobId, staged: 7 as never }] as const;
+    const position = nextPosition();
+    await cluster.node(0).replication.propose({ type: "report-replicas", node, life: logIndex(1), position, reports });
+  }
+}
+
+describe("waiting for a file", () => {
+  test("it ends at once when the last replica is made, with the record as it is then", async () => {
+    const record = await raised(3);
+    const waited = wait(record);
+    assert.ok(await isPending(waited));
+    await make(record);
+    assert.deepEqual(
+      (await waited).holders.map(({ state }) => state),
+      ["present", "present", "present"],
+    );
+    assert.deepEqual(await wait(await waited), await waited, "whole already");
+  });
+
+  test("it ends after its time with what is there, and when the client is gone", async () => {
+    const record = await raised(2);
+    const waited = wait(record);
+    assert.ok(await isPending(waited));
+    cluster.clock.advance(5000);
+    assert.deepEqual(await waited, record);
+    const leaving = new AbortController();
+    const left = wait(record, leaving.signal);
+    assert.ok(await isPending(left));
+    leaving.abort();
+    assert.deepEqual(await left, record);
+  });
+
+  test("a later edit ends it; removal and other bytes end it with the record as it last stood", async () => {
+    const record = await raised(3);
+    const waited = wait(record);
+    const lowered = await edit(record, 2);
+    assert.deepEqual(await waited, lowered);
+    const again = wait(lowered);
+    await cluster.deposit(0, "f", someBytes(50));
+    assert.deepEqual(await again, lowered);
+  });
+
+  test("a replica on a node that is away does not count", async () => {
+    const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
+    const away = { type: "note-away", node: "n3" as NodeId, life: logIndex(1), away: true } as const;
+    await cluster.node(0).replication.propose(away);
+    const waited = wait(record);
+    assert.ok(await isPending(waited));
+    await cluster.node(0).replication.propose({ ...away, away: false });
+    assert.deepEqual(await waited, record);
+  });
+});
+
+describe("events of files", () => {
+  test("a client hears how far a change of its own file is, and nothing of others, nor after it has left", async () => {
+    const [told, foreign]: [FileEvent[], FileEvent[]] = [[], []];
+    const { service } = cluster.node(0);
+    const end = service.fileEvents(cluster.grant, (event) => told.push(event));
+    service.fileEvents(grantTo({ clientId: newClientId() }), (event) => foreign.push(event));
+    const record = await raised(3);
+    await make(record);
+    const { name, version } = record;
+    const event = { type: "file", name, version, replicas: 3 };
+    assert.deepEqual(told, [
+      { ...event, present: 1, missing: 2, state: "at-risk" },
+      { ...event, present: 2, missing: 1, state: "short" },
+      { ...event, present: 3, missing: 0, state: "safe" },
+    ]);
+    end();
+    await edit(record, 1);
+    assert.equal(told.length, 3);
+    assert.deepEqual(foreign, []);
+  });
+});

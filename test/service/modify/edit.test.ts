@@ -1,0 +1,59 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { type FileMetadata, pickMetadata } from "../../../node/catalog/model/file-metadata.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+
+const cluster = await DepotCluster.start({ nodes: 4 });
+
+function edit(name: string, terms: FileMetadata, door = 1) {
+  return cluster.node(door).service.edit({
+    grant: cluster.grant,
+    name: parseFileName(name),
+    metadata: pickMetadata(terms),
+    preconditions: noPreconditions,
+  });
+}
+
+test("Edit: a raised count names live nodes with room before silent ones", async () => {
+  const { record } = await cluster.deposit(0, "raised", someBytes(100), { replicas: 1 });
+  const others = cluster.ids.filter((id) => id !== record.holders[0]?.node);
+  const silent = others[0] ?? assert.fail("no other node");
+  cluster.takeDown(cluster.ids.indexOf(silent));
+  const door = cluster.ids.findIndex((id) => !cluster.isDown(id));
+  const edited = await edit("raised", { replicas: 3 }, door);
+  cluster.bringBack(cluster.ids.indexOf(silent));
+  const missing = edited.holders.filter(({ state }) => state === "missing").map(({ node }) => node);
+  assert.deepEqual(missing.sort(), others.filter((id) => id !== silent).sort());
+  assert.ok(edited.version > record.version);
+});
+
+test("Edit: the content type changes alone, and the bytes keep their blob", async () => {
+  const { record } = await cluster.deposit(0, "typed", someBytes(100), { contentType: "text/plain" });
+  const edited = await edit("typed", { contentType: "text/html" });
+  assert.equal(edited.contentType, "text/html");
+  assert.deepEqual(edited.blob, record.blob);
+  assert.deepEqual(edited.holders, record.holders);
+});
+
+test("Edit: an edit that changes nothing leaves the version as it is", async () => {
+  const { record } = await cluster.deposit(0, "same", someBytes(100), { replicas: 2 });
+  assert.deepEqual(await edit("same", { replicas: 2 }), record);
+});
+
+test("Edit: a count out of range and a name without a file are refused", async () => {
+  await cluster.deposit(0, "ranged", someBytes(100));
+  for (const replicas of [0, 5, 1.5]) {
+    await assert.rejects(edit("ranged", { replicas }), { code: "replicas-out-of-range", message: /1 to 4/ });
+  }
+  await assert.rejects(edit("nothing", { replicas: 1 }), { code: "file-not-found" });
+});
+
+test("Edit: without a majority nothing is edited", async () => {
+  await cluster.deposit(0, "cut", someBytes(100), { replicas: 1 });
+  cluster.node(1).replication.isCut = true;
+  await assert.rejects(edit("cut", { replicas: 2 }), { code: "no-quorum" });
+  cluster.node(1).replication.isCut = false;
+  cluster.node(1).replication.catchUp();
+  assert.equal((await cluster.record(0, "cut")).replicas, 1);
+});

@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { grantTo } from "../../support/grants.ts";
+
+const cluster = await DepotCluster.start({ nodes: 3 });
+
+test("Remove: a removed file is gone on every node", async () => {
+  await cluster.deposit(0, "gone", someBytes(100));
+  await cluster.node(2).service.remove(parseFileName("gone"), { ...noPreconditions, grant: cluster.grant });
+  for (const at of [0, 1, 2]) await assert.rejects(cluster.retrieve(at, "gone"), { code: "file-not-found" });
+});
+
+test("Remove: another client's file of that name stays", async () => {
+  await cluster.deposit(0, "shared-name", someBytes(100));
+  const { client } = await cluster.node(0).service.registerClient(undefined);
+  const removal = cluster
+    .node(0)
+    .service.remove(parseFileName("shared-name"), { ...noPreconditions, grant: grantTo(client) });
+  await assert.rejects(removal, { code: "file-not-found" });
+  await cluster.retrieve(0, "shared-name");
+});
+
+test("Remove: a name that the group cannot have yet is not there", async () => {
+  const old = await DepotCluster.start({ nodes: 1, level: 2 });
+  const name = parseFileName("Icon\r");
+  const removal = old.node(0).service.remove(name, { ...noPreconditions, grant: old.grant });
+  await assert.rejects(removal, { code: "file-not-found" });
+});

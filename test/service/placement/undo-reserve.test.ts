@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { DepotCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { grantOf } from "../../support/grants.ts";
+
+const refusal = { code: "not-enough-space", message: /limited key may not push out the undo history/ };
+
+/** The disks of `short` have 100,000 bytes left for a limited key. */
+async function start(short: readonly number[]) {
+  const cluster = await DepotCluster.start({ nodes: 3 });
+  const { service, replication } = cluster.node(0);
+  await service.rules.set(cluster.grant, "", { keepFormerMs: 1e9 });
+  const { key } = await service.addKey(cluster.grant, {
+    label: undefined,
+    can: "write",
+    folder: "in/",
+    endsAt: undefined,
+  });
+  const freeBytes = minFreeBytes + 6_100_000;
+  for (const at of short) {
+    cluster.freeBytes.set(cluster.node(at).id, freeBytes);
+    cluster.told.set(cluster.node(at).id, { bytes: 100_000_000 - freeBytes });
+  }
+  const addUndo = async () => {
+    for (const text of ["1", "2"]) await cluster.deposit(0, "notes", Buffer.from(text));
+  };
+  return { cluster, service, addUndo, grant: grantOf(replication.catalog, key.keyId) };
+}
+
+test("Undo reserve: a limited key does not fill a disk up to where the undo history is evicted", async () => {
+  const { cluster, addUndo, grant } = await start([0, 1, 2]);
+  await cluster.deposit(0, "in/nothing-to-lose", someBytes(200_000), { grant });
+  await addUndo();
+  await cluster.deposit(0, "in/fits", someBytes(90_000), { grant });
+  await assert.rejects(cluster.deposit(0, "in/large", someBytes(200_000), { grant }), refusal);
+  await assert.rejects(
+    cluster.deposit(0, "in/piped", someBytes(200_000), { grant, declaredBytes: undefined }),
+    refusal,
+  );
+  await cluster.deposit(0, "in/by-the-owner", someBytes(200_000));
+});
+
+test("Undo reserve: its files go to the other nodes, and it cannot ask for a replica on that one", async () => {
+  const { cluster, service, addUndo, grant } = await start([0]);
+  await addUndo();
+  const bytes = someBytes(200_000);
+  const { record } = await cluster.deposit(0, "in/a", bytes, { grant });
+  assert.deepEqual(record.holders.map(({ node }) => node).toSorted(), cluster.ids.slice(1));
+  await assert.rejects(cluster.deposit(0, "in/b", bytes, { grant, replicas: 3 }), refusal);
+  const raise = { grant, name: parseFileName("in/a"), metadata: { replicas: 3 }, preconditions: noPreconditions };
+  await assert.rejects(service.edit(raise), refusal);
+});

@@ -1,0 +1,109 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { newBlobId, type Sha256 } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { BlobCache, withBlobCache } from "../../../node/service/read/blob-cache.ts";
+import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { sha256Of } from "../../support/sha256.ts";
+
+describe("Recent blobs", () => {
+  test("hands out what was kept, however the buffer it came in goes on to be used", () => {
+    const recent = new BlobCache(1 << 20);
+    const [blobId, buffer] = [newBlobId(), someBytes(1000)];
+    const bytes = Buffer.from(buffer);
+    recent.put(blobId, buffer);
+    buffer.fill(0);
+    assert.ok(bytes.equals(recent.get(blobId) ?? Buffer.alloc(0)));
+    assert.equal(recent.get(newBlobId()), undefined);
+  });
+
+  test("bytes that changed in memory are not handed out, and forgotten", () => {
+    const recent = new BlobCache(1 << 20);
+    const blobId = newBlobId();
+    recent.put(blobId, someBytes(1000));
+    const kept = recent.get(blobId) ?? assert.fail("not kept");
+    kept[500] = (kept[500] ?? 0) ^ 1;
+    assert.equal(recent.get(blobId), undefined);
+    recent.put(blobId, someBytes(1000));
+    assert.notEqual(recent.get(blobId), undefined);
+  });
+
+  test("holds no more than it may, and what is asked for again and again stays", () => {
+    const recent = new BlobCache(100_000);
+    const hot = newBlobId();
+    recent.put(hot, someBytes(1000));
+    const others = Array.from({ length: 500 }, () => newBlobId());
+    for (const blobId of others) {
+      recent.put(blobId, someBytes(1000));
+      assert.notEqual(recent.get(hot), undefined);
+    }
+    const kept = others.filter((blobId) => recent.get(blobId) !== undefined).length;
+    assert.ok(kept > 20 && kept * 1000 <= 100_000, `${kept} kept`);
+  });
+
+  test("large blobs are not kept, and with no memory given nothing is", () => {
+    const blobId = newBlobId();
+    const large = new BlobCache(1 << 30);
+    large.put(blobId, Buffer.alloc(65_537));
+    const none = new BlobCache(0);
+    none.put(blobId, Buffer.alloc(1));
+    assert.deepEqual([large.get(blobId), none.get(blobId)], [undefined, undefined]);
+  });
+});
+
+describe("A door with memory", () => {
+  let cluster: DepotCluster;
+  const start = async () => {
+    cluster = await DepotCluster.start({ nodes: 3, recentBytes: 1 << 20 });
+  };
+  const readsOf = async (act: () => Promise<unknown>) => {
+    const before = cluster.calls.filter(({ type }) => type === "read").length;
+    await act();
+    return cluster.calls.filter(({ type }) => type === "read").length - before;
+  };
+
+  test("a small file is read from a disk once, and at the door it was deposited at never", async () => {
+    await start();
+    const bytes = someBytes(1000);
+    await cluster.deposit(0, "small", bytes, { replicas: 3 });
+    const reads: number[] = [];
+    for (const at of [0, 1, 1, 2, 0])
+      reads.push(await readsOf(async () => assert.ok((await cluster.retrieve(at, "small")).equals(bytes))));
+    assert.deepEqual(reads, [0, 1, 0, 1, 0]);
+    assert.ok((await cluster.retrieve(1, "small", { start: 10, end: 20 })).equals(bytes.subarray(10, 20)));
+  });
+
+  test("what a peer stores here is read from no disk either, unless it was refused", async () => {
+    await start();
+    const { service } = cluster.node(1);
+    const [good, bad] = [someBytes(1000), someBytes(1000)];
+    const small = (bytes: Buffer, sha256: string) => ({
+      info: { blobId: newBlobId(), sizeBytes: bytes.length, sha256: sha256 as Sha256 },
+      bytes,
+    });
+    const blobs = [small(good, sha256Of(good)), small(bad, sha256Of(good))];
+    const recent = new BlobCache(1 << 20);
+    await withBlobCache(service.peerHolder, recent).storeSmall(blobs);
+    const kept = blobs.map(({ info }) => recent.get(info.blobId));
+    assert.deepEqual(kept, [good, undefined]);
+  });
+
+  test("other bytes under the name are seen at once at every door, and a removed file is gone", async () => {
+    await start();
+    const bytes = someBytes(1000);
+    await cluster.deposit(0, "small", someBytes(1000), { replicas: 3 });
+    for (const at of [0, 1, 2]) await cluster.retrieve(at, "small");
+    await cluster.deposit(1, "small", bytes, { replicas: 3 });
+    for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, "small")).equals(bytes));
+    await cluster.node(2).service.remove(parseFileName("small"), { ...noPreconditions, grant: cluster.grant });
+    for (const at of [0, 1, 2]) await assert.rejects(cluster.retrieve(at, "small"), { code: "file-not-found" });
+  });
+
+  test("a part of a file, or a file that broke off, is not taken for the whole", async () => {
+    await start();
+    const bytes = someBytes(50_000);
+    await cluster.deposit(0, "small", bytes, { replicas: 3 });
+    assert.ok((await cluster.retrieve(1, "small", { start: 0, end: 100 })).equals(bytes.subarray(0, 100)));
+    assert.ok((await cluster.retrieve(1, "small")).equals(bytes));
+  });
+});

@@ -1,0 +1,200 @@
+import assert from "node:assert/strict";
+import { afterEach, test } from "node:test";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { collect, DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { headerBytes } from "../../support/encoded-replica.ts";
+import { grantTo } from "../../support/grants.ts";
+import { unreachable } from "../../support/in-process-peers.ts";
+import { flipIn, whereLies } from "../../support/replicas-on-disk.ts";
+
+const sizeBytes = 2_500_000;
+const bytes = someBytes(sizeBytes);
+/** Where the file's holders stand in `cluster.nodes`, and one node that holds nothing of it. */
+
+const cluster = await DepotCluster.start({ nodes: 4 });
+const record = (await cluster.deposit(0, "file", bytes, { replicas: 3 })).record;
+const holders = record.holders.map(({ node }) => cluster.ids.indexOf(node));
+const outsider = [0, 1, 2, 3].find((at) => !holders.includes(at)) ?? assert.fail("every node is a holder");
+afterEach(() => {
+  cluster.onCall = () => undefined;
+  cluster.breaksReadsAt.clear();
+  for (const at of [0, 1, 2, 3]) cluster.bringBack(at);
+});
+
+const ranges = [
+  { start: 0, end: sizeBytes },
+  { start: 0, end: 0 },
+  { start: 0, end: 1 },
+  { start: sizeBytes - 1, end: sizeBytes },
+  { start: 65_535, end: 65_537 },
+  { start: 1_000_001, end: 2_000_003 },
+];
+for (const range of ranges) {
+  test(`Retrieve: [${range.start}, ${range.end}) is the same through every node`, async () => {
+    const expected = bytes.subarray(range.start, range.end);
+    for (const at of [0, 1, 2, 3])
+      assert.ok((await cluster.retrieve(at, "file", range)).equals(expected), `node ${at}`);
+  });
+}
+
+test("Retrieve: a holder reads its own disk and asks no one", async () => {
+  cluster.calls.length = 0;
+  const [at = -1] = holders;
+  await cluster.retrieve(at, "file");
+  assert.deepEqual(
+    cluster.calls.map(({ to }) => to),
+    [cluster.ids[at]],
+  );
+});
+
+for (const breakAt of [0, 1, 65_536, 777_777, sizeBytes - 1]) {
+  test(`Retrieve: sources that break off at byte ${breakAt} are gone on from by the next, byte for byte`, async () => {
+    const tried: string[] = [];
+    cluster.onCall = ({ type, to }) => {
+      if (type !== "read") return;
+      tried.push(to);
+      // The first two break off, each where the other did or later.
+      if (tried.length <= 2) cluster.breaksReadsAt.set(to, Math.min(breakAt + (tried.length - 1) * 100_000, sizeBytes));
+    };
+    const got = await cluster.retrieve(outsider, "file");
+    assert.ok(got.equals(bytes));
+    assert.ok(tried.length >= 2, `${tried.length} sources were tried`);
+  });
+}
+
+test("Retrieve: a long download outlives more interruptions than it has sources", async () => {
+  let reads = 0;
+  cluster.onCall = ({ type, to }) => {
+    if (type === "read") cluster.breaksReadsAt.set(to, ++reads * 200_000);
+  };
+  assert.ok((await cluster.retrieve(outsider, "file")).equals(bytes));
+  assert.ok(reads > 10, `${reads} reads`);
+});
+
+test("Retrieve: a range whose source breaks off goes on from the exact offset", async () => {
+  const range = { start: 300_001, end: 2_400_000 };
+  let first = true;
+  cluster.onCall = ({ type, to }) => {
+    if (type === "read" && first) cluster.breaksReadsAt.set(to, 1_234_567);
+    first = false;
+  };
+  assert.ok((await cluster.retrieve(outsider, "file", range)).equals(bytes.subarray(range.start, range.end)));
+});
+
+test("Retrieve: nodes that are known to be silent are asked last", async () => {
+  const [a = -1, b = -1, c = -1] = holders;
+  cluster.takeDown(a);
+  cluster.takeDown(b);
+  cluster.calls.length = 0;
+  assert.ok((await cluster.retrieve(outsider, "file")).equals(bytes));
+  assert.deepEqual(
+    cluster.calls.map(({ to }) => to),
+    [cluster.ids[c]],
+  );
+});
+
+test("Retrieve: with every holder out of reach there is not one byte but not-enough-nodes, to be asked again when one is back", async () => {
+  cluster.onCall = ({ to }) => {
+    throw unreachable(to);
+  };
+  await assert.rejects(cluster.retrieve(outsider, "file"), {
+    code: "not-enough-nodes",
+    message: /^no replica can be read now .*: ask again when (n\d or )+n\d can be read from$/,
+  });
+});
+
+test("Retrieve: with every holder breaking off the iteration fails after the bytes that were good", async () => {
+  for (const at of holders) cluster.breaksReadsAt.set(cluster.node(at).id, 1_000_000);
+  const retrieval = await cluster.node(outsider).service.retrieve(cluster.grant, parseFileName("file"));
+  const got: Uint8Array[] = [];
+  const reading = (async () => {
+    for await (const chunk of retrieval.read({ start: 0, end: sizeBytes }, new AbortController().signal))
+      got.push(chunk);
+  })();
+  await assert.rejects(reading, { code: "not-enough-nodes" });
+  assert.ok(Buffer.concat(got).equals(bytes.subarray(0, 1_000_000)));
+});
+
+test("Retrieve: a reader who goes away ends the read, and no further source is tried", async () => {
+  const stop = new AbortController();
+  const retrieval = await cluster.node(outsider).service.retrieve(cluster.grant, parseFileName("file"));
+  cluster.calls.length = 0;
+  cluster.onCall = ({ to }) => {
+    stop.abort();
+    throw unreachable(to);
+  };
+  await assert.rejects(collect(retrieval.read({ start: 0, end: sizeBytes }, stop.signal)));
+  assert.equal(cluster.calls.length, 1);
+});
+
+test("Retrieve: damaged bytes are never handed out: another replica's take their place", async () => {
+  const { record: damaged } = await cluster.deposit(0, "damaged", bytes, { replicas: 3 });
+  const at = cluster.ids.indexOf(damaged.holders[0]?.node ?? assert.fail("no holder"));
+  flipIn(await whereLies(cluster.node(at).dataDir, damaged.blob.blobId), headerBytes + 1_200_000);
+  assert.ok((await cluster.retrieve(at, "damaged")).equals(bytes));
+});
+
+test("Retrieve: with one holder silent and the others' replicas gone, the reader is told for whom to wait", async () => {
+  const { record: lost } = await cluster.deposit(0, "lost", someBytes(1000), { replicas: 3 });
+  const [silent, ...others] = lost.holders.map(({ node }) => node);
+  assert.ok(silent);
+  for (const node of others) await cluster.holder(node).discard([lost.blob.blobId]);
+  cluster.onCall = ({ to }) => {
+    if (to === silent) throw unreachable(to);
+  };
+  const away = cluster.ids.findIndex((id) => id !== silent);
+  await assert.rejects(cluster.retrieve(away, "lost"), {
+    code: "not-enough-nodes",
+    message: new RegExp(`n\\d: gone.*: ask again when ${silent} can be read from$`),
+  });
+  cluster.onCall = () => undefined;
+  await cluster.holder(silent).discard([lost.blob.blobId]);
+  await assert.rejects(cluster.retrieve(away, "lost"), {
+    code: "file-lost",
+    message: /^every replica is damaged or gone \(.*n\d: gone\): deposit the file again$/,
+  });
+});
+
+test("Retrieve: a file is not called lost while a member that no record names cannot be asked", async () => {
+  const { record } = await cluster.deposit(0, "moved", someBytes(1000), { replicas: 1 });
+  const [holder] = record.holders;
+  const [silent, door] = cluster.ids.filter((id) => id !== holder?.node);
+  assert.ok(holder && silent && door);
+  await cluster.holder(holder.node).discard([record.blob.blobId]);
+  cluster.onCall = ({ to }) => {
+    if (to === silent) throw unreachable(to);
+  };
+  await assert.rejects(cluster.retrieve(cluster.ids.indexOf(door), "moved"), {
+    code: "not-enough-nodes",
+    message: new RegExp(`ask again when ${silent} can be read from$`),
+  });
+});
+
+test("Retrieve: a name of another client and one that is not there look the same", async () => {
+  const { client } = await cluster.node(0).service.registerClient("other");
+  for (const at of [0, 1]) {
+    const { service } = cluster.node(at);
+    const foreign = await failure(service.retrieve(grantTo(client), parseFileName("file")));
+    const missing = await failure(service.retrieve(grantTo(client), parseFileName("no such file")));
+    assert.deepEqual([foreign.code, foreign.message], [missing.code, missing.message]);
+    assert.equal(foreign.code, "file-not-found");
+  }
+});
+
+test("Retrieve: a reader whose file was replaced and deleted before the first byte is told to ask again", async () => {
+  await cluster.deposit(0, "swept", bytes, { replicas: 2 });
+  const retrieval = await cluster.node(0).service.retrieve(cluster.grant, parseFileName("swept"));
+  await cluster.deposit(0, "swept", someBytes(10));
+  for (const { holder } of cluster.nodes) await holder.discard([retrieval.record.blob.blobId]);
+  await assert.rejects(collect(retrieval.read({ start: 0, end: sizeBytes }, new AbortController().signal)), {
+    code: "not-enough-nodes",
+    message: /replaced or removed meanwhile/,
+  });
+});
+
+async function failure(promise: Promise<unknown>): Promise<Error & { code: string }> {
+  return promise.then(
+    () => assert.fail("it did not fail"),
+    (error) => error,
+  );
+}

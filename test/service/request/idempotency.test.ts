@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { Command } from "../../../node/catalog/model/types.ts";
+import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
+import { ann, deposit, ifMatch, n1, n2, refusal, TestCatalog } from "../../catalog/support/fixture.ts";
+import { grantTo } from "../../support/grants.ts";
+
+test("Repeated: a deposit that was carried out stays so, though its lost bytes could not be brought back", () => {
+  const catalog = new TestCatalog();
+  const asked = () =>
+    new RequestIdempotency({
+      grant: grantTo({ clientId: ann }),
+      name: parseFileName("a"),
+      operation: "deposit",
+      key: "k",
+    });
+  const first = asked();
+  const order = (command: Command) => {
+    const [result] = catalog.applyEntries([
+      catalog.entry({ ...command, storesResponse: true } as Command, first.next()),
+    ]).results;
+    assert.ok(result);
+    return result.outcome;
+  };
+  order(deposit("one", 1, [n1, n2]));
+  catalog.apply(deposit("two", 2, [n1, n2]));
+  const isOver = order(deposit("one", 3, [n1, n2], { preconditions: ifMatch('"one"') }));
+  assert.equal(refusal(isOver), "precondition-failed");
+
+  const former = asked().storedResponse(catalog);
+  assert.ok(former?.type === "deposited");
+  assert.equal(former.how, "created");
+});

@@ -1,0 +1,316 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { afterEach, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import type { NodeId, ReplicaCount } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { levelKey } from "../../../node/catalog/tables/keys.ts";
+import { encodeLevel } from "../../../node/catalog/tables/row-codec.ts";
+import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
+import type { DepositResult } from "../../../node/service/types.ts";
+import {
+  DepotCluster,
+  minFreeBytes,
+  noPreconditions,
+  someBytes,
+  type TestDeposit,
+} from "../../support/depot-cluster.ts";
+import { unreachable } from "../../support/in-process-peers.ts";
+
+// A change begins by what its node has applied. Here that is often out of date: the node learns what happened only with the
+// answer to its own command, or behind the read barrier.
+
+const cluster = await DepotCluster.start({ nodes: 3 });
+afterEach(() => {
+  cluster.onCall = () => undefined;
+});
+
+const createOnly = { ...noPreconditions, ifNoneMatch: { type: "any" } } as const;
+
+/** How a door asks for a client that it knows; `barriers` counts how often the read barrier was passed for it. */
+async function provenAt(at: number) {
+  const { service } = cluster.node(at);
+  const ahead = await service.authenticateOptimistically({ clientId: cluster.client, secret: cluster.secret });
+  const asked = {
+    barriers: 0,
+    grant: ahead.grant,
+    confirm: () => {
+      asked.barriers += 1;
+      return ahead.confirm();
+    },
+  };
+  return asked;
+}
+
+/** What comes of `act` at a node that has not heard of `meanwhile`, and how often it passed the barrier. */
+async function unaware<T>(
+  meanwhile: () => Promise<unknown>,
+  act: (asked: Awaited<ReturnType<typeof provenAt>>) => Promise<T>,
+): Promise<{ readonly answer: T; readonly barriers: number }> {
+  const asked = await provenAt(1);
+  const { replication } = cluster.node(1);
+  replication.isCut = true;
+  try {
+    await meanwhile();
+  } finally {
+    replication.isCut = false;
+  }
+  return { answer: await act(asked), barriers: asked.barriers };
+}
+
+async function depositUnaware(
+  meanwhile: () => Promise<unknown>,
+  name: string,
+  bytes: Uint8Array,
+  more: TestDeposit = {},
+): Promise<DepositResult & { readonly barriers: number }> {
+  const { answer, barriers } = await unaware(meanwhile, (asked) =>
+    cluster.deposit(1, name, bytes, { ...asked, ...more }),
+  );
+  return { ...answer, barriers };
+}
+
+const statesOf = ({ record }: DepositResult) => record.holders.map(({ state }) => state);
+
+/** The key of a request, for each time that it comes. */
+function keyed(name: string, key: string) {
+  return new RequestIdempotency({ grant: cluster.grant, name: parseFileName(name), operation: "deposit", key });
+}
+
+for (const how of ["without a key", "with a key"])
+  test(`Ahead: small files are created and replaced ${how} without a read barrier`, async () => {
+    const name = `plain ${how}`;
+    for (const outcome of ["created", "replaced"]) {
+      const bytes = someBytes(1000);
+      const idempotency = how === "with a key" ? keyed(name, randomUUID()) : undefined;
+      const asked = await provenAt(1);
+      const answer = await cluster.deposit(1, name, bytes, { ...asked, idempotency, replicas: 3 });
+      assert.deepEqual([answer.outcome, asked.barriers], [outcome, 0]);
+      assert.deepEqual(statesOf(answer), ["present", "present", "present"]);
+      for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, name)).equals(bytes));
+    }
+  });
+
+test("Ahead: an edit and a removal need no read barrier", async () => {
+  await cluster.deposit(0, "changed", someBytes(10));
+  const [name, asked] = [parseFileName("changed"), await provenAt(1)];
+  const edit = { name, metadata: { replicas: 3 }, preconditions: noPreconditions };
+  assert.equal((await cluster.node(1).service.edit({ ...edit, ...asked })).replicas, 3);
+  await cluster.node(1).service.remove(name, { ...noPreconditions, ...asked });
+  await assert.rejects(cluster.record(0, "changed"), { code: "file-not-found" });
+  assert.equal(asked.barriers, 0);
+});
+
+test("Ahead: a repetition at a node that has not heard of the request counts once", async () => {
+  const [name, key, bytes] = ["again", randomUUID(), someBytes(10)];
+  const blobsBefore = await cluster.blobCount();
+  let first: DepositResult | undefined;
+  const deposit = async () => {
+    first = await cluster.deposit(0, name, bytes, { idempotency: keyed(name, key) });
+  };
+  const again = await depositUnaware(deposit, name, bytes, { idempotency: keyed(name, key) });
+  assert.deepEqual([again.outcome, again.record], [first?.outcome, first?.record]);
+  assert.equal(await cluster.blobCount(), blobsBefore + 2, "its own copies are gone");
+});
+
+test("Ahead: the repetition of a large deposit is answered as the first time, without its bytes being stored", async () => {
+  for (const preconditions of [createOnly, noPreconditions]) {
+    const [name, key, bytes] = [randomUUID(), randomUUID(), someBytes(100_000)];
+    const blobsBefore = await cluster.blobCount();
+    const deposit = () => cluster.deposit(0, name, bytes, { idempotency: keyed(name, key), preconditions });
+    const again = await depositUnaware(deposit, name, bytes, { idempotency: keyed(name, key), preconditions });
+    assert.deepEqual([again.outcome, await cluster.blobCount()], ["created", blobsBefore + 2]);
+  }
+});
+
+test("Ahead: a repetition at a node that has not heard of the request brings back bytes whose only holder is down", async (t) => {
+  const [name, key, bytes] = ["only holder", randomUUID(), someBytes(10)];
+  t.after(() => cluster.bringBack(0));
+  const depositAndEnd = async () => {
+    const { record } = await cluster.deposit(0, name, bytes, { idempotency: keyed(name, key), replicas: 1 });
+    assert.equal(record.holders[0]?.node, cluster.ids[0]);
+    cluster.takeDown(0);
+  };
+  const again = await depositUnaware(depositAndEnd, name, bytes, { idempotency: keyed(name, key), replicas: 1 });
+  assert.equal(again.outcome, "created");
+  assert.ok((await cluster.retrieve(2, name)).equals(bytes));
+});
+
+test("Ahead: a repetition at a node that has not heard of a refusal for a passing reason is decided anew", async () => {
+  const [name, key, bytes] = [parseFileName("passing"), randomUUID(), someBytes(10)];
+  await cluster.deposit(0, name, bytes);
+  const refuse = async () => {
+    const requester = { id: keyed(name, key).next() };
+    const tooMany = { clientId: cluster.client, name, replicas: 9 as ReplicaCount, contentType: undefined, at: 1 };
+    const order = { type: "edit", ...tooMany, ranking: [], preconditions: noPreconditions, requester } as const;
+    assert.equal((await cluster.node(0).replication.propose(order)).type, "refused");
+  };
+  const { outcome } = await depositUnaware(refuse, name, someBytes(11), { idempotency: keyed(name, key) });
+  assert.equal(outcome, "replaced");
+});
+
+test("Ahead: so is one whose node hears of that refusal while the bytes are on their way", async () => {
+  const [name, key] = [parseFileName("heard of"), randomUUID()];
+  const refuse = async () => {
+    const tooMany = { clientId: cluster.client, name, replicas: 9 as ReplicaCount, contentType: undefined, at: 1 };
+    const order = { type: "edit", ...tooMany, ranking: [], preconditions: noPreconditions } as const;
+    await cluster.node(0).replication.propose({ ...order, requester: { id: keyed(name, key).next() } });
+    cluster.onCall = () => cluster.node(1).replication.catchUp();
+  };
+  const { outcome } = await depositUnaware(refuse, name, someBytes(11), { idempotency: keyed(name, key) });
+  assert.equal(outcome, "created");
+});
+
+test("Ahead: what this node would refuse is looked at again behind the barrier", async () => {
+  await cluster.deposit(0, "free again", someBytes(10));
+  const remove = () =>
+    cluster.node(0).service.remove(parseFileName("free again"), { ...noPreconditions, grant: cluster.grant });
+  const { outcome, barriers } = await depositUnaware(remove, "free again", someBytes(11), {
+    preconditions: createOnly,
+  });
+  assert.deepEqual([outcome, barriers], ["created", 1]);
+  const { answer } = await unaware(
+    () => cluster.deposit(0, "new there", someBytes(10)),
+    (asked) => {
+      const edit = { grant: cluster.grant, name: parseFileName("new there"), metadata: { replicas: 3 } };
+      return cluster.node(1).service.edit({ ...edit, preconditions: noPreconditions, ...asked });
+    },
+  );
+  assert.equal(answer.replicas, 3);
+});
+
+test("Ahead: a precondition that the node believed to hold is refused by the log, and the copies go", async () => {
+  const blobsBefore = await cluster.blobCount();
+  const standing = () => cluster.deposit(0, "taken", someBytes(10), { replicas: 2 });
+  const refused = depositUnaware(standing, "taken", someBytes(11), { preconditions: createOnly });
+  await assert.rejects(refused, { code: "precondition-failed" });
+  assert.equal(await cluster.blobCount(), blobsBefore + 2);
+});
+
+test("Ahead: where something stands under the name after all, the deposit is that of a door that knows it", async () => {
+  const blobsBefore = await cluster.blobCount();
+  const chosen = { contentType: "text/markdown", replicas: 3 };
+  const bytes = someBytes(10);
+  for (const [name, second, outcome] of [
+    ["unheard", someBytes(11), "replaced"],
+    ["unheard-same", bytes, "unchanged"],
+  ] as const) {
+    const answer = await depositUnaware(() => cluster.deposit(0, name, bytes, chosen), name, second);
+    assert.deepEqual([answer.outcome, answer.barriers], [outcome, 1]);
+    assert.deepEqual([answer.record.contentType, answer.record.replicas], [chosen.contentType, 3]);
+    assert.deepEqual(statesOf(answer), ["present", "present", "present"]);
+  }
+  const replacedLater = 3;
+  assert.equal(await cluster.blobCount(), blobsBefore + 6 + replacedLater, "what was made in vain is gone");
+});
+
+test("Ahead: a type that was chosen stays, and goes with its file, also where the node has not heard of that", async () => {
+  const text = Buffer.from("text");
+  const edited = { grant: cluster.grant, name: parseFileName("typed") };
+  await cluster.deposit(0, "typed", text);
+  const choose = () =>
+    cluster
+      .node(0)
+      .service.edit({ ...edited, metadata: { contentType: "text/markdown" }, preconditions: noPreconditions });
+  assert.equal((await depositUnaware(choose, "typed", someBytes(10))).record.contentType, "text/markdown");
+  const remove = () => cluster.node(0).service.remove(edited.name, { ...noPreconditions, grant: cluster.grant });
+  const { record } = await depositUnaware(remove, "typed", text);
+  assert.equal(record.contentType, "text/plain; charset=utf-8");
+});
+
+test("Ahead: bytes get their own type, whatever kind of bytes took the place of those that the node knows", async () => {
+  const text = "text/plain; charset=utf-8";
+  for (const [name, preconditions] of [
+    ["other kind", noPreconditions],
+    ["other kind, if there", { ...noPreconditions, ifMatch: { type: "any" } }],
+  ] as const) {
+    await cluster.deposit(0, name, Buffer.from("text"));
+    const replace = () => cluster.deposit(0, name, Buffer.from("ff00ff", "hex"));
+    const { record } = await depositUnaware(replace, name, Buffer.from("other text"), { preconditions });
+    assert.equal(record.contentType, text, name);
+  }
+});
+
+test("Ahead: a request whose node fell silent after its wrong guess was refused is carried out when it comes again", async () => {
+  const [name, key, bytes] = ["guessed", randomUUID(), someBytes(11)];
+  const { replication } = cluster.node(1);
+  replication.interfere = (_, order) => {
+    order();
+    throw new DepositoError("upload-aborted", "the node is gone");
+  };
+  const standing = () => cluster.deposit(0, name, someBytes(10));
+  const lost = depositUnaware(standing, name, bytes, { idempotency: keyed(name, key) });
+  await assert.rejects(lost, { code: "upload-aborted" });
+  replication.interfere = (_, order) => order();
+  const again = await cluster.deposit(2, name, bytes, { idempotency: keyed(name, key) });
+  assert.equal(again.outcome, "replaced");
+});
+
+test("Ahead: so is one whose other attempt has that guess refused only after this node has passed the barrier", async (t) => {
+  const [name, key, bytes] = [parseFileName("guessed late"), randomUUID(), someBytes(11)];
+  await cluster.deposit(0, name, Buffer.from("text"));
+  const { replication } = cluster.node(1);
+  t.after(() => (replication.interfere = (_, order) => order()));
+  replication.interfere = async (command) => {
+    replication.interfere = (_, order) => order();
+    const guess = { ...command, preconditions: createOnly, requester: { id: keyed(name, key).next() } };
+    return await cluster.node(0).replication.propose(guess);
+  };
+  const again = await cluster.deposit(1, name, bytes, { ...(await provenAt(1)), idempotency: keyed(name, key) });
+  assert.equal(again.outcome, "replaced");
+});
+
+test("Ahead: while nodes of an older release may answer a repetition, nothing is ordered that a wrong guess has refused", async (t) => {
+  const { catalog, proposed } = cluster.node(1).replication;
+  const newer = catalog.get(levelKey);
+  t.after(() => catalog.write([{ key: levelKey, value: newer }]));
+  catalog.write([{ key: levelKey, value: encodeLevel(2) }]);
+  const before = proposed.length;
+  const more = { idempotency: keyed("mixed", randomUUID()) };
+  const standing = () => cluster.deposit(0, "mixed", someBytes(10));
+  const { outcome, barriers } = await depositUnaware(standing, "mixed", someBytes(11), more);
+  assert.deepEqual([outcome, barriers, proposed.length - before], ["replaced", 1, 1]);
+});
+
+test("Ahead: too few copies for a count that stands there no more refuse nothing", async () => {
+  await cluster.deposit(0, "shrinks", someBytes(10), { replicas: 3 });
+  cluster.onCall = ({ type, to }) => {
+    if (type === "store" && to !== cluster.node(1).id) throw unreachable(to);
+  };
+  const { record } = await depositUnaware(() => cluster.recount("shrinks", 1), "shrinks", someBytes(11));
+  assert.deepEqual([record.replicas, record.blob.sizeBytes], [1, 11]);
+});
+
+test("Ahead: a secret that was replaced unheard deposits nothing, and the door learns why", async () => {
+  const blobsBefore = await cluster.blobCount();
+  const { client, secret } = await cluster.node(0).service.registerClient(undefined);
+  const { service, replication } = cluster.node(1);
+  const { grant, confirm } = await service.authenticateOptimistically({ clientId: client.clientId, secret });
+  replication.isCut = true;
+  await cluster.node(0).service.resetSecret(client.clientId);
+  let confirmed = 0;
+  const counted = () => {
+    confirmed += 1;
+    return confirm();
+  };
+  const asked = { grant, confirm: counted };
+  replication.isCut = false;
+  await assert.rejects(cluster.deposit(1, "too late", someBytes(10), asked), { code: "unauthenticated" });
+  assert.equal(confirmed, 1);
+  assert.equal(await cluster.blobCount(), blobsBefore);
+});
+
+test("Ahead: a large body is not asked for before the barrier is passed", async () => {
+  const confirm = () => Promise.reject(new DepositoError("no-quorum", "no node answers"));
+  const asked = { ...(await provenAt(0)), confirm, requestBody: () => assert.fail("the body was asked for") };
+  await assert.rejects(cluster.deposit(0, "large", someBytes(100_000), asked), { code: "no-quorum" });
+});
+
+test("Ahead: copies on a node that turns out to leave are made again on one that stays", async () => {
+  const [stays, , leaves] = cluster.ids as [NodeId, NodeId, NodeId];
+  // Hardly ever chosen while there is another one.
+  cluster.freeBytes.set(stays, minFreeBytes + 100_000);
+  const removal = { type: "remove-member", node: leaves, acceptLoss: true } as const;
+  const { record } = await depositUnaware(() => cluster.node(0).replication.propose(removal), "stays", someBytes(10));
+  assert.deepEqual(record.holders.map(({ node, state }) => `${node} ${state}`).sort(), ["n1 present", "n2 present"]);
+});

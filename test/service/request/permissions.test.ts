@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepotCluster } from "../../support/depot-cluster.ts";
+import { grantOf } from "../../support/grants.ts";
+
+test("Keys: a limited one is refused with what it asked for, and with what may do that", async () => {
+  const cluster = await DepotCluster.start({ nodes: 1 });
+  const { service, replication } = cluster.node(0);
+  const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
+  const { key } = await service.addKey(cluster.grant, terms);
+  const grant = grantOf(replication.catalog, key.keyId);
+  const refused: readonly (readonly [asked: () => Promise<unknown>, what: RegExp])[] = [
+    [() => service.addKey(grant, terms), /not manage keys: use the client's own secret/],
+    [() => service.rules.list(grant), /not see or change the rules of folders: use/],
+    [() => service.rules.set(grant, "", { keepFormerMs: 0 }), /not see or change the rules of folders: use/],
+    [() => service.publications.list(grant), /not publish folders: use/],
+  ];
+  for (const [asked, message] of refused) await assert.rejects(asked(), { code: "forbidden", message });
+});

@@ -1,0 +1,257 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import { logIndex } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { Preconditions } from "../../../node/catalog/model/types.ts";
+import type { Grant } from "../../../node/service/request/grant.ts";
+import { RequestIdempotency, type RequestIdentity } from "../../../node/service/request/idempotency.ts";
+import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { grantTo } from "../../support/grants.ts";
+import { nextPosition } from "../../support/report-positions.ts";
+
+// Each request is sent again as a client does whose answer was lost: with the same key, to another node.
+
+const cluster = await DepotCluster.start({ nodes: 3 });
+
+const createOnly: Preconditions = { ifMatch: undefined, ifNoneMatch: { type: "any" } };
+
+/** As the door makes them of `Idempotency-Key`, for each time that it comes. */
+function commands(name: string, operation: RequestIdentity["operation"], key: string, grant: Grant = cluster.grant) {
+  return new RequestIdempotency({ grant, name: parseFileName(name), operation, key });
+}
+
+function deposit(
+  at: number,
+  name: string,
+  bytes: Uint8Array,
+  key: string,
+  preconditions: Preconditions = noPreconditions,
+) {
+  return cluster.deposit(at, name, bytes, { idempotency: commands(name, "deposit", key), preconditions });
+}
+
+function remove(at: number, name: string, key: string, preconditions: Preconditions = noPreconditions) {
+  const terms = { ...preconditions, idempotency: commands(name, "remove", key) };
+  return cluster.node(at).service.remove(parseFileName(name), { ...terms, grant: cluster.grant });
+}
+
+function edit(at: number, name: string, key: string, replicas: number) {
+  return cluster.node(at).service.edit({
+    grant: cluster.grant,
+    name: parseFileName(name),
+    metadata: { replicas },
+    preconditions: noPreconditions,
+    idempotency: commands(name, "edit", key),
+  });
+}
+
+for (const [size, sizeBytes] of Object.entries({ small: 10, large: 200_000 })) {
+  test(`Repeated: a ${size} deposit is answered as the first time, and changes nothing`, async () => {
+    const [name, key, bytes] = [`${size}/again`, randomUUID(), someBytes(sizeBytes)];
+    const first = await deposit(0, name, bytes, key, createOnly);
+    const again = await deposit(1, name, bytes, key, createOnly);
+    assert.deepEqual([again.outcome, again.record], [first.outcome, first.record]);
+  });
+
+  test(`Repeated: a ${size} deposit does not undo one that came in between`, async () => {
+    const [name, key, bytes] = [`${size}/undone`, randomUUID(), someBytes(sizeBytes)];
+    const first = await deposit(0, name, bytes, key);
+    const newer = await cluster.deposit(1, name, Buffer.from("newer"));
+    const again = await deposit(2, name, bytes, key);
+    assert.deepEqual([again.outcome, again.record], [first.outcome, first.record]);
+    assert.equal((await cluster.record(0, name)).version, newer.record.version);
+  });
+
+  test(`Repeated: other bytes than those of a ${size} deposit are refused, though neither size nor digest is declared`, async () => {
+    const [name, key] = [`${size}/undeclared`, randomUUID()];
+    await deposit(0, name, someBytes(sizeBytes), key);
+    const other = { declaredBytes: undefined, idempotency: commands(name, "deposit", key) };
+    await assert.rejects(cluster.deposit(1, name, someBytes(sizeBytes + 1), other), { code: "digest-mismatch" });
+  });
+}
+
+test("Repeated: a changed count is answered as the first time, also where it was changed since", async () => {
+  const [key, bytes] = [randomUUID(), Buffer.from("bytes")];
+  await cluster.deposit(0, "counted", bytes);
+  const recount = (at: number) =>
+    cluster.deposit(at, "counted", bytes, { replicas: 3, idempotency: commands("counted", "deposit", key) });
+  const first = await recount(0);
+  const { version } = await cluster.recount("counted", 1);
+  const again = await recount(1);
+  assert.deepEqual([again.outcome, again.record], ["replicas-changed", first.record]);
+  assert.equal((await cluster.record(0, "counted")).version, version);
+});
+
+test("Repeated: a removal does not remove what was deposited in between", async () => {
+  const key = randomUUID();
+  await cluster.deposit(0, "removed", Buffer.from("old"));
+  await remove(0, "removed", key);
+  await remove(1, "removed", key);
+  const { record } = await cluster.deposit(1, "removed", Buffer.from("newer"));
+  await remove(2, "removed", key);
+  assert.equal((await cluster.record(0, "removed")).version, record.version);
+  await remove(2, "removed", randomUUID());
+  await assert.rejects(cluster.record(0, "removed"), { code: "file-not-found" });
+});
+
+test("Repeated: a removal with a condition is answered as the first time, though the condition holds no more", async () => {
+  const key = randomUUID();
+  const { record } = await cluster.deposit(0, "conditional", Buffer.from("old"));
+  const seen: Preconditions = { ifMatch: { type: "tags", tags: [`"${record.blob.sha256}"`] }, ifNoneMatch: undefined };
+  await remove(0, "conditional", key, seen);
+  const newer = await cluster.deposit(1, "conditional", Buffer.from("newer"));
+  await remove(1, "conditional", key, seen);
+  assert.equal((await cluster.record(0, "conditional")).version, newer.record.version);
+});
+
+test("Repeated: an edit does not undo one that came in between", async () => {
+  const [key, other] = [randomUUID(), randomUUID()];
+  await cluster.deposit(0, "edited", Buffer.from("bytes"));
+  const first = await edit(0, "edited", key, 3);
+  assert.equal((await edit(1, "edited", key, 3)).version, first.version);
+  await edit(1, "edited", other, 1);
+  assert.deepEqual(await edit(2, "edited", key, 3), first);
+  assert.equal((await cluster.record(0, "edited")).replicas, 1);
+  await assert.rejects(edit(2, "edited", key, 2), { code: "precondition-failed" });
+});
+
+test("Repeated: a request that comes to two nodes at once counts once", async () => {
+  const [key, bytes] = [randomUUID(), Buffer.from("bytes")];
+  const [one, other] = await Promise.all([deposit(0, "twice", bytes, key), deposit(1, "twice", bytes, key)]);
+  assert.equal(one.record.version, other.record.version);
+});
+
+test("Repeated: a key that comes with other bytes is refused, and is free for other names, verbs and clients", async () => {
+  const key = randomUUID();
+  await deposit(0, "keyed", Buffer.from("bytes"), key);
+  await assert.rejects(deposit(1, "keyed", Buffer.from("other bytes"), key), { code: "digest-mismatch" });
+  assert.equal((await deposit(1, "another", Buffer.from("bytes"), key)).outcome, "created");
+  const { client } = await cluster.node(0).service.registerClient("another");
+  const grant = grantTo(client);
+  const theirs = { grant, idempotency: commands("keyed", "deposit", key, grant) };
+  assert.equal((await cluster.deposit(1, "keyed", Buffer.from("theirs"), theirs)).outcome, "created");
+  await remove(1, "keyed", key);
+  await assert.rejects(cluster.record(0, "keyed"), { code: "file-not-found" });
+});
+
+test("Repeated: a key that comes with another count or type is refused, and one that leaves them out is answered", async () => {
+  const [name, bytes] = ["terms", Buffer.from("bytes")];
+  const chosen = { replicas: 2, contentType: "text/markdown" };
+  const key = randomUUID();
+  const send = (at: number, terms: { readonly replicas?: number; readonly contentType?: string }) =>
+    cluster.deposit(at, name, bytes, { ...terms, idempotency: commands(name, "deposit", key) });
+  const first = await send(0, chosen);
+  for (const other of [{ replicas: 3 }, { contentType: "text/plain" }, { ...chosen, replicas: 1 }])
+    await assert.rejects(send(1, other), { code: "precondition-failed", message: /another count or type/ });
+  for (const same of [chosen, {}]) assert.deepEqual((await send(2, same)).record, first.record);
+  assert.deepEqual(await cluster.record(0, name), first.record);
+});
+
+test("Repeated: a removal that found nothing does not remove what was deposited since", async () => {
+  const key = randomUUID();
+  await assert.rejects(remove(0, "later", key), { code: "file-not-found" });
+  assert.equal((await deposit(0, "later", Buffer.from("x"), key)).outcome, "created");
+  await assert.rejects(remove(1, "later", key), { code: "file-not-found" });
+  assert.equal((await cluster.record(0, "later")).blob.sizeBytes, 1);
+});
+
+test("Repeated: a deposit that was refused before it was ordered is decided anew", async () => {
+  const key = randomUUID();
+  const never: Preconditions = { ...createOnly, ifMatch: { type: "any" } };
+  await assert.rejects(deposit(0, "anew", Buffer.from("x"), key, never), { code: "precondition-failed" });
+  assert.equal((await deposit(1, "anew", Buffer.from("x"), key)).outcome, "created");
+});
+
+for (const sizeBytes of [10, 200_000])
+  test(`Repeated: a deposit of ${sizeBytes} B whose bytes are lost brings them back, and changes nothing else`, async () => {
+    const own = await DepotCluster.start({ nodes: 3 });
+    const [key, bytes] = [randomUUID(), someBytes(sizeBytes)];
+    const send = (at: number) => {
+      const again = { idempotency: commands("lost", "deposit", key, own.grant), preconditions: createOnly };
+      return own.deposit(at, "lost", bytes, { ...again, replicas: 1, contentType: "text/x-first" });
+    };
+    const { record } = await send(0);
+    const edited = { grant: own.grant, name: record.name, preconditions: noPreconditions };
+    await own.node(0).service.edit({ ...edited, metadata: { contentType: "text/x-edited" } });
+    const holder = own.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
+    own.takeDown(holder);
+    const door = (holder + 1) % 3;
+    assert.equal((await send(door)).outcome, "created", "as the first time");
+    assert.ok((await own.retrieve(door, "lost")).equals(bytes));
+    assert.equal((await own.record(door, "lost")).contentType, "text/x-edited");
+    const { version } = await own.record(door, "lost");
+    assert.equal((await send((holder + 2) % 3)).outcome, "created");
+    assert.equal((await own.record(door, "lost")).version, version);
+  });
+
+for (const sizeBytes of [10, 200_000])
+  test(`Repeated: other ${sizeBytes} B with the key of lost ones do not take their place`, async () => {
+    const own = await DepotCluster.start({ nodes: 3 });
+    const key = randomUUID();
+    const send = (at: number) =>
+      own.deposit(at, "lost", someBytes(sizeBytes), {
+        replicas: 1,
+        idempotency: commands("lost", "deposit", key, own.grant),
+      });
+    const { record } = await send(0);
+    own.takeDown(0);
+    assert.equal(record.holders[0]?.node, own.ids[0]);
+    const blobsBefore = await own.blobCount();
+    await assert.rejects(send(1), { code: "digest-mismatch" });
+    assert.equal((await own.record(1, "lost")).blob.sha256, record.blob.sha256);
+    assert.equal(await own.blobCount(), blobsBefore);
+  });
+
+test("Repeated: a deposit whose file is replaced while its lost bytes come back is answered as the first time", async () => {
+  const own = await DepotCluster.start({ nodes: 3 });
+  const [key, bytes] = [randomUUID(), someBytes(200_000)];
+  const asked = () => ({ replicas: 1, idempotency: commands("lost", "deposit", key, own.grant) });
+  const first = await own.deposit(0, "lost", bytes, asked());
+  own.takeDown(0);
+  async function* body() {
+    await own.deposit(2, "lost", Buffer.from("newer"));
+    yield bytes;
+  }
+  assert.deepEqual((await own.deposit(1, "lost", bytes, { ...asked(), body: body() })).record, first.record);
+  assert.equal((await own.retrieve(1, "lost")).toString(), "newer");
+});
+
+test("Repeated: an answer tells where the replicas are now, and not where they were", async () => {
+  const [key, bytes] = [randomUUID(), Buffer.from("bytes")];
+  const { record } = await deposit(0, "held", bytes, key);
+  const { replication } = cluster.node(0);
+  const node = record.holders[1]?.node ?? assert.fail("one holder only");
+  const reports = [{ type: "lost", blobId: record.blob.blobId }] as const;
+  const life = logIndex(1);
+  await replication.propose({ type: "report-replicas", node, life, position: nextPosition(), reports });
+  const again = await deposit(0, "held", bytes, key);
+  assert.deepEqual([again.outcome, again.record], ["created", await cluster.record(0, "held")]);
+  assert.equal(again.record.holders[1]?.state, "missing");
+});
+
+test("Repeated: of two deposits that come with one key at once, the one with other bytes is refused", async () => {
+  const [key, { replication }] = [randomUUID(), cluster.node(1)];
+  replication.interfere = async () => {
+    const { outcome: how, record } = await deposit(0, "two", Buffer.from("bytes"), key);
+    return { type: "deposited", how, record };
+  };
+  await assert.rejects(deposit(1, "two", Buffer.from("other bytes"), key), { code: "digest-mismatch" });
+  replication.interfere = (_, order) => order();
+});
+
+test("Repeated: of two edits that come with one key at once, the one with another change is refused", async () => {
+  const [key, { replication }] = [randomUUID(), cluster.node(1)];
+  await cluster.deposit(0, "edits", Buffer.from("bytes"));
+  replication.interfere = async () => ({ type: "edited", record: await edit(0, "edits", key, 3) });
+  await assert.rejects(edit(1, "edits", key, 1), { code: "precondition-failed" });
+  replication.interfere = (_, order) => order();
+});
+
+test("Repeated: a deposit that hears what another node was asked with its key is to be sent again", async () => {
+  const [key, { replication }] = [randomUUID(), cluster.node(1)];
+  replication.interfere = () => ({ type: "bytes-needed" });
+  await assert.rejects(deposit(1, "asked", Buffer.from("bytes"), key), { code: "no-quorum" });
+  replication.interfere = (_, order) => order();
+  assert.equal((await deposit(1, "asked", Buffer.from("bytes"), key)).outcome, "created");
+});

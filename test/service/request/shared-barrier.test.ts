@@ -1,0 +1,73 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { SharedBarrier } from "../../../node/service/request/shared-barrier.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+
+/** A barrier of which a test sees each question, and answers it. */
+function asked() {
+  const clock = new ManualClock();
+  const questions: PromiseWithResolvers<void>[] = [];
+  const barrier = () => {
+    const question = Promise.withResolvers<void>();
+    questions.push(question);
+    return question.promise;
+  };
+  /** The next question, once it was asked. */
+  const next = async () => {
+    const count = questions.length;
+    while (questions.length === count) await turn();
+    return questions[count] as PromiseWithResolvers<void>;
+  };
+  return { clock, questions, next, shared: new SharedBarrier({ clock, barrier }) };
+}
+
+const turn = () => new Promise((resolve) => setImmediate(resolve));
+
+test("Shared barrier: requests of one turn pass together, later ones ask anew", async () => {
+  const { next, shared } = asked();
+  const passing = [shared.pass(), shared.pass()];
+  const first = await next();
+  let hasPassed = false;
+  const late = shared.pass().then(() => {
+    hasPassed = true;
+  });
+  first.resolve();
+  await Promise.all(passing);
+  const second = await next();
+  assert.equal(hasPassed, false, "the first answer is older than the request");
+  second.resolve();
+  await late;
+});
+
+test("Shared barrier: where answers take long and others wait too, a question gathers for a millisecond", async () => {
+  const { clock, questions, next, shared } = asked();
+  const answered = async (requests: number, tookMs: number) => {
+    const passing = Array.from({ length: requests }, () => shared.pass());
+    const question = await next();
+    clock.advance(tookMs);
+    question.resolve();
+    await Promise.all(passing);
+  };
+  await answered(2, 0.5);
+  await answered(1, 5); // a client by itself is never held up
+  await answered(2, 5);
+  const passing = [shared.pass()];
+  for (let turns = 0; turns < 5; turns++) await turn();
+  passing.push(shared.pass());
+  assert.equal(questions.length, 3);
+  clock.advance(1);
+  assert.equal(questions.length, 4);
+  questions[3]?.resolve();
+  await Promise.all(passing);
+});
+
+test("Shared barrier: all who wait are told when no majority answers, and the next one asks anew", async () => {
+  const { next, shared } = asked();
+  const passing = [shared.pass(), shared.pass()];
+  (await next()).reject(new DepositoError("no-quorum", "no node answers"));
+  for (const each of passing) await assert.rejects(each, { code: "no-quorum" });
+  const later = shared.pass();
+  (await next()).resolve();
+  await later;
+});

@@ -1,0 +1,470 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, test } from "node:test";
+import { DepositoError, hasCode } from "../../../node/base/errors.ts";
+import { nodeOfUpload, type UploadId } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { Preconditions } from "../../../node/catalog/model/types.ts";
+import { readMember } from "../../../node/catalog/tables/read-rows.ts";
+import { systemDisk } from "../../../node/storage/system/system-disk.ts";
+import type { UploadState } from "../../../node/storage/uploads/upload-holder.ts";
+import type { UploadInfo } from "../../../node/storage/uploads/upload-record.ts";
+import { flipByte } from "../../storage/test-disks.ts";
+import { chunksOf, DepotCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { replicasIn } from "../../support/replicas-on-disk.ts";
+import { sha256Of } from "../../support/sha256.ts";
+
+const cluster = await DepotCluster.start({ nodes: 3 });
+afterEach(() => {
+  cluster.onCall = () => undefined;
+  cluster.freeBytes.clear();
+  for (const at of [0, 1, 2]) cluster.bringBack(at);
+  for (const { replication } of cluster.nodes) replication.interfere = (_, order) => order();
+});
+
+const createOnly: Preconditions = { ifMatch: undefined, ifNoneMatch: { type: "any" } };
+
+function begin(at: number, name: string, sizeBytes: number, more: Partial<UploadInfo> = {}): Promise<UploadState> {
+  return cluster.uploadsAt(at).create({
+    clientId: cluster.client,
+    name: parseFileName(name),
+    sizeBytes,
+    sha256: undefined,
+    contentType: undefined,
+    replicas: undefined,
+    preconditions: noPreconditions,
+    metadata: "",
+    ...more,
+  });
+}
+
+function keyOf({ uploadId }: UploadState): { clientId: typeof cluster.client; uploadId: UploadId } {
+  return { clientId: cluster.client, uploadId: uploadId as UploadId };
+}
+
+function append(at: number, upload: UploadState, offset: number, bytes: Uint8Array): Promise<UploadState> {
+  const part = { offset, checksum: undefined, bytes: chunksOf(bytes) };
+  return cluster.uploadsAt(at).append(keyOf(upload), part);
+}
+
+test("Upload: begun at one node, it goes on at any other, and ends as a deposit", async () => {
+  const bytes = someBytes(500_000);
+  const upload = await begin(0, "anywhere", bytes.length, { replicas: 3 });
+  assert.equal(nodeOfUpload(keyOf(upload).uploadId), cluster.ids[0]);
+  assert.equal((await append(1, upload, 0, bytes.subarray(0, 200_000))).offset, 200_000);
+  assert.equal((await cluster.uploadsAt(2).status(keyOf(upload))).offset, 200_000);
+  const { end, offset } = await append(2, upload, 200_000, bytes.subarray(200_000));
+  assert.deepEqual([end?.type, offset], ["deposited", bytes.length]);
+  const record = await cluster.record(1, "anywhere");
+  assert.deepEqual(
+    record.holders.map(({ state }) => state),
+    ["present", "present", "present"],
+  );
+  assert.ok(bytes.equals(await cluster.retrieve(1, "anywhere")));
+});
+
+test("Upload: the node that kept it links those bytes into its replica, and the others write theirs", async () => {
+  const bytes = someBytes(500_000);
+  await append(0, await begin(0, "linked", bytes.length, { replicas: 3 }), 0, bytes);
+  const { blobId } = (await cluster.record(0, "linked")).blob;
+  const replicas = await Promise.all(
+    cluster.nodes.map(async ({ dataDir }) => (await replicasIn(dataDir)).find((each) => each.blobId === blobId)),
+  );
+  assert.deepEqual(
+    replicas.map((replica) => [replica?.intact, (replica?.place.lengthBytes ?? 0) < 1000]),
+    [true, false, false].map((isLinked) => [true, isLinked]),
+  );
+});
+
+test("Upload: one that begins again after damage leaves alone the file that an earlier attempt may have linked", async () => {
+  const bytes = someBytes(1000);
+  const upload = await begin(0, "begun-again", bytes.length);
+  await append(0, upload, 0, bytes.subarray(0, 999));
+  const [path, linked] = [
+    join(cluster.node(0).dataDir, "uploads", upload.uploadId),
+    join(cluster.node(0).dataDir, "link"),
+  ];
+  await systemDisk.link(path, linked);
+  await flipByte(systemDisk, path, 32 * 1024);
+  await assert.rejects(append(0, upload, 999, bytes.subarray(999)), { code: "upload-conflict" });
+  await append(0, upload, 0, Buffer.alloc(500));
+  assert.ok((await readFile(linked)).subarray(-998).equals(bytes.subarray(1, 999)));
+});
+
+test("Upload: while its node cannot be reached it waits, and once that is away it is gone", async () => {
+  const upload = await begin(1, "stranded", 10);
+  cluster.takeDown(1);
+  await assert.rejects(append(0, upload, 0, Buffer.from("0123456789")), { code: "upload-unreachable" });
+  const member = readMember(cluster.node(0).replication.catalog, cluster.ids[1]!);
+  assert.ok(member !== undefined);
+  const note = (away: boolean) =>
+    cluster.node(0).replication.propose({ type: "note-away", node: member.id, life: member.life, away });
+  await note(true);
+  await assert.rejects(append(0, upload, 0, Buffer.from("0123456789")), { code: "upload-not-found", message: /away/ });
+  // It is back, and the door has not heard of that yet.
+  cluster.bringBack(1);
+  assert.equal((await cluster.uploadsAt(0).status(keyOf(upload))).offset, 0);
+  await note(false);
+  assert.equal((await append(0, upload, 0, Buffer.from("0123456789"))).end?.type, "deposited");
+});
+
+test("Upload: the unfinished ones of a client take no more than its quota, wherever they begin", async () => {
+  const { service } = cluster.node(0);
+  const { client } = await service.registerClient("small");
+  const { clientId } = client;
+  await service.editClient(clientId, { quotaBytes: 1000 });
+  const partOf = (upload: UploadState, offset: number, bytes: number) =>
+    cluster
+      .uploadsAt(0)
+      .append(
+        { clientId, uploadId: upload.uploadId as UploadId },
+        { offset, checksum: undefined, bytes: chunksOf(someBytes(bytes)) },
+      );
+  const full = { code: "not-enough-space", message: /unfinished uploads take/ };
+  const [one, other] = [await begin(0, "one", 900, { clientId }), await begin(1, "other", 900, { clientId })];
+  const parts = await Promise.allSettled([partOf(one, 0, 600), partOf(other, 0, 600)]);
+  assert.deepEqual(parts.map(({ status }) => status).toSorted(), ["fulfilled", "rejected"]);
+  await assert.rejects(begin(2, "third", 500, { clientId }), full);
+  const begun = parts[0]?.status === "fulfilled" ? { upload: one, name: "one" } : { upload: other, name: "other" };
+  const anew = await begin(2, begun.name, 900, { clientId });
+  await assert.rejects(partOf(begun.upload, 600, 300), { code: "upload-not-found" });
+  assert.equal((await partOf(anew, 0, 900)).end?.type, "deposited");
+});
+
+test("Upload: what its deposit would be refused with is told before any byte is sent", async () => {
+  await cluster.deposit(0, "taken", Buffer.from("taken"));
+  await assert.rejects(begin(0, "taken", 10, { preconditions: createOnly }), { code: "precondition-failed" });
+  await assert.rejects(begin(0, "many", 10, { replicas: 4 }), { code: "replicas-out-of-range" });
+  await assert.rejects(begin(0, "large", 1024 ** 3 + 1), { code: "file-too-large" });
+});
+
+test("Upload: a node without room lets another one keep it; without room anywhere it is refused", async () => {
+  const [first] = cluster.ids;
+  cluster.freeBytes.set(first!, minFreeBytes + 5);
+  assert.notEqual(nodeOfUpload(keyOf(await begin(0, "elsewhere", 1000)).uploadId), first);
+  for (const id of cluster.ids) cluster.freeBytes.set(id, minFreeBytes + 5);
+  await assert.rejects(begin(0, "nowhere", 1000), { code: "not-enough-space" });
+});
+
+test("Upload: where its node must take a copy, too, it is refused without room for both", async () => {
+  const [first, second, third] = cluster.ids;
+  for (const id of [second, third]) cluster.freeBytes.set(id!, minFreeBytes + 5);
+  cluster.freeBytes.set(first!, minFreeBytes + 15_000);
+  const terms = { replicas: 1 };
+  await assert.rejects(begin(0, "twice", 10_000, terms), { code: "not-enough-space", message: /in one request/ });
+  assert.equal((await cluster.deposit(0, "twice", someBytes(10_000), terms)).outcome, "created");
+  cluster.freeBytes.set(second!, minFreeBytes + 10_000);
+  assert.equal((await begin(0, "once", 10_000, terms)).offset, 0, "the other one can take the copy");
+});
+
+test("Upload: one that was deposited though no answer said so is recognised, also where it was to create only", async () => {
+  const bytes = Buffer.from("0123456789");
+  const upload = await begin(0, "once", bytes.length, { preconditions: createOnly });
+  cluster.node(0).replication.interfere = (_, order) => {
+    order();
+    throw new DepositoError("no-quorum", "the answer was lost");
+  };
+  const lost = await append(0, upload, 0, bytes);
+  assert.deepEqual([lost.end?.type, lost.offset], ["refused", 9]);
+  cluster.node(0).replication.interfere = (_, order) => order();
+  const { version } = await cluster.record(0, "once");
+  const { end } = await append(0, upload, 9, bytes.subarray(9));
+  assert.deepEqual(end?.type === "deposited" && [end.outcome, end.version], ["created", version]);
+});
+
+test("Upload: one that was deposited though no answer said so makes no second file where the first was renamed", async () => {
+  const bytes = Buffer.from("0123456789");
+  const upload = await begin(0, "draft", bytes.length);
+  cluster.node(0).replication.interfere = (_, order) => {
+    order();
+    throw new DepositoError("no-quorum", "the answer was lost");
+  };
+  await append(0, upload, 0, bytes);
+  cluster.node(0).replication.interfere = (_, order) => order();
+  const [name, newName] = [parseFileName("draft"), parseFileName("final")];
+  const request = { grant: cluster.grant, name, newName, metadata: {}, preconditions: noPreconditions };
+  await cluster.node(1).service.edit(request);
+  assert.equal((await append(0, upload, 9, bytes.subarray(9))).end?.type, "deposited");
+  await assert.rejects(cluster.record(0, "draft"), { code: "file-not-found" });
+});
+
+for (const can of ["write", "add"] as const)
+  test(`Upload: one that was deposited though no answer said so, and is lost since, is deposited again, by a key for ${can}`, async () => {
+    const bytes = Buffer.from("0123456789");
+    const terms = { label: undefined, can, folder: "", endsAt: undefined };
+    const { key } = await cluster.node(0).service.addKey(cluster.grant, terms);
+    const name = `lost/${can}`;
+    // So the replica goes to another node than the upload.
+    cluster.freeBytes.set(cluster.node(0).id, minFreeBytes + 100);
+    const facts = { clientId: key.keyId, owner: cluster.client, preconditions: createOnly, replicas: 1 };
+    const { uploadId } = await begin(0, name, bytes.length, facts);
+    const send = (offset: number) => {
+      const part = { offset, checksum: undefined, bytes: chunksOf(bytes.subarray(offset)) };
+      return cluster.uploadsAt(0).append({ clientId: key.keyId, uploadId: uploadId as UploadId }, part);
+    };
+    const { replication } = cluster.node(0);
+    replication.interfere = (_, order) => {
+      order();
+      throw new DepositoError("no-quorum", "the answer was lost");
+    };
+    await send(0);
+    replication.interfere = (_, order) => order();
+    const { holders } = await cluster.record(0, name);
+    cluster.takeDown(cluster.ids.indexOf(holders[0]?.node ?? assert.fail("no holder")));
+    assert.equal((await send(9)).end?.type, "deposited");
+    assert.ok((await cluster.retrieve(0, name)).equals(bytes));
+  });
+
+test("Upload: one that was deposited though no answer said so, and deleted since, stays deleted", async () => {
+  const { replication, service } = cluster.node(0);
+  const { grant } = cluster;
+  await service.rules.set(grant, "ended/", { keepFormerMs: 1e9 });
+  cluster.freeBytes.set(cluster.node(0).id, minFreeBytes + 100);
+  const upload = await begin(0, "ended/a", 10, { replicas: 1 });
+  replication.interfere = (_, order) => {
+    order();
+    throw new DepositoError("no-quorum", "the answer was lost");
+  };
+  await append(0, upload, 0, Buffer.from("0123456789"));
+  replication.interfere = (_, order) => order();
+  const { holders } = await cluster.record(0, "ended/a");
+  await service.remove(parseFileName("ended/a"), { grant, ...noPreconditions });
+  const member = replication.members().find(({ id }) => id === holders[0]?.node) ?? assert.fail("no holder");
+  const note = { type: "note-away", node: member.id, life: member.life } as const;
+  cluster.takeDown(cluster.ids.indexOf(member.id));
+  await replication.propose({ ...note, away: true });
+  assert.equal((await append(0, upload, 9, Buffer.from("9"))).end?.type, "deposited");
+  await replication.propose({ ...note, away: false });
+  const request = { grant, of: { prefix: "ended/" }, onlyRemoved: true, after: undefined, limit: 10 };
+  assert.equal((await service.versions.list(request)).versions.length, 1);
+});
+
+test("Upload: another file that took the name meanwhile is not mistaken for it", async () => {
+  const upload = await begin(0, "raced", 4, { preconditions: createOnly });
+  await cluster.deposit(1, "raced", Buffer.from("four"));
+  const { end } = await append(0, upload, 0, Buffer.from("four"));
+  assert.equal(end?.type === "refused" && end.code, "precondition-failed");
+});
+
+test("Upload: with the digest announced, bytes that are there already are not stored again", async () => {
+  const bytes = someBytes(300_000);
+  const sha256 = sha256Of(bytes);
+  await cluster.deposit(0, "same", bytes);
+  const blobsBefore = await cluster.blobCount();
+  cluster.calls.length = 0;
+  const { end } = await append(0, await begin(0, "same", bytes.length, { sha256 }), 0, bytes);
+  assert.equal(end?.type === "deposited" && end.outcome, "unchanged");
+  assert.ok(
+    cluster.calls.every(({ type }) => type === "read"),
+    "it is only looked whether they are there",
+  );
+  assert.equal(await cluster.blobCount(), blobsBefore);
+});
+
+test("Upload: a digest that stands there does not cover up bytes that have another", async () => {
+  const bytes = someBytes(1000);
+  const sha256 = sha256Of(bytes);
+  await cluster.deposit(0, "covered", bytes);
+  const { end } = await append(0, await begin(0, "covered", bytes.length, { sha256 }), 0, someBytes(1000));
+  assert.equal(end?.type === "refused" && end.code, "digest-mismatch");
+});
+
+test("Upload: damage on the disk is noticed before anything is deposited, and the client sends it again", async () => {
+  const bytes = someBytes(100_000);
+  const upload = await begin(0, "damaged", bytes.length);
+  await append(0, upload, 0, bytes.subarray(0, 50_000));
+  await flipByte(systemDisk, join(cluster.node(0).dataDir, "uploads", upload.uploadId), 32 * 1024 + 10_000);
+  await assert.rejects(append(0, upload, 50_000, bytes.subarray(50_000)), { code: "upload-conflict" });
+  await assert.rejects(cluster.record(0, "damaged"), { code: "file-not-found" });
+  assert.equal((await cluster.uploadsAt(0).status(keyOf(upload))).offset, 0);
+  assert.equal((await append(0, upload, 0, bytes)).end?.type, "deposited");
+  assert.ok(bytes.equals(await cluster.retrieve(0, "damaged")));
+});
+
+test("Upload: who asks ends a part that hangs, and what came of it is kept", async () => {
+  const upload = await begin(0, "hanging", 10);
+  const uploads = cluster.uploadsAt(0);
+  const arrived = Promise.withResolvers<void>();
+  async function* hanging(): AsyncGenerator<Uint8Array> {
+    yield Buffer.from("0123");
+    arrived.resolve();
+    await new Promise(() => undefined);
+  }
+  const part = uploads.append(keyOf(upload), { offset: 0, checksum: undefined, bytes: hanging() });
+  await arrived.promise;
+  let told: UploadState | undefined;
+  void uploads.status(keyOf(upload)).then((state) => (told = state));
+  await cluster.until(() => told !== undefined, "who asks is answered");
+  assert.equal(told?.offset, 4);
+  assert.equal((await part).offset, 4);
+  assert.equal((await append(0, upload, 4, Buffer.from("456789"))).end?.type, "deposited");
+});
+
+test("Upload: a part with a checksum that is ended between its last byte and its end is not taken for whole", async () => {
+  const upload = await begin(0, "checked", 10);
+  await append(0, upload, 0, Buffer.from("01"));
+  const uploads = cluster.uploadsAt(0);
+  const rest = Buffer.from("23456789");
+  const checksum = { algorithm: "sha1", digest: createHash("sha1").update(rest).digest("base64") } as const;
+  const arrived = Promise.withResolvers<void>();
+  async function* endless(): AsyncGenerator<Uint8Array> {
+    yield rest;
+    arrived.resolve();
+    await new Promise(() => undefined);
+  }
+  const part = uploads.append(keyOf(upload), { offset: 2, checksum, bytes: endless() });
+  await arrived.promise;
+  let told: UploadState | undefined;
+  void uploads.status(keyOf(upload)).then((state) => (told = state));
+  await cluster.until(() => told !== undefined, "who asks is answered");
+  assert.deepEqual([told?.offset, told?.end], [2, undefined]);
+  assert.equal((await part).offset, 2);
+  assert.equal(
+    (await uploads.append(keyOf(upload), { offset: 2, checksum, bytes: chunksOf(rest) })).end?.type,
+    "deposited",
+  );
+});
+
+test("Upload: who asks while the file is being deposited is told at once that the last byte is awaited", async () => {
+  const upload = await begin(0, "slowly", 10);
+  const asked = Promise.withResolvers<void>();
+  const decided = Promise.withResolvers<void>();
+  cluster.node(0).replication.interfere = async (_, order) => {
+    asked.resolve();
+    await decided.promise;
+    return order();
+  };
+  const last = append(0, upload, 0, Buffer.from("0123456789"));
+  await asked.promise;
+  assert.equal((await cluster.uploadsAt(0).status(keyOf(upload))).offset, 9);
+  const again = append(0, upload, 9, Buffer.from("9"));
+  decided.resolve();
+  assert.equal((await last).end?.type, "deposited");
+  assert.equal((await again).end?.type, "deposited");
+});
+
+/** The last part of an upload, whose copies wait until `goOn` is called; resolves when they do. */
+async function depositing(upload: UploadState, bytes: Uint8Array) {
+  const left = new AbortController();
+  const arrived = Promise.withResolvers<void>();
+  const goingOn = Promise.withResolvers<void>();
+  cluster.onCall = ({ type }) => {
+    if (type !== "store") return undefined;
+    arrived.resolve();
+    return goingOn.promise;
+  };
+  const part = { offset: 0, checksum: undefined, bytes: chunksOf(bytes), signal: left.signal };
+  const ended = cluster.uploadsAt(1).append(keyOf(upload), part);
+  ended.catch(() => undefined); // looked at by the test
+  await arrived.promise;
+  return { ended, leave: () => left.abort(), goOn: () => goingOn.resolve() };
+}
+
+test("Upload: nothing is ordered for a client that left before its file was on its nodes; once it is back, it is", async () => {
+  const bytes = Buffer.from("0123456789");
+  const upload = await begin(0, "forsaken", bytes.length);
+  const { ended, leave, goOn } = await depositing(upload, bytes);
+  leave();
+  goOn();
+  await assert.rejects(ended, { code: "upload-aborted" });
+  await assert.rejects(cluster.record(0, "forsaken"), { code: "file-not-found" });
+  assert.equal((await append(1, upload, 9, bytes.subarray(9))).end?.type, "deposited");
+});
+
+test("Upload: a client that comes back while its file is on the way to its nodes has left nothing", async () => {
+  const bytes = Buffer.from("0123456789");
+  const upload = await begin(0, "back", bytes.length);
+  const { ended, leave, goOn } = await depositing(upload, bytes);
+  leave();
+  const again = append(2, upload, 9, bytes.subarray(9));
+  await cluster.uploadsAt(2).status(keyOf(upload)); // so that the other request has come, too
+  goOn();
+  assert.deepEqual([(await ended).end?.type, (await again).end?.type], ["deposited", "deposited"]);
+});
+
+test("Upload: one that is removed deposits nothing over what came later", async () => {
+  const bytes = Buffer.from("0123456789");
+  const upload = await begin(0, "removed", bytes.length);
+  const { ended, goOn } = await depositing(upload, bytes);
+  const removed = cluster.uploadsAt(2).remove(keyOf(upload));
+  await cluster.uploadsAt(2).status(keyOf(upload)); // so that the removal has come, too
+  goOn();
+  await assert.rejects(ended, { code: "upload-not-found" });
+  await removed;
+  const newer = await cluster.deposit(1, "removed", Buffer.from("newer"));
+  assert.equal((await cluster.record(0, "removed")).version, newer.record.version);
+  await assert.rejects(append(0, upload, 9, bytes.subarray(9)), { code: "upload-not-found" });
+});
+
+test("Upload: an abandoned one is forgotten, one that goes on is not", async () => {
+  const [left, goesOn] = [await begin(0, "left", 10), await begin(0, "goes-on", 10)];
+  const uploads = cluster.uploadsAt(0);
+  assert.equal(left.expiresAt, cluster.clock.wallMs() + 3_600_000);
+  cluster.clock.advance(3_000_000);
+  await append(0, goesOn, 0, Buffer.from("01"));
+  cluster.clock.advance(1_000_000);
+  const isGone = () =>
+    uploads.status(keyOf(left)).then(
+      () => false,
+      ({ code }) => code === "upload-not-found",
+    );
+  await cluster.until(() => {
+    cluster.clock.advance(10_000);
+    return isGone();
+  }, "the upload that was left is forgotten");
+  assert.equal((await uploads.status(keyOf(goesOn))).offset, 2);
+  const names = await systemDisk.names(join(cluster.node(0).dataDir, "uploads"));
+  assert.ok(!names.includes(left.uploadId) && names.includes(goesOn.uploadId));
+});
+
+test("Upload: those of a client or a key that is removed do not stay until they expire", async () => {
+  const { service, dataDir } = cluster.node(0);
+  const { client } = await service.registerClient(undefined);
+  const terms = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
+  const { key } = await service.addKey(cluster.grant, terms);
+  const [stays, ...left] = await Promise.all(
+    [cluster.client, client.clientId, key.keyId].map((clientId) => begin(0, "left", 10, { clientId })),
+  );
+  const onDisk = async (uploads: readonly (UploadState | undefined)[]) => {
+    const names = await systemDisk.names(join(dataDir, "uploads"));
+    return uploads.filter((upload) => upload !== undefined && names.includes(upload.uploadId)).length;
+  };
+  await service.removeClient(client.clientId);
+  await service.removeKey(cluster.grant, key.keyId);
+  assert.equal(await onDisk(left), 2);
+  const beganMs = cluster.clock.monotonicMs();
+  await cluster.until(async () => (await onDisk(left)) === 0, "the uploads are gone");
+  assert.ok(cluster.clock.monotonicMs() - beganMs < 3_600_000, "before they expire");
+  assert.equal(await onDisk([stays]), 1);
+});
+
+test("Upload: a wall clock that jumps takes no part away; only time that passes does", async (t) => {
+  const upload = await begin(0, "jumped", 10);
+  await append(0, upload, 0, Buffer.from("01234567"));
+  const wallMs = cluster.clock.wallMs.bind(cluster.clock);
+  const jump = t.mock.method(cluster.clock, "wallMs", () => wallMs() + 365 * 86_400_000);
+  const minutes = async (count: number) => {
+    for (let minute = 0; minute < count; minute += 1) {
+      cluster.clock.advance(60_000);
+      for (let turn = 0; turn < 50; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+    }
+  };
+  await minutes(50);
+  const { offset, expiresAt } = await cluster.uploadsAt(0).status(keyOf(upload));
+  assert.deepEqual([offset, expiresAt - cluster.clock.wallMs()], [8, 600_000]);
+  jump.mock.restore();
+  const isGone = () =>
+    cluster
+      .uploadsAt(0)
+      .status(keyOf(upload))
+      .then(
+        () => false,
+        (error: unknown) => hasCode(error, "upload-not-found"),
+      );
+  await cluster.until(() => {
+    cluster.clock.advance(10_000);
+    return isGone();
+  }, "an hour without a part ends it");
+});

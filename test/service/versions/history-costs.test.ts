@@ -1,0 +1,125 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { NodeId, ReplicaCount } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { Command } from "../../../node/catalog/model/types.ts";
+import { LifecycleScanner } from "../../../node/maintenance/leader/lifecycle-scanner.ts";
+import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
+import { deposit, n1, remove } from "../../catalog/support/fixture.ts";
+import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { examples } from "../../support/long-form.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+
+const folder = "photos/";
+const replaced = `${folder}replaced`;
+const bucket = "versioned/";
+const versioned = `${bucket}a`;
+const longMs = 1e12;
+const later = { afterMs: longMs, replicas: 1 as ReplicaCount };
+
+type Costs = Readonly<Record<string, string>>;
+
+/** One node with a few files, and as many former versions and deleted files of a folder as a test wants. */
+class Past {
+  readonly cluster: DepotCluster;
+  #blobs = 1000;
+
+  private constructor(cluster: DepotCluster) {
+    this.cluster = cluster;
+  }
+
+  static async start(): Promise<Past> {
+    const cluster = await DepotCluster.start({ nodes: 1 });
+    await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: longMs, later });
+    await cluster.node(0).service.rules.set(cluster.grant, bucket, { s3Versions: "enabled" });
+    for (const name of [replaced, `${folder}2`, `${folder}z/3`, versioned])
+      await cluster.deposit(0, name, Buffer.from(name));
+    return new Past(cluster);
+  }
+
+  async grow({ versions, deleted }: { readonly versions: number; readonly deleted: number }): Promise<void> {
+    for (let at = 0; at < versions; at++) for (const name of [replaced, versioned]) await this.#put(name);
+    for (let at = 0; at < deleted; at++) {
+      const name = `${folder}deleted ${this.#blobs}`;
+      await this.#put(name);
+      await this.#order(remove({ ...this.#now, name }));
+    }
+  }
+
+  /** What each request or round reads of the catalog: rows, and calls of `get`. */
+  async costs(): Promise<{ readonly ofFiles: Costs; readonly ofPast: Costs }> {
+    const { service, replication } = this.cluster.node(0);
+    const { grant, clock } = this.cluster;
+    const { catalog } = replication;
+    const page = { grant, prefix: "", delimiter: undefined, after: undefined, limit: 10 };
+    const gossipOf = (node: NodeId) => ({
+      status: nodeStatus(node, { freeBytes: 1e9 }),
+      lastSeenWallMs: 0,
+      alive: true,
+    });
+    const leader = { cluster: replication, gossipOf, limits: { minFreeBytes: 0 }, clock };
+    const rounds = async (walk: LifecycleScanner | VersionExpiry) => {
+      while (await walk.step());
+    };
+    const name = parseFileName(`${folder}new`);
+    const measured = async (asked: Readonly<Record<string, () => Promise<unknown>>>) => {
+      const costs: Record<string, string> = {};
+      for (const [what, ask] of Object.entries(asked)) {
+        const [rows, gets] = [catalog.rowsRead, catalog.gets];
+        await ask();
+        costs[what] = `${catalog.rowsRead - rows} rows, ${catalog.gets - gets} gets`;
+      }
+      return costs;
+    };
+    return {
+      ofFiles: await measured({
+        "a list": () => service.list(page),
+        "a list of folders": () => service.list({ ...page, delimiter: "/" }),
+        "a list of a bucket": () => service.list({ ...page, prefix: folder, delimiter: "/", after: folder }),
+        "a search": () => service.list({ ...page, search: "2" } as typeof page),
+        "the sizes of folders": () => service.usage({ ...page, delimiter: "/" }),
+        "an account": () => service.account(grant),
+        "a deposit": () => this.cluster.deposit(0, name, Buffer.from(`new ${this.#blobs}`)),
+        "a removal": () => service.remove(name, { grant, ...noPreconditions }),
+        "a round of the rules": () => rounds(new LifecycleScanner(leader)),
+      }),
+      ofPast: await measured({
+        "a page of the history of a name": () =>
+          service.versions.list({ ...page, of: { name: parseFileName(replaced) }, onlyRemoved: false }),
+        "a page of former versions": () =>
+          service.versions.list({ ...page, of: { prefix: folder }, onlyRemoved: false }),
+        "a page of deleted files": () => service.versions.list({ ...page, of: { prefix: folder }, onlyRemoved: true }),
+        "another content of a name": () => this.#put(replaced),
+        "a page of S3's versions": () => service.versions.s3.list({ ...page, prefix: bucket }),
+        "S3's versions by folders": () => service.versions.s3.list({ ...page, delimiter: "/" }),
+        "a delete marker of S3": () => service.versions.s3.marker(grant, parseFileName(versioned)),
+        "another version of S3": () => this.#put(versioned),
+        "a round that ends no version": () => rounds(new VersionExpiry(leader)),
+      }),
+    };
+  }
+
+  get #now() {
+    return { clientId: this.cluster.client, at: this.cluster.clock.wallMs() };
+  }
+
+  async #put(name: string): Promise<void> {
+    const blob = ++this.#blobs;
+    await this.#order(deposit(`${blob}`, blob, [n1], { ...this.#now, name }));
+  }
+
+  async #order(command: Command): Promise<void> {
+    const outcome = await this.cluster.node(0).replication.propose(command);
+    assert.notEqual(outcome.type, "refused", JSON.stringify(outcome));
+  }
+}
+
+test("The past: lists, deposits and rounds read as much of the catalog, however many versions and deleted files there are", async () => {
+  const past = await Past.start();
+  const without = await past.costs();
+  await past.grow({ versions: 300, deleted: 300 });
+  const some = await past.costs();
+  assert.deepEqual(some.ofFiles, without.ofFiles);
+  await past.grow({ versions: examples(700, 10_000), deleted: examples(1500, 100_000) });
+  assert.deepEqual(await past.costs(), some);
+});

@@ -1,0 +1,249 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
+import { version } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
+import type { Grant } from "../../../node/service/request/grant.ts";
+import type { VersionsRequest } from "../../../node/service/versions/list-versions.ts";
+import type { RevertFolderRequest } from "../../../node/service/versions/revert-folder.ts";
+import { type S3Entry, s3EntriesOf, uniqueIdOf } from "../../../node/service/versions/s3-find.ts";
+import type { VersionId } from "../../../node/service/versions/s3-version-id.ts";
+import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+
+/** A cluster that keeps an undo history, and in which each change takes a second. */
+async function start(t: TestContext, level?: number) {
+  const cluster = await DepotCluster.start({ nodes: 2, ...(level && { level }) }, t);
+  const { service, replication } = cluster.node(0);
+  const { grant, clock } = cluster;
+  await service.rules.set(grant, "", { keepFormerMs: 1e9 });
+  const later = async <T>(act: () => Promise<T>) => {
+    clock.advance(1000);
+    return await act();
+  };
+  const asked = (name: string) => ({ grant, name: parseFileName(name), preconditions: noPreconditions });
+  return {
+    cluster,
+    service,
+    grant,
+    now: () => clock.wallMs(),
+    put: (name: string, text = name) =>
+      later(() => cluster.deposit(0, name, Buffer.from(text), { isNewVersion: true })),
+    move: (from: string, to: string) =>
+      later(() => service.edit({ ...asked(from), metadata: {}, newName: parseFileName(to) })),
+    remove: (name: string) => later(() => service.remove(parseFileName(name), { grant, ...noPreconditions })),
+    revert: (folder: string, to: number, more: Partial<RevertFolderRequest> = {}) =>
+      later(() => service.versions.revertFolder({ grant, folder, to, after: undefined, isDryRun: false, ...more })),
+    list: (of: VersionsRequest["of"], more: Partial<VersionsRequest> = {}) =>
+      service.versions.list({ grant, of, onlyRemoved: false, after: undefined, limit: 100, ...more }),
+    async files(prefix = ""): Promise<Record<string, string>> {
+      const { records } = await service.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 100 });
+      const read = records.map(async ({ name }) => [name, String(await cluster.retrieve(1, name))]);
+      return Object.fromEntries(await Promise.all(read));
+    },
+    s3Entries: (name: string) =>
+      Array.fromAsync(
+        s3EntriesOf(
+          { catalog: replication.catalog, ticks: new TickLimiter(clock) },
+          { clientId: grant.clientId, name: parseFileName(name) },
+        ),
+      ),
+    async keyFor(folder: string): Promise<Grant> {
+      const { key, secret } = await service.addKey(grant, {
+        label: undefined,
+        can: "write",
+        folder,
+        endsAt: undefined,
+      });
+      return await service.authenticate({ clientId: key.keyId, secret });
+    },
+  };
+}
+
+test("Revert: renames, a swap and a log rotation are undone, and the revert can be reverted", async (t) => {
+  const { put, move, revert, files, now } = await start(t);
+  for (const name of ["d/plan", "d/z", "d/x", "d/y", "d/log", "d/log.1"]) await put(name);
+  const [before, beforeMs] = [await files(), now()];
+  await move("d/plan", "d/plna");
+  await move("d/z", "d/a");
+  for (const [from, to] of [
+    ["d/x", "d/t"],
+    ["d/y", "d/x"],
+    ["d/t", "d/y"],
+    ["d/log.1", "d/log.2"],
+    ["d/log", "d/log.1"],
+  ] as const)
+    await move(from, to);
+  await put("d/log", "fresh");
+  const [after, afterMs] = [await files(), now()];
+  const plan = await revert("d/", beforeMs, { isDryRun: true });
+  assert.deepEqual(await files(), after);
+  const done = await revert("d/", beforeMs);
+  assert.deepEqual([await files(), done.lost, done.busy], [before, [], []]);
+  assert.deepEqual([done.reverted, done.removed], [plan.reverted, plan.removed]);
+  await revert("d/", afterMs);
+  assert.deepEqual(await files(), after);
+});
+
+test("Revert: files that moved out are copied back, those that moved in are deleted, and nothing outside changes", async (t) => {
+  const { put, move, revert, files, now } = await start(t);
+  for (const name of ["d/leaves", "other/comes"]) await put(name);
+  const to = now();
+  await move("d/leaves", "other/left");
+  await move("other/comes", "d/came");
+  await revert("d/", to);
+  assert.deepEqual(await files(), { "d/leaves": "d/leaves", "other/left": "d/leaves" });
+  await revert("other/", to);
+  assert.deepEqual(await files(), { "d/leaves": "d/leaves", "other/comes": "other/comes" });
+});
+
+test("Revert: a key for a folder gets back nothing that was moved out of its reach, and is told the name", async (t) => {
+  const { put, move, revert, files, now, keyFor, service } = await start(t);
+  const { record } = await put("d/wages");
+  const to = now();
+  await move("d/wages", "private/wages");
+  const grant = await keyFor("d/");
+  assert.deepEqual((await revert("d/", to, { grant })).lost, ["d/wages"]);
+  await assert.rejects(service.versions.retrieve(grant, record), { code: "file-not-found" });
+  assert.deepEqual(await files("d/"), {});
+});
+
+test("Revert: it names what is not kept, and says from when on the history is complete", async (t) => {
+  const { put, revert, now, service, grant } = await start(t);
+  await service.rules.set(grant, "d/short/", { keepFormerMs: 500 });
+  const { record } = await put("d/purged", "one");
+  const to = now();
+  await put("d/purged", "two");
+  await service.versions.remove({ grant, name: record.name, version: record.version });
+  const { lost, completeSince } = await revert("d/", to);
+  assert.deepEqual([lost, now() - completeSince], [["d/purged"], 500]);
+});
+
+test("History: a name's versions, deletions and moves come in pages of any size, each once", async (t) => {
+  const { put, move, remove, list } = await start(t);
+  await put("a", "one");
+  await remove("a");
+  await put("a", "two");
+  await move("a", "b");
+  await put("a", "three");
+  const of = { name: parseFileName("a") };
+  const kinds: string[] = [];
+  for (let after: VersionsRequest["after"], isLast = false; !isLast; isLast = after === undefined) {
+    const { versions, events, next } = await list(of, { after, limit: 1 });
+    kinds.push(...versions.map(({ record }) => record.ended?.how ?? "current"), ...events.map(({ type }) => type));
+    after = next;
+  }
+  assert.deepEqual(kinds, ["current", "moved", "marker", "removed"]);
+});
+
+test("Trash: it has a file that was deleted, and none that was moved away", async (t) => {
+  const { put, move, remove, list } = await start(t);
+  for (const name of ["deleted", "moved"]) for (const text of ["one", "two"]) await put(name, text);
+  await remove("deleted");
+  await move("moved", "elsewhere");
+  const { versions } = await list({ prefix: "" }, { onlyRemoved: true });
+  assert.deepEqual(
+    versions.map(({ record }) => record.ended?.how),
+    ["removed"],
+  );
+});
+
+test("Purge: a folder's history goes in a few entries; a locked version stays below its delete marker", async (t) => {
+  const { put, move, remove, list, service, grant, cluster, s3Entries, files } = await start(t);
+  await service.rules.set(grant, "d/", { s3Versions: "enabled" });
+  for (const name of ["d/held", "d/gone", "d/moved", "d/stays", "other"])
+    for (const text of ["one", "two"]) await put(name, text);
+  const hold = { metadata: { attributes: { isHeld: true } }, preconditions: noPreconditions };
+  await service.edit({ grant, name: parseFileName("d/held"), ...hold });
+  for (const name of ["d/held", "d/gone"]) await remove(name);
+  await move("d/moved", "elsewhere");
+  const { replication } = cluster.node(0);
+  const before = replication.applied;
+  const purged = await service.versions.purgeFolder({ grant, prefix: "d/", after: undefined });
+  assert.deepEqual([purged, replication.applied - before], [{ versions: 6, bytes: 18, locked: 1, next: undefined }, 2]);
+  assert.deepEqual(
+    (await s3Entries("d/held")).map(({ type }) => type),
+    ["marker", "version"],
+  );
+  for (const name of ["d/gone", "d/moved"].map(parseFileName))
+    assert.deepEqual(await list({ name }), { versions: [], events: [], next: undefined });
+  assert.deepEqual(await files(), { "d/stays": "two", elsewhere: "two", other: "two" });
+  assert.equal((await list({ prefix: "other" })).versions.length, 1);
+});
+
+test("Purge: a repeated request leaves what has become noncurrent since", async (t) => {
+  const { put, list, service, grant } = await start(t);
+  const purge = () =>
+    service.versions.purgeFolder({
+      grant,
+      prefix: "",
+      after: undefined,
+      idempotency: new BatchIdempotency({ grant, key: "once" }),
+    });
+  await put("a", "one");
+  const { record } = await put("a", "two");
+  await purge();
+  await put("a", "three");
+  await purge();
+  assert.deepEqual(
+    (await list({ prefix: "" })).versions.map((each) => each.record.blob.blobId),
+    [record.blob.blobId],
+  );
+});
+
+const idOf = (entry: S3Entry | undefined): VersionId =>
+  entry?.type === "marker"
+    ? { type: "marker", id: entry.id, position: entry.position }
+    : { type: "version", blobId: uniqueIdOf(entry ?? assert.fail()) };
+
+for (const isRaised of [false, true])
+  test(`S3's versions of level 3 are deleted by the ids that it gave, ${isRaised ? "before they are migrated" : "at level 3"}`, async (t) => {
+    const { put, remove, service, grant, cluster, s3Entries, files } = await start(t, 3);
+    await service.rules.set(grant, "b/", { s3Versions: "enabled" });
+    for (const text of ["one", "two", "three"]) {
+      await put("b/a", text);
+      if (text !== "two") await remove("b/a");
+    }
+    const [top, three, two, between] = (await s3Entries("b/a")).map(idOf);
+    if (isRaised) await cluster.node(0).replication.propose({ type: "raise-level", level: 4 });
+    const after = async (id: VersionId | undefined) => {
+      const refusals = await service.versions.s3.remove({
+        grant,
+        removals: [{ name: parseFileName("b/a"), id: id ?? assert.fail() }],
+      });
+      assert.equal(refusals.size, 0);
+      return (await files())["b/a"];
+    };
+    assert.deepEqual(
+      [await after(between), await after(top), await after(three), await after(two)],
+      [undefined, "three", "two", "one"],
+    );
+  });
+
+test("Revert: at level 3 a version comes back as it did in that release, but never over bytes that would not be kept", async (t) => {
+  const { put, files, service, grant } = await start(t, 3);
+  const { record } = await put("a", "one");
+  const second = await put("a", "two");
+  await service.versions.revert({ grant, name: record.name, version: record.version });
+  assert.deepEqual(await files(), { a: "one" });
+  await service.rules.set(grant, "", { keepFormerMs: 0 });
+  const back = service.versions.revert({ grant, name: record.name, version: version(second.record.version) });
+  await assert.rejects(back, { code: "precondition-failed" });
+});
+
+test("Folder revert: a longer rule does not claim the history that a shorter one had dropped", async (t) => {
+  const { cluster, service, grant, now, put, remove, revert } = await start(t);
+  const keep = (folder: string, keepFormerMs: number | null) => service.rules.set(grant, folder, { keepFormerMs });
+  const isComplete = async (folder: string, to: number) => (await revert(folder, to)).completeSince <= to;
+  await keep("raised/", 0);
+  await keep("removed/", 0);
+  for (const name of ["raised/a", "removed/a", "other/a"]) await put(name);
+  const to = now();
+  for (const name of ["raised/a", "removed/a", "other/a"]) await remove(name);
+  cluster.clock.advance(1000);
+  await keep("raised/", 1e9);
+  assert.deepEqual([await isComplete("raised/", to), await isComplete("raised/", now())], [false, true]);
+  assert.equal(await isComplete("other/", to), true);
+  await keep("removed/", null);
+  assert.equal(await isComplete("removed/", to), false);
+});

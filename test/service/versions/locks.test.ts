@@ -1,0 +1,82 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { FileAttributes } from "../../../node/catalog/model/attributes.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
+import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { grantOf } from "../../support/grants.ts";
+
+const yearMs = 365 * 86_400_000;
+
+const cluster = await DepotCluster.start({ nodes: 3 });
+
+function put(name: string, content: string, attributes: FileAttributes = {}, grant = cluster.grant) {
+  return cluster.deposit(0, name, Buffer.from(content), { grant, attributes, isNewVersion: true });
+}
+
+test("Locks: a node whose clock is years ahead ends none", async (t) => {
+  const { told, clock } = cluster;
+  // Statuses come, and are compared, as time passes.
+  clock.advance(1000);
+  t.after(() => {
+    told.clear();
+    clock.advance(1000);
+  });
+  // All nodes of the test have one clock, and the others say that it is ahead.
+  const nowMs = clock.wallMs() - 10 * yearMs;
+  for (const id of cluster.ids.slice(1)) told.set(id, { wallMs: nowMs });
+  told.set("n1" as never, { wallMs: clock.wallMs() });
+  const name = parseFileName("ahead");
+  const { record } = await put("ahead", "one", { retention: { mode: "compliance", until: nowMs + yearMs } });
+  assert.equal(record.updatedAt, nowMs);
+  const { service } = cluster.node(0);
+  await service.remove(name, { grant: cluster.grant, ...noPreconditions });
+  const removal = { grant: cluster.grant, name, version: record.version };
+  await assert.rejects(service.versions.remove(removal), { code: "forbidden" });
+});
+
+test("Locks: all former versions of a file are removed but for those that are locked, which are counted", async () => {
+  const until = cluster.clock.wallMs() + yearMs;
+  await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: yearMs });
+  for (const at of [1, 2, 3]) await put("some", `free ${at}`);
+  await put("some", "locked", { retention: { mode: "governance", until } });
+  await put("some", "held", { isHeld: true });
+  await put("some", "last");
+  const { versions } = cluster.node(0).service;
+  const name = parseFileName("some");
+  await assert.rejects(versions.remove({ grant: cluster.grant, name, version: undefined }), {
+    code: "forbidden",
+    message: `2 locked versions stay, the last until ${new Date(until).toISOString()}, 1 of them until the client ends their legal hold: all others are removed`,
+  });
+  const asked = { grant: cluster.grant, of: { name }, onlyRemoved: false, after: undefined, limit: 9 };
+  assert.equal((await versions.list(asked)).versions.length, 3, "with the file as it is now");
+});
+
+test("Locks: the deletion of a locked version is refused again when it is repeated", async () => {
+  const { grant } = cluster;
+  const { record } = await put("again", "held", { isHeld: true });
+  await put("again", "last");
+  for (const _ of ["first", "repeated"]) {
+    const idempotency = new BatchIdempotency({ grant, key: "a key" });
+    const removal = { grant, idempotency, name: parseFileName("again"), version: record.version };
+    await assert.rejects(cluster.node(0).service.versions.remove(removal), { code: "forbidden" });
+  }
+});
+
+test("Clients: one with locked files loses the others, and stays disabled until the locks have ended", async () => {
+  const { service, replication } = cluster.node(0);
+  const { client } = await service.registerClient("keeper");
+  const grant = grantOf(replication.catalog, client.clientId);
+  const until = cluster.clock.wallMs() + yearMs;
+  await put("a", "locked", { retention: { mode: "compliance", until } }, grant);
+  await put("a", "free", {}, grant);
+  for (const _ of [1, 2])
+    await assert.rejects(service.removeClient(client.clientId), {
+      code: "forbidden",
+      message: `1 locked version stays, the last until ${new Date(until).toISOString()}: the client stays too, disabled, and can be removed then`,
+    });
+  const { files, noncurrent, isDisabled } = await service.client(client.clientId);
+  assert.deepEqual([files, noncurrent?.files, isDisabled], [0, 1, true]);
+  cluster.clock.advance(yearMs);
+  assert.equal(await service.removeClient(client.clientId), undefined);
+});

@@ -1,0 +1,161 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { FileName } from "../../../node/catalog/model/names.ts";
+import { originOf } from "../../../node/catalog/model/record-updates.ts";
+import type { S3Versions } from "../../../node/catalog/tables/rules.ts";
+import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
+import type { VersionId } from "../../../node/service/versions/s3-version-id.ts";
+import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+
+const name = (text: string) => text as FileName;
+const isAborted = () => false;
+
+const cluster = await DepotCluster.start({ nodes: 2 });
+
+async function removeById(file: string, ...ids: readonly VersionId[]): Promise<readonly unknown[]> {
+  const removals = ids.map((id) => ({ name: name(file), id }));
+  const refusals = await cluster.node(0).service.versions.s3.remove({ grant: cluster.grant, isAborted, removals });
+  return removals.map((removal) => refusals.get(removal)?.code);
+}
+async function deleted(file: string): Promise<VersionId> {
+  const { marker } = await cluster.node(0).service.remove(name(file), { grant: cluster.grant, ...noPreconditions });
+  return { type: "marker", id: marker?.id ?? assert.fail(), position: marker?.position ?? assert.fail() };
+}
+
+async function put(file: string, content: string) {
+  return (await cluster.deposit(0, file, Buffer.from(content), { isNewVersion: true })).record;
+}
+async function switchTo(folder: string, s3Versions: S3Versions, keepFormerMs: number | null = 1e12): Promise<void> {
+  await cluster.node(0).service.rules.set(cluster.grant, folder, { keepFormerMs, s3Versions });
+}
+/** Another client acts while the node reads the former versions of a file. */
+function whileReading(act: () => Promise<unknown>): void {
+  const { catalog } = cluster.node(0).replication;
+  const range = catalog.range.bind(catalog);
+  catalog.range = async (...asked) => {
+    catalog.range = range;
+    const rows = await range(...asked);
+    await act();
+    return rows;
+  };
+}
+
+test("S3's versions: a content without an id takes the place of the `null` version at every door, which can be had back", async (t) => {
+  const { rules, versions, remove } = cluster.node(0).service;
+  const { grant } = cluster;
+  const file = name("off/a");
+  await rules.set(grant, "", { keepFormerMs: 1e9 });
+  t.after(() => rules.set(grant, "", { keepFormerMs: null }));
+  await put(file, "zero");
+  await switchTo("off/", "enabled");
+  await put(file, "one");
+  await switchTo("off/", "suspended");
+  for (const content of ["two", "three"]) await put(file, content);
+  await remove(file, { ...noPreconditions, grant });
+  assert.equal((await versions.s3.find(grant, file, { type: "null" }))?.type, "marker");
+  const asked = { grant, of: { name: file }, onlyRemoved: false, after: undefined, limit: 9 };
+  const first = (await versions.list(asked)).versions.at(-1)?.record;
+  assert.ok(first);
+  await versions.revert({ grant, isAborted, name: file, version: originOf(first).version });
+  assert.equal((await cluster.retrieve(0, file)).toString(), "zero");
+});
+
+test("S3's versions: one that is deleted goes, also where another follows it meanwhile", async () => {
+  await put("on/a", "zero");
+  await switchTo("on/", "enabled");
+  const { s3 } = cluster.node(0).service.versions;
+  const id = { type: "null" } as const;
+  whileReading(() => put("on/a", "one"));
+  assert.deepEqual(await removeById("on/a", id), [undefined]);
+  assert.equal(await s3.find(cluster.grant, name("on/a"), id), undefined);
+  assert.equal((await cluster.retrieve(0, "on/a")).toString(), "one");
+});
+
+test("S3's versions: a folder that goes back copies them, and keeps the current bytes while versioning is suspended", async () => {
+  const { versions } = cluster.node(0).service;
+  const { grant } = cluster;
+  await switchTo("back/", "enabled");
+  const then = await put("back/a", "then");
+  const to = cluster.clock.wallMs();
+  cluster.clock.advance(1000);
+  await switchTo("back/", "suspended", null);
+  const later = [await put("back/a", "now"), await put("back/b", "now")];
+  const asked = { grant, folder: "back/", to, isDryRun: false, after: undefined, isAborted };
+  const { lost, reverted, removed } = await versions.revertFolder(asked);
+  assert.deepEqual({ lost, reverted, removed }, { lost: [], reverted: ["back/a"], removed: ["back/b"] });
+  assert.equal((await cluster.retrieve(0, "back/a")).toString(), "then");
+  for (const { name: file, blob, updatedAt } of [then, ...later]) {
+    const entry = await versions.s3.find(grant, file, { type: "version", blobId: blob.blobId });
+    assert.equal(entry?.type === "version" && entry.record.updatedAt, updatedAt, "it has its id and its time");
+  }
+  assert.deepEqual((await versions.revertFolder(asked)).reverted, [], "the copy is as good as its source");
+});
+
+test("S3's versions: a folder that goes back destroys no `null` version by the files that it removes", async () => {
+  const { versions, remove } = cluster.node(0).service;
+  const { grant } = cluster;
+  await put("spared/a", "zero");
+  await switchTo("spared/", "enabled");
+  await remove(name("spared/a"), { grant, ...noPreconditions });
+  cluster.clock.advance(1000);
+  const to = cluster.clock.wallMs();
+  cluster.clock.advance(1000);
+  await put("spared/a", "one");
+  await switchTo("spared/", "suspended");
+  const asked = { grant, folder: "spared/", to, isDryRun: false, after: undefined, isAborted };
+  assert.equal((await versions.revertFolder(asked)).removed.length, 1);
+  const asHistory = { grant, of: { name: name("spared/a") }, onlyRemoved: false, after: undefined, limit: 9 };
+  const kept = (await versions.list(asHistory)).versions.map(({ record }) => record.s3Version);
+  assert.deepEqual(kept, ["own", "own"]);
+});
+
+test("S3's versions: a delete marker goes alone where another content came and was deleted meanwhile", async () => {
+  await switchTo("between/", "enabled");
+  await put("between/a", "one");
+  const marker = await deleted("between/a");
+  whileReading(async () => {
+    await put("between/a", "two");
+    await deleted("between/a");
+  });
+  assert.deepEqual(await removeById("between/a", marker), [undefined]);
+  await assert.rejects(cluster.retrieve(0, "between/a"), { code: "file-not-found" });
+  assert.equal(await cluster.node(0).service.versions.s3.find(cluster.grant, name("between/a"), marker), undefined);
+});
+
+test("S3's versions: many of one name go by one request, in any order, and the newest that is left is current", async () => {
+  await switchTo("many/", "enabled");
+  const ids: VersionId[] = [];
+  for (const content of ["one", "two", "three"]) {
+    ids.push({ type: "version", blobId: (await put("many/a", content)).blob.blobId }, await deleted("many/a"));
+  }
+  const [, ...others] = ids;
+  const { applied } = cluster.node(0).replication;
+  assert.deepEqual(await removeById("many/a", ...others, ...others), Array(10).fill(undefined));
+  assert.equal((await cluster.retrieve(0, "many/a")).toString(), "one");
+  assert.equal(cluster.node(0).replication.applied - applied, 1);
+});
+
+test("S3's versions: a repeated deletion leaves what is `null` by now, and says again which version is locked", async () => {
+  const { grant } = cluster;
+  const { s3 } = cluster.node(0).service.versions;
+  const file = name("some/a");
+  await put("some/a", "zero");
+  await switchTo("some/", "enabled");
+  const { blob } = await put("some/a", "one");
+  const locked = { name: file, id: { type: "version", blobId: blob.blobId } } as const;
+  await s3.edit({ grant, isAborted, ...locked, attributes: { isHeld: true } });
+  await switchTo("some/", "suspended");
+  const repeat = async () => {
+    const idempotency = new RequestIdempotency({ grant, name: file, operation: "remove", key: "a key" });
+    const refusals = await s3.remove({
+      grant,
+      isAborted,
+      removals: [{ name: file, id: { type: "null" }, idempotency }, locked],
+    });
+    return [refusals.size, refusals.get(locked)?.code];
+  };
+  assert.deepEqual(await repeat(), [1, "forbidden"]);
+  await put("some/a", "two");
+  assert.deepEqual(await repeat(), [1, "forbidden"]);
+  assert.equal((await cluster.retrieve(0, "some/a")).toString(), "two");
+});

@@ -1,0 +1,323 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { version } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
+import type { Grant } from "../../../node/service/request/grant.ts";
+import { type VersionsRequest, versionRefOf } from "../../../node/service/versions/list-versions.ts";
+import type { RevertFolderResult } from "../../../node/service/versions/revert-folder.ts";
+import { collect, DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { grantOf } from "../../support/grants.ts";
+
+const dayMs = 86_400_000;
+
+const cluster = await DepotCluster.start({ nodes: 3, reconciling: true });
+await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 7 * dayMs });
+
+async function put(name: string, ...contents: readonly string[]): Promise<readonly number[]> {
+  const versions: number[] = [];
+  for (const content of contents) {
+    cluster.clock.advance(1000);
+    versions.push((await cluster.deposit(1, name, Buffer.from(content))).record.version);
+  }
+  return versions;
+}
+
+function remove(name: string): Promise<unknown> {
+  cluster.clock.advance(1000);
+  return cluster.node(1).service.remove(parseFileName(name), { grant: cluster.grant, ...noPreconditions });
+}
+
+async function bytesOf(name: string, at: number, grant = cluster.grant): Promise<string> {
+  const place = { name: parseFileName(name), version: version(at) };
+  const { record, read } = await cluster.node(2).service.versions.retrieve(grant, place);
+  return String(await collect(read({ start: 0, end: record.blob.sizeBytes }, new AbortController().signal)));
+}
+
+function listed(of: VersionsRequest["of"], more: Partial<VersionsRequest> = {}, grant = cluster.grant) {
+  const request = { grant, of, onlyRemoved: false, after: undefined, limit: 1000, ...more };
+  return cluster.node(0).service.versions.list(request);
+}
+async function placesOf(...asked: Parameters<typeof listed>): Promise<readonly string[]> {
+  return (await listed(...asked)).versions.map(
+    ({ record }) => `${versionRefOf(record).name} ${versionRefOf(record).version}`,
+  );
+}
+
+function counted({ reverted, removed, unchanged, lost, busy, next }: RevertFolderResult) {
+  return { reverted: reverted.length, removed: removed.length, unchanged, lost: lost.length, busy: busy.length, next };
+}
+
+/** A further key of the client. */
+async function keyFor(can: "read" | "add" | "write", folder: string): Promise<Grant> {
+  const { service, replication } = cluster.node(0);
+  const { key } = await service.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
+  return grantOf(replication.catalog, key.keyId);
+}
+
+test("Versions: each content of a file is read by the version that its deposit was answered with", async () => {
+  const [one = 0, two = 0] = await put("read/a", "one", "two");
+  await remove("read/a");
+  const [three = 0] = await put("read/a", "three");
+  await cluster.recount("read/a", 3);
+  assert.deepEqual(await Promise.all([one, two, three].map((at) => bytesOf("read/a", at))), ["one", "two", "three"]);
+  await assert.rejects(bytesOf("read/a", three + 1000), { code: "file-not-found" });
+  assert.deepEqual(
+    (await listed({ name: parseFileName("read/a") })).versions.map(({ record }) => record.ended?.how),
+    [undefined, "removed", "replaced"],
+  );
+});
+
+test("Versions: a list goes on where the page before ended", async () => {
+  const [a1, a2, a3] = await put("pages/a", "1", "2", "3");
+  const [b1] = await put("pages/b", "1", "2");
+  const all = [`pages/a ${a2}`, `pages/a ${a1}`, `pages/b ${b1}`];
+  assert.deepEqual(await placesOf({ prefix: "pages/" }), all);
+  for (const [of, expected] of [
+    [{ prefix: "pages/" }, all],
+    [{ name: parseFileName("pages/a") }, [`pages/a ${a3}`, ...all.slice(0, 2)]],
+  ] as const) {
+    const found: string[] = [];
+    for (let after: VersionsRequest["after"], isLast = false; !isLast; isLast = after === undefined) {
+      const page = await listed(of, { after, limit: 1 });
+      found.push(...page.versions.map(({ record }) => `${versionRefOf(record).name} ${versionRefOf(record).version}`));
+      after = page.next;
+    }
+    assert.deepEqual(found, expected);
+  }
+});
+
+test("Versions: the trash has the last version of each file that was removed and is not there again", async () => {
+  await put("trash/there", "1", "2");
+  const [, gone] = await put("trash/gone", "1", "2");
+  const [back] = await put("trash/back", "1");
+  for (const name of ["trash/gone", "trash/back"]) await remove(name);
+  const trash = () => placesOf({ prefix: "trash/" }, { onlyRemoved: true });
+  assert.deepEqual(await trash(), [`trash/back ${back}`, `trash/gone ${gone}`]);
+  const place = { name: parseFileName("trash/back"), version: version(back ?? 0) };
+  await cluster.node(1).service.versions.revert({ grant: cluster.grant, ...place });
+  assert.deepEqual(await trash(), [`trash/gone ${gone}`]);
+  assert.equal(String(await cluster.retrieve(0, "trash/back")), "1");
+});
+
+test("Versions: the trash has what S3 calls deleted, also where the content that came last is not kept", async () => {
+  const { rules } = cluster.node(0).service;
+  await rules.set(cluster.grant, "bin/", { s3Versions: "enabled" });
+  const [kept] = await put("bin/a", "kept");
+  await rules.set(cluster.grant, "bin/", { s3Versions: "suspended" });
+  const [last] = await put("bin/a", "last");
+  await remove("bin/a");
+  assert.deepEqual(await placesOf({ prefix: "bin/" }, { onlyRemoved: true }), [`bin/a ${last}`]);
+  const place = { name: parseFileName("bin/a"), version: version(last ?? 0) };
+  await cluster.node(0).service.versions.remove({ grant: cluster.grant, ...place, isAborted: () => false });
+  assert.deepEqual(await placesOf({ prefix: "bin/" }, { onlyRemoved: true }), [`bin/a ${kept}`]);
+});
+
+test("Versions: a file gets a former content again, and what it had is not lost", async () => {
+  const [one = 0, two = 0] = await put("undo/a", "one", "two");
+  const { service } = cluster.node(2);
+  const name = parseFileName("undo/a");
+  const to = (at: number) => service.versions.revert({ grant: cluster.grant, name, version: version(at) });
+  const record = await to(one);
+  assert.equal(String(await cluster.retrieve(0, "undo/a")), "one");
+  assert.equal((await to(record.version)).version, record.version, "it is that already");
+  await to(two);
+  assert.equal(String(await cluster.retrieve(0, "undo/a")), "two");
+  assert.deepEqual([await bytesOf("undo/a", one), await bytesOf("undo/a", record.version)], ["one", "one"]);
+  await to(one);
+  assert.equal(String(await cluster.retrieve(0, "undo/a")), "one", "its first number still names it");
+});
+
+test("Versions: a folder is again what it was at a time, as often as one likes", async () => {
+  await put("day/kept", "old");
+  await put("day/spoiled", "old");
+  await put("day/deleted", "old");
+  const morningMs = cluster.clock.wallMs();
+  await put("day/spoiled", "spoiled");
+  await put("day/new", "new");
+  const noonMs = cluster.clock.wallMs();
+  await remove("day/deleted");
+  await put("day/spoiled", "worse");
+  const nightMs = cluster.clock.wallMs();
+  cluster.clock.advance(1000);
+  const { versions } = cluster.node(1).service;
+  const request = { grant: cluster.grant, folder: "day/", isAborted: undefined, after: undefined, isDryRun: false };
+  const contents = async () => {
+    const { records } = await cluster.node(0).service.list({
+      grant: cluster.grant,
+      prefix: "day/",
+      delimiter: undefined,
+      after: undefined,
+      limit: 10,
+    });
+    return Promise.all(records.map(async ({ name }) => `${name.slice(4)} ${String(await cluster.retrieve(0, name))}`));
+  };
+  const atMorning = ["deleted old", "kept old", "spoiled old"];
+  const atNoon = ["deleted old", "kept old", "new new", "spoiled spoiled"];
+  const atNight = ["kept old", "new new", "spoiled worse"];
+  const plan = counted(await versions.revertFolder({ ...request, to: morningMs, isDryRun: true }));
+  assert.deepEqual(plan, { reverted: 2, removed: 1, unchanged: 1, lost: 0, busy: 0, next: undefined });
+  assert.deepEqual(await contents(), atNight);
+  for (const [to, expected] of [
+    [morningMs, atMorning],
+    [noonMs, atNoon],
+    [morningMs, atMorning],
+    [nightMs, [...atNight]],
+  ] as const) {
+    cluster.clock.advance(1000);
+    await versions.revertFolder({ ...request, to });
+    assert.deepEqual(await contents(), expected, `${to}`);
+  }
+});
+
+test("Versions: a folder revert finds the content of files whose count or tags were edited since", async () => {
+  const { service } = cluster.node(0);
+  const { grant } = cluster;
+  await put("edited/deleted-once", "first");
+  await remove("edited/deleted-once");
+  for (const name of ["count", "tag", "deleted-once"]) await put(`edited/${name}`, "sound");
+  const to = cluster.clock.wallMs();
+  cluster.clock.advance(1000);
+  await cluster.recount("edited/count", 3);
+  for (const name of ["edited/tag", "edited/deleted-once"].map(parseFileName))
+    await service.edit({ grant, name, metadata: { attributes: { tags: { a: "b" } } }, preconditions: noPreconditions });
+  for (const name of ["count", "tag"]) await put(`edited/${name}`, "spoiled");
+  const result = counted(
+    await service.versions.revertFolder({ grant, folder: "edited/", to, after: undefined, isDryRun: false }),
+  );
+  assert.deepEqual(result, { reverted: 2, removed: 0, unchanged: 1, lost: 0, busy: 0, next: undefined });
+  for (const name of ["count", "tag", "deleted-once"])
+    assert.equal(String(await cluster.retrieve(0, `edited/${name}`)), "sound");
+});
+
+test("Versions: a file stays as it is where its former content is not kept, or nothing would be", async () => {
+  const { rules, versions } = cluster.node(0).service;
+  await rules.set(cluster.grant, "short/", { keepFormerMs: 0 });
+  const beforeMs = cluster.clock.wallMs();
+  await put("short/new", "new");
+  const request = { grant: cluster.grant, folder: "short/", isAborted: undefined, after: undefined, isDryRun: false };
+  const { lost, removed } = counted(await versions.revertFolder({ ...request, to: beforeMs }));
+  assert.deepEqual([lost, removed], [1, 0]);
+  assert.equal(String(await cluster.retrieve(0, "short/new")), "new");
+  await rules.set(cluster.grant, "short/", { keepFormerMs: dayMs });
+  await put("short/new", "newer");
+  const thenMs = cluster.clock.wallMs() - 1;
+  await rules.set(cluster.grant, "short/", { keepFormerMs: 0 });
+  assert.equal(counted(await versions.revertFolder({ ...request, to: thenMs })).lost, 1);
+  assert.equal(String(await cluster.retrieve(0, "short/new")), "newer");
+});
+
+test("Versions: a folder that goes back keeps a file whose version of then the group has given up", async () => {
+  await put("full/again", "old");
+  await put("full/stays", "old");
+  const thenMs = cluster.clock.wallMs();
+  await remove("full/again");
+  const { versions } = await listed({ prefix: "full/" });
+  const { clientId, name } = versions[0]?.record ?? assert.fail();
+  const { replication, service } = cluster.node(0);
+  const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+  await replication.propose({ type: "remove", clientId, name, preconditions, at: cluster.clock.wallMs() });
+  await put("full/again", "new");
+  await put("full/later", "new");
+  const request = { grant: cluster.grant, folder: "full/", isAborted: undefined, after: undefined, isDryRun: false };
+  const { removed, lost, unchanged } = counted(await service.versions.revertFolder({ ...request, to: thenMs }));
+  assert.deepEqual([removed, lost, unchanged], [1, 1, 1], "its delete marker tells which of them was there");
+  assert.equal(String(await cluster.retrieve(0, "full/again")), "new");
+});
+
+test("Versions: a key sees those of its folder, and only one that writes brings any back or ends them", async () => {
+  const [one = 0] = await put("a/x", "one", "two");
+  await put("b/x", "one", "two");
+  const [reading, adding, writing] = [await keyFor("read", "a/"), await keyFor("add", ""), await keyFor("write", "a/")];
+  assert.deepEqual(await placesOf({ prefix: "" }, {}, reading), [`a/x ${one}`]);
+  assert.equal(await bytesOf("a/x", one, reading), "one");
+  const { versions } = cluster.node(0).service;
+  const place = { name: parseFileName("a/x"), version: version(one) };
+  const others = { name: parseFileName("b/x"), version: undefined };
+  for (const grant of [reading, adding]) {
+    await assert.rejects(versions.revert({ grant, ...place }), { code: "forbidden" });
+    await assert.rejects(versions.remove({ grant, isAborted: undefined, ...place }), { code: "forbidden" });
+  }
+  await assert.rejects(versions.remove({ grant: writing, isAborted: undefined, ...others }), {
+    code: "file-not-found",
+  });
+  await versions.remove({ grant: writing, isAborted: undefined, ...place });
+  assert.deepEqual(await placesOf({ prefix: "a/" }), []);
+});
+
+test("Versions: a page that is said to go on before a folder begins with the folder", async () => {
+  const [away] = [await put("c/gone", "1"), await put("d/gone", "1"), await put("e/gone", "1")].map(([at]) => at);
+  const beforeMs = cluster.clock.wallMs();
+  for (const name of ["c/gone", "d/gone", "e/gone"]) await remove(name);
+  const grant = await keyFor("write", "d/");
+  const after = { name: parseFileName("b"), version: version(away ?? 0) };
+  const found = await listed({ prefix: "" }, { onlyRemoved: true, after }, grant);
+  assert.deepEqual(
+    found.versions.map(({ record }) => versionRefOf(record).name),
+    ["d/gone"],
+  );
+  const request = { grant, folder: "d/", isAborted: undefined, after: after.name, isDryRun: false, to: beforeMs };
+  const { reverted } = counted(await cluster.node(0).service.versions.revertFolder(request));
+  assert.deepEqual([reverted, await placesOf({ prefix: "c/" })], [1, [`c/gone ${away}`]]);
+});
+
+test("Versions: what is removed for good frees its room", async () => {
+  await put("freed", "one", "two", "three");
+  await remove("freed");
+  const name = parseFileName("freed");
+  const blobs = (await listed({ name })).versions.map(({ record }) => record.blob.blobId);
+  const isThere = async () => {
+    const onDisks = (await Promise.all([0, 1, 2].map((at) => cluster.blobsOn(at)))).flat();
+    return blobs.map((blob) => onDisks.filter(({ blobId }) => blobId === blob).length);
+  };
+  assert.deepEqual(await isThere(), [2, 2, 2]);
+  await cluster
+    .node(0)
+    .service.versions.remove({ grant: cluster.grant, isAborted: undefined, name, version: undefined });
+  await cluster.until(async () => (await isThere()).every((count) => count === 0), "their replicas are deleted");
+});
+
+test("Versions: a key that only adds pushes none out by filling the quota, in whatever way it deposits", async () => {
+  const own = await DepotCluster.start({ nodes: 1 });
+  const { service } = own.node(0);
+  await service.rules.set(own.grant, "", { keepFormerMs: 7 * dayMs });
+  await service.editClient(own.client, { quotaBytes: 1000 });
+  for (const byte of [1, 2]) await own.deposit(0, "a", Buffer.alloc(400, byte));
+  const terms = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
+  const { key, secret } = await service.addKey(own.grant, terms);
+  const grant = await service.authenticate({ clientId: key.keyId, secret });
+  const full = { code: "not-enough-space", message: /400 in noncurrent versions, which this key may not push out/ };
+  await assert.rejects(own.deposit(0, "b", Buffer.alloc(201), { grant }), full);
+  const upload = { ...noPreconditions, preconditions: noPreconditions, name: parseFileName("b"), metadata: "" };
+  const facts = { sizeBytes: 201, sha256: undefined, contentType: undefined, replicas: undefined };
+  await assert.rejects(service.uploads.create(grant, { ...upload, ...facts }), full);
+  // Two at the same time: only the log sees both.
+  const both = ["c", "d"].map((name) => own.deposit(0, name, Buffer.alloc(150, name), { grant }));
+  const settled = await Promise.allSettled(both);
+  assert.deepEqual(settled.map(({ status }) => status).toSorted(), ["fulfilled", "rejected"]);
+  await own.deposit(0, "e", Buffer.alloc(300), { grant: own.grant });
+});
+
+test("Versions: two nodes that carry the same request out bring each file back once", async (t) => {
+  for (const name of ["race/a", "race/b"]) await put(name, "old");
+  const to = cluster.clock.wallMs();
+  for (const name of ["race/a", "race/b"]) await put(name, "new");
+  const asked = (folder: string) => {
+    const idempotency = new BatchIdempotency({ grant: cluster.grant, key: "one request" });
+    return { grant: cluster.grant, folder, to, after: undefined, isDryRun: false, isAborted: undefined, idempotency };
+  };
+  const { replication, service } = cluster.node(0);
+  const other = cluster.node(1);
+  const first = t.mock.method(replication, "propose", async () => {
+    first.mock.restore();
+    // The other node knew only of one of the files, and its entry is the one that counts.
+    const decided = t.mock.method(other.replication, "propose");
+    await other.service.versions.revertFolder(asked("race/a"));
+    return await decided.mock.calls[0]?.result;
+  });
+  assert.equal((await service.versions.revertFolder(asked("race/"))).reverted.length, 2);
+  assert.deepEqual(
+    await Promise.all(["race/a", "race/b"].map(async (name) => String(await cluster.retrieve(2, name)))),
+    ["old", "old"],
+  );
+});

@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { systemClock } from "../../../../node/base/clock.ts";
+import { BackgroundThrottle } from "../../../../node/base/flow/background-throttle.ts";
+import { systemDisk } from "../../../../node/storage/system/system-disk.ts";
+import { longTurnsIn } from "../../../support/turn-meter.ts";
+import { blobHarness } from "../blob-harness.ts";
+import { blobOf } from "../builders.ts";
+
+/** Far above what one piece takes on a slow machine, and far below what all of them take together on a fast one. */
+const limitMs = 100;
+
+test("Segments: while the room of thousands of blobs is given back, nothing else waits for long", async () => {
+  const pace = new BackgroundThrottle({ clock: systemClock, isIdle: () => true, busyPauseFactor: 3 });
+  const harness = await blobHarness({ segments: {}, clock: systemClock, pace });
+  const { store, dataDir } = harness;
+  await harness.counted();
+  const blobs = Array.from({ length: 20_000 }, () => blobOf(100));
+  for (let at = 0; at < blobs.length; at += 256) await store.store(blobs.slice(at, at + 256));
+  const gone = blobs.filter((_, at) => at % 10 < 7).map(({ info }) => info.blobId);
+  const first = join(dataDir, "segments", "00000001");
+  const turns = await longTurnsIn(limitMs, async () => {
+    for (let at = 0; at < gone.length; at += 256) await store.remove(gone.slice(at, at + 256));
+    while ((await systemDisk.sizeAt(first)) !== undefined) await new Promise((resolve) => setTimeout(resolve, 5));
+  });
+  assert.deepEqual(turns, []);
+  await harness.close();
+});

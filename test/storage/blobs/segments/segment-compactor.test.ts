@@ -1,0 +1,351 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { Throttle } from "../../../../node/base/flow/background-throttle.ts";
+import type { BlobId, Staged } from "../../../../node/base/ids.ts";
+import { fileBytes, headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
+import { syncAncestors } from "../../../../node/storage/disk/directories.ts";
+import type { StorageDisk } from "../../../../node/storage/disk/storage-disk.ts";
+import { systemDisk } from "../../../../node/storage/system/system-disk.ts";
+import type { BlobStore } from "../../../../node/storage/types.ts";
+import { seeded } from "../../../raft/support/fixtures.ts";
+import { SelfWindingClock } from "../../../simulator/disk/self-winding-clock.ts";
+import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
+import { spyDisk, systemError } from "../../spy-disk.ts";
+import { type BlobHarness, blobHarness, tinySegments } from "../blob-harness.ts";
+import { blobOf, readBack, type TestBlob } from "../builders.ts";
+
+const sizeBytes = 10_000;
+const stored = 120;
+
+/** What the files of the segments take. */
+async function segmentBytes({ dataDir }: BlobHarness): Promise<number> {
+  const folder = join(dataDir, "segments");
+  const sizes = (await systemDisk.names(folder)).map((name) => systemDisk.sizeAt(join(folder, name)));
+  return (await Promise.all(sizes)).reduce<number>((sum, size) => sum + (size ?? 0), 0);
+}
+
+/** A few at a time, so that they fill several segments; their numbers. */
+async function storeAll(store: BlobStore, blobs: readonly TestBlob[]): Promise<readonly Staged[]> {
+  const staged: Staged[] = [];
+  for (let at = 0; at < blobs.length; at += 5)
+    for (const result of await store.store(blobs.slice(at, at + 5))) if ("staged" in result) staged.push(result.staged);
+  return staged;
+}
+
+/** Rewriting goes on behind every call. */
+async function until(isTrue: () => Promise<boolean>): Promise<void> {
+  while (!(await isTrue())) await new Promise((resolve) => setImmediate(resolve));
+}
+
+test("Segments: the room of removed blobs comes back, and what is left is as it was, after a restart too", async () => {
+  const harness = await blobHarness({ segments: tinySegments });
+  const { store } = harness;
+  await harness.counted();
+  const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
+  const staged = new Set(await storeAll(store, blobs));
+  const before = await segmentBytes(harness);
+  assert.ok(before > stored * sizeBytes);
+  const kept = blobs.filter((_, at) => at % 10 === 0);
+  await store.remove(blobs.filter((_, at) => at % 10 !== 0).map(({ info }) => info.blobId));
+  const limit = before / 4;
+  await until(async () => (await segmentBytes(harness)) < limit);
+  const check = async (now: BlobStore) => {
+    for (const { info, bytes } of kept) assert.ok((await readBack(now, info.blobId)).equals(bytes));
+    const listed = await now.list(undefined, 1000);
+    assert.equal(listed.length, kept.length);
+    for (const blob of listed) assert.ok(staged.has(blob.staged));
+  };
+  await check(store);
+  await check(await harness.reopen());
+  await harness.close();
+});
+
+test("Segments: a blob whose bytes are damaged is still known as damaged after it was moved", async () => {
+  const harness = await blobHarness({ segments: tinySegments });
+  const { store } = harness;
+  await harness.counted();
+  const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
+  await storeAll(store, blobs);
+  const [rotten, ...others] = blobs;
+  assert.ok(rotten !== undefined);
+  const { blobId } = rotten.info;
+  await harness.damage(blobId, "bytes");
+  const first = join(harness.dataDir, "segments", "00000001");
+  await store.remove(others.map(({ info }) => info.blobId));
+  await until(async () => (await systemDisk.sizeAt(first)) === undefined);
+  await assert.rejects(readBack(store, blobId), { code: "blob-damaged" });
+  await harness.close();
+});
+
+test("Segments: a record that is read wrong once while it is moved stays as it was written", async () => {
+  const readBefore = new Set<number>();
+  let errs = false;
+  const disk: StorageDisk = {
+    ...systemDisk,
+    async read(fd, into, at) {
+      const got = await systemDisk.read(fd, into, at);
+      // Only the rewriter reads whole records of this size.
+      if (errs && into.length === fileBytes(sizeBytes) && !readBefore.has(at)) {
+        readBefore.add(at);
+        into[headerBytes + 5]! ^= 1;
+      }
+      return got;
+    },
+  };
+  const harness = await blobHarness({ segments: tinySegments, disk });
+  const { store } = harness;
+  await harness.counted();
+  const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
+  await storeAll(store, blobs);
+  const [kept, ...others] = blobs;
+  errs = true;
+  await store.remove(others.map(({ info }) => info.blobId));
+  const first = join(harness.dataDir, "segments", "00000001");
+  await until(async () => (await systemDisk.sizeAt(first)) === undefined);
+  errs = false;
+  assert.ok(readBefore.size > 0);
+  assert.ok((await readBack(store, kept!.info.blobId)).equals(kept!.bytes));
+  await harness.close();
+});
+
+test("Segments: a row of the index that is read wrong once while the blobs are counted costs no blob", async () => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ segments: tinySegments, disk });
+  const blobs = Array.from({ length: 20 }, () => blobOf(sizeBytes));
+  for (const blob of blobs) await harness.store.store([blob]);
+  const [kept, ...others] = blobs as [TestBlob, ...TestBlob[]];
+  const id = Buffer.from(kept.info.blobId.replaceAll("-", ""), "hex");
+  let hasErred = false;
+  disk.snapshots = (level) => ({
+    first: async (range, limit) =>
+      (await level.first(range, limit)).map(({ key, value }) => {
+        if (hasErred || !id.equals(key.subarray(1))) return { key, value };
+        hasErred = true;
+        return { key, value: value.map((byte, at) => (at === 40 ? byte ^ 1 : byte)) };
+      }),
+  });
+  const store = await harness.reopen();
+  await store.counted;
+  assert.ok(hasErred);
+  await store.remove(others.map(({ info }) => info.blobId));
+  const first = join(harness.dataDir, "segments", "00000001");
+  await until(async () => (await systemDisk.sizeAt(first)) === undefined);
+  assert.ok((await readBack(store, kept.info.blobId)).equals(kept.bytes));
+  await harness.close();
+});
+
+test("Segments: a blob whose header alone is damaged is whole again after it was moved", async () => {
+  const harness = await blobHarness({ segments: tinySegments });
+  const { store } = harness;
+  await harness.counted();
+  const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
+  const [staged] = await storeAll(store, blobs);
+  const [hurt, ...others] = blobs;
+  assert.ok(hurt !== undefined);
+  const { blobId } = hurt.info;
+  await harness.damage(blobId, "header");
+  await assert.rejects(readBack(store, blobId), { code: "blob-damaged" });
+  const first = join(harness.dataDir, "segments", "00000001");
+  await store.remove(others.map(({ info }) => info.blobId));
+  await until(async () => (await systemDisk.sizeAt(first)) === undefined);
+  assert.ok((await readBack(store, blobId)).equals(hurt.bytes));
+  assert.deepEqual(
+    (await store.list(undefined, 10)).map((blob) => blob.staged),
+    [staged],
+  );
+  await harness.close();
+});
+
+test("Segments: where the later of two records of a blob has rotted, the former one is kept, and its room comes back", async () => {
+  const harness = await blobHarness({ segments: tinySegments });
+  const { store } = harness;
+  await harness.counted();
+  const twice = blobOf(sizeBytes);
+  const others: TestBlob[] = [];
+  for (let round = 0; round < 2; round++) {
+    const filling = Array.from({ length: 14 }, () => blobOf(sizeBytes));
+    for (const blob of [twice, ...filling]) await store.store([blob]);
+    others.push(...filling);
+  }
+  await store.store([blobOf(sizeBytes)]);
+  const { blobId } = twice.info;
+  await harness.damage(blobId, "bytes");
+  await store.remove(others.map((other) => other.info.blobId));
+  const first = join(harness.dataDir, "segments", "00000001");
+  await until(async () => (await systemDisk.sizeAt(first)) === undefined);
+  assert.ok((await readBack(store, blobId)).equals(twice.bytes));
+  assert.ok((await readBack(await harness.reopen(), blobId)).equals(twice.bytes));
+  await harness.close();
+});
+
+test("Segments: a removed blob that counts again stays once it is relied on, though a segment says that it was removed", async () => {
+  const harness = await blobHarness({ segments: tinySegments });
+  const { store } = harness;
+  await harness.counted();
+  const twice = blobOf(sizeBytes);
+  const { blobId } = twice.info;
+  const others: BlobId[][] = [];
+  // Three segments: it lies in the first two, and each time the next one says that it was removed.
+  for (const isStored of [true, true, false]) {
+    const filling = Array.from({ length: isStored ? 14 : 15 }, () => blobOf(sizeBytes));
+    await store.store(filling.slice(0, 1));
+    await store.remove([blobId]);
+    if (isStored) await store.store([twice]);
+    for (const blob of filling.slice(1)) await store.store([blob]);
+    others.push(filling.map((blob) => blob.info.blobId));
+  }
+  await store.store([blobOf(sizeBytes)]);
+  const isGone = async (segment: string) =>
+    (await systemDisk.sizeAt(join(harness.dataDir, "segments", segment))) === undefined;
+  const [first = [], second = [], third = []] = others;
+  await store.remove(first);
+  await until(() => isGone("00000001"));
+  await store.remove(second.slice(0, 8));
+  await until(async () => (await store.list(undefined, 100)).some((blob) => blob.blobId === blobId));
+  await store.ensureDurable(blobId);
+  await store.remove(third.slice(0, 8));
+  await until(() => isGone("00000003"));
+  assert.ok((await readBack(store, blobId)).equals(twice.bytes));
+  assert.ok((await readBack(await harness.reopen(), blobId)).equals(twice.bytes));
+  await harness.close();
+});
+
+test("Segments: nothing is moved where the disk has no room for it, and dead segments go all the same", async () => {
+  const disk = { ...systemDisk, space: async () => ({ freeBytes: 0, totalBytes: 1 }) };
+  const harness = await blobHarness({ segments: { ...tinySegments, compactionReserveBytes: 1 }, disk });
+  const { store } = harness;
+  await harness.counted();
+  const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
+  await storeAll(store, blobs);
+  const before = await segmentBytes(harness);
+  await store.remove(blobs.slice(1).map(({ info }) => info.blobId));
+  await until(async () => (await segmentBytes(harness)) < before / 2);
+  assert.ok((await systemDisk.names(join(harness.dataDir, "segments"))).includes("00000001"));
+  await harness.close();
+});
+
+test("Segments: where room is scarce, those go too of which most is needed, and nothing is lost", async () => {
+  const harness = await blobHarness({ segments: tinySegments });
+  const { store } = harness;
+  await harness.counted();
+  const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
+  await storeAll(store, blobs);
+  const before = await segmentBytes(harness);
+  const isKept = (_: TestBlob, at: number) => at % 4 !== 0;
+  await store.remove(blobs.filter((blob, at) => !isKept(blob, at)).map(({ info }) => info.blobId));
+  const limit = 0.85 * before;
+  assert.ok((await segmentBytes(harness)) > limit, "as a rule it is not worth it");
+  store.reclaimSpace(Number.MAX_SAFE_INTEGER);
+  await until(async () => (await segmentBytes(harness)) < limit);
+  const check = async (now: BlobStore) => {
+    for (const { info, bytes } of blobs.filter(isKept)) assert.ok((await readBack(now, info.blobId)).equals(bytes));
+  };
+  await check(store);
+  await check(await harness.reopen());
+  await harness.close();
+});
+
+test("Segments: on a volume of their own, it is that one's room that is looked at and given back", async () => {
+  const disk = {
+    ...systemDisk,
+    space: async (path: string) => {
+      const totalBytes = Number.MAX_SAFE_INTEGER;
+      return { freeBytes: path.endsWith("/segments") ? 500_000 : totalBytes, totalBytes };
+    },
+  };
+  const harness = await blobHarness({ segments: tinySegments, disk });
+  const { store } = harness;
+  await harness.counted();
+  const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
+  await storeAll(store, blobs);
+  const before = await segmentBytes(harness);
+  await store.remove(blobs.filter((_, at) => at % 4 === 0).map(({ info }) => info.blobId));
+  store.reclaimSpace(1_000_000);
+  await until(async () => (await segmentBytes(harness)) < 0.85 * before);
+  await harness.close();
+});
+
+test("Segments: where it cannot be told how much room there is, none is made, and the node goes on", async () => {
+  const disk = { ...systemDisk };
+  const harness = await blobHarness({ segments: tinySegments, disk });
+  const { store } = harness;
+  await harness.counted();
+  const asked = Promise.withResolvers<void>();
+  disk.space = async () => {
+    asked.resolve();
+    throw systemError("EIO");
+  };
+  store.reclaimSpace(Number.MAX_SAFE_INTEGER);
+  await asked.promise;
+  const blob = blobOf(sizeBytes);
+  await store.store([blob]);
+  assert.ok((await readBack(store, blob.info.blobId)).equals(blob.bytes));
+  await harness.close();
+});
+
+test("Segments: what is removed while room is being made is given back too, though nothing happens afterwards", async () => {
+  const disk = { ...systemDisk };
+  const harness = await blobHarness({ segments: tinySegments, disk });
+  const { store } = harness;
+  await harness.counted();
+  const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
+  await storeAll(store, blobs);
+  const before = await segmentBytes(harness);
+  const [asked, told] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  disk.space = async () => {
+    asked.resolve();
+    await told.promise;
+    return { freeBytes: Number.MAX_SAFE_INTEGER, totalBytes: Number.MAX_SAFE_INTEGER };
+  };
+  store.reclaimSpace(1);
+  await asked.promise;
+  await store.remove(blobs.map(({ info }) => info.blobId));
+  told.resolve();
+  await until(async () => (await segmentBytes(harness)) < before / 2);
+  await harness.close();
+});
+
+test("Segments: one that is being begun is not taken for an empty one when the count of what was there ends meanwhile", async () => {
+  const disk = spyDisk();
+  const counting = Promise.withResolvers<void>();
+  const pace: Throttle = { run: (_, work) => counting.promise.then(work) };
+  const harness = await blobHarness({ segments: tinySegments, disk, pace });
+  const blob = blobOf(sizeBytes);
+  disk.before = async ({ operation, path }) => {
+    if (operation !== "level-sync" || !path.endsWith("segment-index")) return;
+    counting.resolve();
+    await harness.counted();
+    // More looks at the disk than it takes to remove a segment of which nothing is needed.
+    for (let look = 0; look < 20; look++) await segmentBytes(harness);
+  };
+  await harness.store.store([blob]);
+
+  assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
+  await harness.close();
+});
+
+test("Segments: what was removed stays so after a power cut, also where the segment that says so went with it", async () => {
+  for (let seed = 1; seed <= 40; seed += 1) {
+    const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(seed) });
+    const opened = async () => {
+      const disk = machine.boot();
+      await disk.makeDirectory("/data");
+      await syncAncestors(disk, "/data");
+      return await blobHarness({ segments: tinySegments, disk, dataDir: "/data" });
+    };
+    const { store, counted } = await opened();
+    await counted();
+    const [full, passing] = [15, 5].map((count) => Array.from({ length: count }, () => blobOf(sizeBytes)));
+    await storeAll(store, full!);
+    await storeAll(store, passing!);
+    const removed = [full![0]!, ...passing!].map(({ info }) => info.blobId);
+    await store.remove(removed);
+    await until(async () => machine.filesIn("/data/segments").length === 1);
+    machine.crash("power-cut");
+    const after = await opened();
+    const left = (await after.store.list(undefined, 100)).map(({ blobId }) => blobId);
+    assert.deepEqual([seed, left.length, removed.filter((blobId) => left.includes(blobId))], [seed, 14, []]);
+    machine.crash("kill");
+  }
+});

@@ -1,0 +1,136 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { test } from "node:test";
+import { systemDisk } from "../../../../node/storage/system/system-disk.ts";
+import type { BlobStore } from "../../../../node/storage/types.ts";
+import { type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
+import { type BlobHarness, blobHarness, tinySegments } from "../blob-harness.ts";
+import { blobOf, readBack, rejectsWith, type TestBlob } from "../builders.ts";
+
+// What the index of the segments does not show, or shows wrong, while the store runs.
+
+const sizeBytes = 10_000;
+
+/** They fill the first segment, and begin the second. */
+async function storedIn({ store }: BlobHarness): Promise<readonly [TestBlob, ...TestBlob[]]> {
+  const blobs = Array.from({ length: 20 }, () => blobOf(sizeBytes));
+  for (const blob of blobs) await store.store([blob]);
+  return blobs as [TestBlob, ...TestBlob[]];
+}
+
+const idsOf = (blobs: readonly TestBlob[]) => blobs.map(({ info }) => info.blobId);
+const isRowOf = ({ info }: TestBlob, key: Uint8Array) =>
+  Buffer.from(info.blobId.replaceAll("-", ""), "hex").equals(key.subarray(1));
+const flipped = (value: Uint8Array) => value.map((byte, at) => (at === 10 ? byte ^ 1 : byte));
+
+/** Lists the blobs again and again, as garbage collection does: that has the rewriter try again what it could not do. */
+async function firstSegmentGoes({ dataDir }: BlobHarness, store: BlobStore): Promise<void> {
+  const untilMs = performance.now() + 30_000;
+  while ((await systemDisk.sizeAt(join(dataDir, "segments", "00000001"))) !== undefined) {
+    assert.ok(performance.now() < untilMs, "the first segment stays");
+    await Array.fromAsync(store.blobIds());
+  }
+}
+
+/** The store, counted without a blob whose row was read wrong for that. */
+async function countedWithout(harness: BlobHarness, disk: SpyDisk, blob: TestBlob): Promise<BlobStore> {
+  disk.snapshots = (level) => ({
+    first: async (range, limit) =>
+      (await level.first(range, limit)).map(({ key, value }) => ({
+        key,
+        value: isRowOf(blob, key) ? flipped(value) : value,
+      })),
+  });
+  const store = await harness.reopen();
+  disk.snapshots = () => ({});
+  await store.counted;
+  while (store.hasUnknownBlobs) await Array.fromAsync(store.blobIds());
+  return store;
+}
+
+test("Segments: an index that cannot be read for a while brings back neither removed blobs nor a record that was replaced", async (t) => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, segments: tinySegments });
+  t.after(() => harness.close());
+  const [healed, ...others] = await storedIn(harness);
+  await harness.damage(healed.info.blobId, "bytes");
+  await harness.store.store([healed]);
+  const store = await harness.reopen();
+  await store.counted;
+  const failed = Promise.withResolvers<void>();
+  const get = () => {
+    failed.resolve();
+    throw systemError("EMFILE");
+  };
+  disk.before = ({ operation }) => {
+    if (operation === "level-sync") disk.reads = () => ({ get });
+  };
+
+  await store.remove(idsOf(others.slice(0, 14)));
+  await failed.promise;
+  disk.before = () => undefined;
+  for (let look = 0; look < 200; look += 1) await systemDisk.names(harness.dataDir);
+  disk.reads = () => ({});
+
+  assert.ok((await readBack(store, healed.info.blobId)).equals(healed.bytes));
+  await firstSegmentGoes(harness, store);
+  assert.deepEqual((await Array.fromAsync(store.blobIds())).flat(), idsOf([healed, ...others.slice(14)]).toSorted());
+});
+
+test("Segments: a blob that the count has missed is moved, whichever read of its row fails meanwhile", async (t) => {
+  for (let failing = 1; failing <= 5; failing += 1) {
+    const disk = spyDisk();
+    const harness = await blobHarness({ disk, segments: tinySegments });
+    t.after(() => harness.close());
+    const [kept, ...others] = await storedIn(harness);
+    const store = await countedWithout(harness, disk, kept);
+    let reads = 0;
+    disk.reads = (_, level) => ({
+      get(key) {
+        if (isRowOf(kept, key) && ++reads === failing) throw systemError("EIO");
+        return level.get(key);
+      },
+    });
+
+    await store.remove(idsOf(others));
+    await firstSegmentGoes(harness, store);
+
+    disk.reads = () => ({});
+    assert.ok((await readBack(store, kept.info.blobId)).equals(kept.bytes), `read ${failing}`);
+  }
+});
+
+test("Segments: a row that rots after it was counted keeps neither its segment nor a node that is being removed", async (t) => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, segments: tinySegments });
+  t.after(() => harness.close());
+  const blobs = await storedIn(harness);
+  const [rotten] = blobs;
+  const store = await harness.reopen();
+  await store.counted;
+  disk.reads = (_, level) => ({ get: (key) => (isRowOf(rotten, key) ? flipped(level.get(key)!) : level.get(key)) });
+  disk.before = ({ operation }) => {
+    if (operation === "level-write") disk.reads = () => ({});
+  };
+  await rejectsWith("storage-unreadable", store.open(rotten.info.blobId));
+  while (store.hasUnknownBlobs) await Array.fromAsync(store.blobIds());
+  assert.ok((await readBack(store, rotten.info.blobId)).equals(rotten.bytes));
+
+  await store.remove(idsOf(blobs));
+
+  await firstSegmentGoes(harness, store);
+  await store.close();
+  assert.deepEqual(store.usage(), { files: 0, bytes: 0 });
+});
+
+test("Segments: a blob that the count has missed leaves no sum below nothing, which peers would refuse", async (t) => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, segments: tinySegments });
+  t.after(() => harness.close());
+  const blobs = await storedIn(harness);
+  const store = await countedWithout(harness, disk, blobs[0]);
+
+  await store.remove(idsOf(blobs));
+
+  assert.deepEqual(store.usage(), { files: 0, bytes: 0 });
+});

@@ -1,0 +1,121 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
+import { firstRecordAt } from "../../../../node/storage/blobs/segments/segment-format.ts";
+import { syncAncestors } from "../../../../node/storage/disk/directories.ts";
+import { seeded } from "../../../raft/support/fixtures.ts";
+import { SelfWindingClock } from "../../../simulator/disk/self-winding-clock.ts";
+import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
+import { type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
+import { onEachDisk } from "../../test-disks.ts";
+import { blobHarness, tinySegments } from "../blob-harness.ts";
+import { blobOf, readBack, rejectsWith } from "../builders.ts";
+
+const pageBytes = 4096;
+
+/** No read of a file whose path ends with `name` gets beyond the page at `badPage`. */
+function breakPage(disk: SpyDisk, name: string, badPage: number): void {
+  const { open, read } = disk;
+  const paths = new Map<number, string>();
+  disk.open = async (path, access) => {
+    const fd = await open(path, access);
+    paths.set(fd, path);
+    return fd;
+  };
+  disk.read = async (fd, into, position) => {
+    const isHit = position < badPage + pageBytes && position + into.length > badPage;
+    if (isHit && paths.get(fd)?.endsWith(name) === true) throw systemError("EIO");
+    return await read(fd, into, position);
+  };
+}
+
+test("Segments: where their folder was taken away, what is stored afterwards outlives a power cut", async () => {
+  for (let seed = 1; seed <= 10; seed += 1) {
+    const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(seed) });
+    const opened = async () => {
+      const disk = machine.boot();
+      await disk.makeDirectory("/data");
+      await syncAncestors(disk, "/data");
+      return { disk, harness: await blobHarness({ segments: tinySegments, disk, dataDir: "/data" }) };
+    };
+    const { disk, harness } = await opened();
+    await harness.close();
+    await disk.removeTree("/data/segments");
+    machine.crash("kill");
+    const blob = blobOf(10_000);
+    await (await opened()).harness.store.store([blob]);
+    machine.crash("power-cut");
+    assert.ok((await readBack((await opened()).harness.store, blob.info.blobId)).equals(blob.bytes));
+    machine.crash("kill");
+  }
+});
+
+test("Segments: a record that is read wrong once at the start after a kill is not lost to the index", async () => {
+  const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(1) });
+  const opened = async (disk: SpyDisk) => {
+    await disk.makeDirectory("/data");
+    return (await blobHarness({ segments: tinySegments, disk, dataDir: "/data" })).store;
+  };
+  const blobs = Array.from({ length: 3 }, () => blobOf(10_000));
+  await (await opened(spyDisk(machine.boot()))).store(blobs);
+  machine.crash("kill");
+  const disk = spyDisk(machine.boot());
+  const { read } = disk;
+  disk.read = async (fd, into, position) => {
+    const got = await read(fd, into, position);
+    if (position === firstRecordAt) {
+      into[headerBytes]! ^= 1;
+      disk.read = read;
+    }
+    return got;
+  };
+
+  const store = await opened(disk);
+
+  assert.equal(disk.read, read);
+  for (const { info, bytes } of blobs) assert.ok((await readBack(store, info.blobId)).equals(bytes));
+  machine.crash("kill");
+});
+
+onEachDisk((newPlace) => {
+  test("Segments: a page that cannot be read any more takes no blob with it but the one that it is of", async () => {
+    const { path: dataDir, disk: bare } = await newPlace();
+    await bare.makeDirectory(dataDir);
+    const disk = spyDisk(bare);
+    const harness = await blobHarness({ dataDir, disk, segments: tinySegments });
+    const blobs = Array.from({ length: 9 }, () => blobOf(10_000));
+    for (const blob of blobs) await harness.store.store([blob]);
+    const bad = blobs[2]!;
+    const { offsetBytes } = await harness.whereLies(bad.info.blobId);
+    breakPage(disk, "00000001", Math.ceil(offsetBytes / pageBytes) * pageBytes);
+    // As after a power cut that took the rows: nothing but the segment says where they are.
+    disk.before = async ({ operation, path }) => {
+      if (operation === "cut-level") await bare.removeTree(path);
+    };
+    const store = await harness.reopen();
+    await store.counted;
+
+    for (const { info, bytes } of blobs.filter((blob) => blob !== bad))
+      assert.ok((await readBack(store, info.blobId)).equals(bytes));
+    await rejectsWith("storage-unreadable", store.open(bad.info.blobId));
+    await harness.close();
+  });
+
+  test("Segments: where the end of one cannot be read any more, a new index has its blobs from their records", async () => {
+    const { path: dataDir, disk: bare } = await newPlace();
+    await bare.makeDirectory(dataDir);
+    const disk = spyDisk(bare);
+    const harness = await blobHarness({ dataDir, disk, segments: tinySegments });
+    const blobs = Array.from({ length: 9 }, () => blobOf(10_000));
+    for (const blob of blobs) await harness.store.store([blob]);
+    await harness.store.close();
+    const sizeBytes = (await bare.sizeAt(`${dataDir}/segments/00000001`)) ?? 0;
+    breakPage(disk, "00000001", Math.floor((sizeBytes - 1) / pageBytes) * pageBytes);
+    await bare.removeTree(`${dataDir}/segment-index`);
+    const store = await harness.reopen();
+    await store.counted;
+
+    for (const { info, bytes } of blobs) assert.ok((await readBack(store, info.blobId)).equals(bytes));
+    await harness.close();
+  });
+});

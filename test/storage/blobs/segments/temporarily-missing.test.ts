@@ -1,0 +1,289 @@
+import assert from "node:assert/strict";
+import { cp, rename, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { BlobId } from "../../../../node/base/ids.ts";
+import type { BlobStoreOnDisk } from "../../../../node/storage/blobs/blob-store.ts";
+import { systemDisk } from "../../../../node/storage/system/system-disk.ts";
+import type { BlobStore } from "../../../../node/storage/types.ts";
+import { ManualClock } from "../../../support/manual-clock.ts";
+import { type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
+import { type BlobHarness, blobHarness, tinySegments } from "../blob-harness.ts";
+import { blobOf, readBack, rejectsWith, type TestBlob, temporaryFolder } from "../builders.ts";
+
+// What was not there, or not readable, for one start of a store, and is again at the next.
+
+/** Longer than it takes to give back the room of every segment of which nothing is needed. */
+async function settled({ dataDir }: BlobHarness): Promise<void> {
+  for (let look = 0; look < 200; look += 1) await systemDisk.names(join(dataDir, "segments"));
+}
+
+async function storedIn(harness: BlobHarness, sizeBytes: number): Promise<readonly TestBlob[]> {
+  const blobs = Array.from({ length: 20 }, () => blobOf(sizeBytes));
+  for (const blob of blobs) await harness.store.store([blob]);
+  return blobs;
+}
+
+async function wholeIn(store: BlobStore, blobs: readonly TestBlob[]): Promise<number> {
+  let whole = 0;
+  for (const { info, bytes } of blobs)
+    if (
+      await readBack(store, info.blobId).then(
+        (read) => read.equals(bytes),
+        () => false,
+      )
+    )
+      whole += 1;
+  return whole;
+}
+
+async function listed(store: BlobStore): Promise<ReadonlySet<BlobId>> {
+  const all = new Set<BlobId>();
+  for await (const blobIds of store.blobIds()) for (const blobId of blobIds) all.add(blobId);
+  return all;
+}
+
+for (const [folder, sizeBytes] of [
+  ["segments", 10_000],
+  ["blobs", 300_000],
+] as const)
+  test(`Blobs: ${folder}/ that was away for one start comes back whole, and so does what was stored meanwhile`, async () => {
+    const harness = await blobHarness({ segments: tinySegments });
+    const blobs = await storedIn(harness, sizeBytes);
+    await harness.store.close();
+    const path = join(harness.dataDir, folder);
+    await rename(path, `${path}.away`);
+    let store = await harness.reopen();
+    await store.counted;
+    assert.equal((await listed(store)).size, 0);
+    const meanwhile = blobOf(sizeBytes);
+    await store.store([meanwhile]);
+    await settled(harness);
+    await store.close();
+    for (const name of await systemDisk.names(path))
+      await rename(join(path, name), join(`${path}.away`, name)).catch(() => undefined);
+    await rm(path, { recursive: true });
+    await rename(`${path}.away`, path);
+
+    for (let start = 1; start <= 2; start += 1) {
+      store = await harness.reopen();
+      await store.counted;
+      await listed(store);
+      await settled(harness);
+      assert.equal(await wholeIn(store, blobs), blobs.length);
+    }
+    if (folder === "segments") assert.equal(await wholeIn(store, [meanwhile]), 1);
+    await harness.close();
+  });
+
+test("Segments: one that is put back while the store is open is read from again", async () => {
+  const harness = await blobHarness({ segments: tinySegments });
+  const blobs = await storedIn(harness, 10_000);
+  const path = join(harness.dataDir, "segments", "00000001");
+  await rename(path, join(harness.dataDir, "away"));
+  const left = (await listed(harness.store)).size;
+  assert.ok(left < blobs.length);
+  await rename(join(harness.dataDir, "away"), path);
+  assert.equal((await listed(harness.store)).size, blobs.length);
+  assert.equal(await wholeIn(harness.store, blobs), blobs.length);
+  await harness.close();
+});
+
+test("Segments: one that is away for a moment while it is compared with an index that does not know it stays", async () => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, segments: tinySegments });
+  const blobs = await storedIn(harness, 10_000);
+  const [path, away] = [join(harness.dataDir, "segments", "00000001"), join(harness.dataDir, "away")];
+  await harness.store.close();
+  await rename(path, away);
+  await rm(join(harness.dataDir, "segment-index"), { recursive: true });
+  await (await harness.reopen()).close();
+  await rename(away, path);
+  const missed = Promise.withResolvers<void>();
+  disk.before = (call) => {
+    if (call.operation !== "open" || call.path !== path) return;
+    disk.before = () => undefined;
+    missed.resolve();
+    throw systemError("ENOENT");
+  };
+  const store = await harness.reopen();
+  await missed.promise;
+  await settled(harness);
+  assert.ok((await systemDisk.sizeAt(path)) !== undefined);
+  while ((await listed(store)).size < blobs.length) await settled(harness);
+  assert.equal(await wholeIn(store, blobs), blobs.length);
+  await harness.close();
+});
+
+test("Segments: the newest that were away while the index was made anew find their places free", async () => {
+  const harness = await blobHarness({ segments: tinySegments });
+  const blobs = await storedIn(harness, 10_000);
+  await harness.store.close();
+  const folder = join(harness.dataDir, "segments");
+  const newest = (await systemDisk.names(folder))
+    .filter((name) => /^[0-9]+$/.test(name))
+    .sort()
+    .slice(-2);
+  for (const name of newest) await rename(join(folder, name), join(harness.dataDir, name));
+  await rm(join(harness.dataDir, "segment-index"), { recursive: true });
+  let store = await harness.reopen();
+  const meanwhile = Array.from({ length: 20 }, () => blobOf(10_000));
+  for (const blob of meanwhile) await store.store([blob]);
+  await store.close();
+  const names = await systemDisk.names(folder);
+  assert.deepEqual(
+    newest.filter((name) => names.includes(name)),
+    [],
+  );
+  for (const name of newest) await rename(join(harness.dataDir, name), join(folder, name));
+  store = await harness.reopen();
+  while ((await listed(store)).size < blobs.length + meanwhile.length) await settled(harness);
+  assert.equal(await wholeIn(store, [...blobs, ...meanwhile]), blobs.length + meanwhile.length);
+  await harness.close();
+});
+
+/** Opened again without its index, while the disk shows nothing of the segments that this is made anew from. */
+async function reopenedUnread(harness: BlobHarness, disk: SpyDisk): Promise<BlobStoreOnDisk> {
+  await harness.store.close();
+  await rm(join(harness.dataDir, "segment-index"), { recursive: true });
+  disk.before = ({ operation, path }) => {
+    if (operation === "read" && path.includes("/segments/")) throw systemError("ETIMEDOUT");
+  };
+  return await harness.reopen();
+}
+
+/** The disk shows them again, until all of them are read. */
+async function readAgain(harness: BlobHarness, disk: SpyDisk, store: BlobStoreOnDisk): Promise<void> {
+  disk.before = () => undefined;
+  while (store.hasUnknownBlobs) {
+    store.reclaimSpace(1);
+    await settled(harness);
+  }
+}
+
+test("Segments: what the disk does not show while the index is made anew is not called gone, and is there when it shows it again", async () => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, segments: tinySegments });
+  const blobs = await storedIn(harness, 10_000);
+  const store = await reopenedUnread(harness, disk);
+  await store.counted;
+  for (const { info } of blobs) await rejectsWith("storage-unreadable", store.open(info.blobId));
+  disk.before = () => undefined;
+  await settled(harness);
+
+  while ((await listed(store)).size < blobs.length) await settled(harness);
+  assert.equal(await wholeIn(store, blobs), blobs.length);
+  assert.equal(await wholeIn(await harness.reopen(), blobs), blobs.length);
+  await harness.close();
+});
+
+test("Segments: where the disk shows two records of a blob again, and the first has rotted, the other one is read", async () => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, segments: tinySegments });
+  const blobs = Array.from({ length: 9 }, () => blobOf(10_000));
+  for (const blob of blobs) await harness.store.store([blob]);
+  const [twice] = blobs as [TestBlob];
+  await harness.damage(twice.info.blobId, "bytes");
+  await harness.store.store([twice]);
+  const store = await reopenedUnread(harness, disk);
+  await store.counted;
+  await settled(harness);
+  await readAgain(harness, disk, store);
+  assert.equal(await wholeIn(store, blobs), blobs.length);
+  await harness.close();
+});
+
+test("Segments: what the disk shows again outlives a kill right after it was read", async () => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, segments: tinySegments });
+  const blobs = Array.from({ length: 9 }, () => blobOf(10_000));
+  for (const blob of blobs) await harness.store.store([blob]);
+  const store = await reopenedUnread(harness, disk);
+  await readAgain(harness, disk, store);
+  assert.equal(await wholeIn(store, blobs), blobs.length);
+  const { path: dataDir, remove } = await temporaryFolder();
+  await cp(harness.dataDir, dataDir, { recursive: true });
+  await harness.close();
+
+  const next = await blobHarness({ dataDir, segments: tinySegments });
+  assert.equal(await wholeIn(next.store, blobs), blobs.length);
+  await next.close();
+  await remove();
+});
+
+test("Segments: one that was away while the index was made anew is read from once it is back, without another start", async () => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, segments: tinySegments });
+  const blobs = await storedIn(harness, 10_000);
+  await harness.store.close();
+  await rm(join(harness.dataDir, "segment-index"), { recursive: true });
+  disk.before = ({ operation, path }) => {
+    if (operation === "open" && path.endsWith("/00000001")) throw systemError("ENOENT");
+  };
+  const store = await harness.reopen();
+  await store.counted;
+  await settled(harness);
+  disk.before = () => undefined;
+  for (let look = 0; look < 100 && (await listed(store)).size < blobs.length; look += 1) await settled(harness);
+  assert.equal(await wholeIn(store, blobs), blobs.length);
+  await harness.close();
+});
+
+test("Segments: a table of the index that cannot be opened while the blobs are counted makes none of them unknown", async () => {
+  const disk = spyDisk();
+  const clock = new ManualClock();
+  const harness = await blobHarness({ disk, segments: tinySegments, clock });
+  const blobs = await storedIn(harness, 1000);
+  // LevelDB passes over the rows of such a table, and says so at the end of a walk.
+  let unopened: Error | undefined = systemError("EMFILE");
+  disk.snapshots = (level) => ({
+    async *rows(range, groupBytes) {
+      for await (const rows of level.rows(range, groupBytes)) yield unopened === undefined ? rows : rows.slice(5);
+      if (unopened !== undefined) throw unopened;
+    },
+    first: (range, limit) => (unopened === undefined ? level.first(range, limit) : Promise.reject(unopened)),
+  });
+  const store = await harness.reopen();
+  await store.counted;
+  assert.ok(!store.isCounted);
+  unopened = undefined;
+  clock.advance(60_000);
+  await store.counted;
+  assert.deepEqual([store.isCounted, store.usage().files], [true, blobs.length]);
+  assert.equal(await wholeIn(store, blobs), blobs.length);
+  await harness.close();
+});
+
+test("Segments: a wrong bit in a row of the index costs no blob", async () => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, segments: tinySegments });
+  const blobs = await storedIn(harness, 10_000);
+  const [first, ...others] = blobs as [TestBlob, ...TestBlob[]];
+  await harness.store.close();
+  const memory = { writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 };
+  const level = await systemDisk.openLevelDb(join(harness.dataDir, "segment-index"), memory);
+  const key = Buffer.from(`62${first.info.blobId.replaceAll("-", "")}`, "hex");
+  const value = Buffer.from(level.get(key) ?? assert.fail("no row"));
+  value.writeUInt8(value.readUInt8(40) ^ 1, 40);
+  await level.write([{ key, value }], { sync: true });
+  await level.close();
+
+  const store = await harness.reopen();
+  const shown = Promise.withResolvers<void>();
+  disk.before = ({ operation, path }) =>
+    operation === "read" && path.includes("/segments/") ? shown.promise : undefined;
+  await store.counted;
+  const { files } = store.usage();
+  assert.deepEqual(
+    [files, store.hasUnknownBlobs],
+    [others.length, true],
+    "a node that is being removed is not empty yet",
+  );
+  shown.resolve();
+  await store.remove(others.map(({ info }) => info.blobId));
+  while (!(await listed(store)).has(first.info.blobId)) await settled(harness);
+  await settled(harness);
+  assert.equal(await wholeIn(store, [first]), 1);
+  assert.deepEqual([store.usage().files, store.hasUnknownBlobs], [1, false]);
+  await harness.close();
+});

@@ -1,0 +1,337 @@
+import assert from "node:assert/strict";
+import { appendFile, copyFile, readFile, rm, truncate, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { after, before, describe, test } from "node:test";
+import { setTimeout } from "node:timers/promises";
+import { crc32 } from "node:zlib";
+import { FairSharePool } from "../../../../node/base/flow/fair-share-pool.ts";
+import { newBlobId } from "../../../../node/base/ids.ts";
+import { BlockChecksums, blockBytes, headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
+import { ReadBufferPool } from "../../../../node/storage/blobs/read-buffer-pool.ts";
+import { type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
+import { type BlobHarness, blobHarness, onlyFiles } from "../blob-harness.ts";
+import { blobOf, openFilesBelow, readBack, rejectsWith, stream } from "../builders.ts";
+
+let disk: SpyDisk;
+let harness: BlobHarness;
+
+describe("File blob store: reading", () => {
+  before(async () => {
+    disk = spyDisk();
+    harness = await blobHarness({ disk, segments: onlyFiles });
+  });
+  after(() => harness.close());
+
+  /** Bytes and calls that reading a range takes. */
+  async function readsOf(sizeBytes: number, range: { start: number; end: number }): Promise<number[]> {
+    const blob = blobOf(sizeBytes);
+    await stream(harness.store, blob);
+    disk.done.length = 0;
+    assert.ok(
+      (await readBack(harness.store, blob.info.blobId, range)).equals(blob.bytes.subarray(range.start, range.end)),
+    );
+    return disk.done.filter(({ operation }) => operation === "read").map(({ bytes }) => bytes);
+  }
+
+  test("a blob of a few blocks is one read", async () => {
+    assert.equal((await readsOf(1000, { start: 10, end: 20 })).length, 1);
+    assert.equal((await readsOf(8 * blockBytes, { start: 0, end: 8 * blockBytes })).length, 1);
+  });
+
+  test("a range reads the header, its own blocks and their part of the table, and nothing else", async () => {
+    const middle = 100 * blockBytes;
+    const reads = await readsOf(200 * blockBytes, { start: middle + 5, end: middle + 6 });
+    assert.deepEqual(reads, [headerBytes, blockBytes, 100 * 4]);
+  });
+
+  test("with buffers the chunks lie in two in turn, and the next reader has them, unless a reader broke off and may hold them yet", async () => {
+    const blob = blobOf(3_000_000);
+    await stream(harness.store, blob);
+    const buffers = new ReadBufferPool();
+    const read = async (chunks: number) => {
+      const used: ArrayBufferLike[] = [];
+      const reader = await harness.store.open(blob.info.blobId);
+      let at = 0;
+      for await (const chunk of reader.read({ start: 0, end: blob.bytes.length }, buffers)) {
+        assert.ok(chunk.every((byte, offset) => byte === blob.bytes[at + offset]));
+        at += chunk.length;
+        used.push(chunk.buffer);
+        if (used.length === chunks) break;
+      }
+      return used;
+    };
+    const [first, second, third] = await read(Number.POSITIVE_INFINITY);
+    assert.notEqual(first, second);
+    assert.equal(first, third);
+    const both = new Set([first, second]);
+    assert.ok((await read(1)).every((buffer) => both.has(buffer)));
+    assert.ok((await read(3)).every((buffer) => !both.has(buffer)));
+  });
+
+  test("where many read slowly, those who come later have small buffers, until others are through", async () => {
+    const blob = blobOf(3_000_000);
+    await stream(harness.store, blob);
+    const buffers = new ReadBufferPool(new FairSharePool(64 << 20));
+    const begin = async () => {
+      const reader = await harness.store.open(blob.info.blobId);
+      const chunks = reader.read({ start: 0, end: blob.bytes.length }, buffers)[Symbol.asyncIterator]();
+      const { value } = await chunks.next();
+      return { chunks, first: value?.length ?? 0 };
+    };
+    const slow = [];
+    for (let reader = 0; reader < 16; reader++) slow.push(await begin());
+    const late = await begin();
+    assert.ok(slow.every(({ first }) => first === 16 * blockBytes));
+    assert.equal(late.first, blockBytes);
+    let rest = late.first;
+    for await (const chunk of { [Symbol.asyncIterator]: () => late.chunks }) {
+      assert.ok(blob.bytes.subarray(rest, rest + chunk.length).equals(chunk));
+      rest += chunk.length;
+    }
+    assert.equal(rest, blob.bytes.length);
+
+    for (const { chunks } of slow) await chunks.return?.();
+    const last = await begin();
+    assert.equal(last.first, 16 * blockBytes);
+    await last.chunks.return?.();
+  });
+
+  test("with buffers the next chunk is read while the reader has the former one", async () => {
+    const blob = blobOf(2_000_000);
+    await stream(harness.store, blob);
+    const reader = await harness.store.open(blob.info.blobId);
+    const chunks = reader.read({ start: 0, end: blob.bytes.length }, new ReadBufferPool())[Symbol.asyncIterator]();
+    const { value } = await chunks.next();
+    const chunkBytes = value?.length ?? 0;
+    const isRead = () =>
+      disk.done.some(({ operation, bytes }) => operation === "read" && bytes === 2_000_000 - chunkBytes);
+    while (!isRead()) await new Promise((resolve) => setImmediate(resolve));
+    assert.ok(blob.bytes.subarray(0, chunkBytes).equals(value ?? Buffer.alloc(0)));
+    await chunks.return?.();
+  });
+
+  test("a file shorter or longer than its header says, or empty, is damaged", async () => {
+    for (const size of [100, 200_000])
+      for (const change of [
+        (path: string) => truncate(path, headerBytes + size),
+        (path: string) => truncate(path, 50),
+        (path: string) => truncate(path, 0),
+        (path: string) => appendFile(path, Buffer.alloc(1)),
+      ]) {
+        const blob = blobOf(size);
+        await stream(harness.store, blob);
+        await change(harness.pathOf(blob.info.blobId));
+        await rejectsWith("blob-damaged", harness.store.open(blob.info.blobId));
+      }
+  });
+
+  test("another blob under the name is damaged", async () => {
+    const [blob, other] = [blobOf(70_000), blobOf(70_000)];
+    await stream(harness.store, blob);
+    await stream(harness.store, other);
+    await copyFile(harness.pathOf(other.info.blobId), harness.pathOf(blob.info.blobId));
+    await rejectsWith("blob-damaged", harness.store.open(blob.info.blobId));
+  });
+
+  test("a right block in the wrong place is damaged, within a blob and between two", async () => {
+    const part = blobOf(blockBytes).bytes;
+    const [blob, other] = [blobOf(Buffer.concat([part, part, part])), blobOf(Buffer.concat([part, part, part]))];
+    await stream(harness.store, blob);
+    await stream(harness.store, other);
+    const path = harness.pathOf(blob.info.blobId);
+    const file = await readFile(path);
+    const table = headerBytes + 3 * blockBytes;
+    const swapped = Buffer.from(file);
+    file.copy(swapped, table, table + 4, table + 8);
+    file.copy(swapped, table + 4, table, table + 4);
+    await writeFile(path, swapped);
+    await rejectsWith("blob-damaged", readBack(harness.store, blob.info.blobId));
+
+    const foreign = await readFile(harness.pathOf(other.info.blobId));
+    await writeFile(path, Buffer.concat([file.subarray(0, table), foreign.subarray(table)]));
+    await rejectsWith("blob-damaged", readBack(harness.store, blob.info.blobId));
+  });
+
+  test("bytes and checksum changed together are damaged in a small blob: the table has a checksum of its own", async () => {
+    const blob = blobOf(1000);
+    await stream(harness.store, blob);
+    const path = harness.pathOf(blob.info.blobId);
+    const file = await readFile(path);
+    file.writeUInt8(file.readUInt8(headerBytes) ^ 1, headerBytes);
+    const plain = file.subarray(headerBytes, headerBytes + 1000);
+    file.writeUInt32BE(crc32(plain, new BlockChecksums(blob.info.blobId).seed(0)), headerBytes + 1000);
+    await writeFile(path, file);
+    await rejectsWith("blob-damaged", harness.store.open(blob.info.blobId));
+  });
+
+  test("a block that the disk does not show is not called damaged, and is read once the disk shows it again", async () => {
+    const blob = blobOf(200_000);
+    await stream(harness.store, blob);
+    disk.before = ({ operation, bytes }) => {
+      if (operation === "read" && bytes > headerBytes) throw systemError("EIO");
+    };
+    await rejectsWith("storage-unreadable", readBack(harness.store, blob.info.blobId));
+    for (const code of ["EMFILE", "EACCES", "EIO", "ESTALE"]) {
+      disk.before = ({ operation }) => {
+        if (operation === "open") throw systemError(code);
+      };
+      await rejectsWith("storage-unreadable", harness.store.open(blob.info.blobId));
+    }
+    disk.before = () => undefined;
+    assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
+  });
+
+  test("a reader is closed only when its read has returned: the descriptor could name another file by then", async () => {
+    const blob = blobOf(3_000_000); // more than opening reads at once
+    await stream(harness.store, blob);
+    const reader = await harness.store.open(blob.info.blobId);
+    const gate = Promise.withResolvers<void>();
+    disk.before = ({ operation }) => (operation === "read" ? gate.promise : undefined);
+    disk.done.length = 0;
+    const next = reader.read({ start: 0, end: 1 })[Symbol.asyncIterator]().next();
+    let closed = false;
+    const closing = reader.close().then(() => {
+      closed = true;
+    });
+    await new Promise(setImmediate);
+    assert.equal(closed, false);
+    gate.resolve();
+    await Promise.allSettled([next, closing]);
+    assert.equal(disk.done.filter(({ operation }) => operation === "read").length, 1);
+    disk.before = () => undefined;
+  });
+
+  test("names that are no blob ids are passed over, and damaged headers left out", async () => {
+    const blob = blobOf(10);
+    await harness.store.store([blob]);
+    await writeFile(join(harness.pathOf(blob.info.blobId), "..", "notes.txt"), "by hand");
+    await writeFile(join(harness.dataDir, "blobs", "notes.txt"), "by hand");
+    await harness.damage(blob.info.blobId, "header");
+    const ids = (await harness.store.list(undefined, 1000)).map(({ blobId }) => blobId);
+    assert.ok(!ids.includes(blob.info.blobId));
+    await harness.reopen();
+    await harness.counted();
+  });
+
+  test("usage is right again once the blobs were listed, when files were removed by hand", async () => {
+    const own = await blobHarness({ segments: onlyFiles });
+    const [remade, removed, kept] = [blobOf(100), blobOf(20), blobOf(3)];
+    await own.counted();
+    for (const blob of [remade, removed, kept]) await stream(own.store, blob);
+    for (const { info } of [remade, removed]) await rm(own.pathOf(info.blobId));
+    await stream(own.store, remade);
+    await Array.fromAsync(own.store.blobIds());
+    const usage = own.store.usage();
+    await own.close();
+    assert.deepEqual(usage, { files: 2, bytes: 103 });
+  });
+
+  test("usage is never less than nothing, when a file that was put there by hand is removed", async () => {
+    const own = await blobHarness({ segments: onlyFiles });
+    const blob = blobOf(300_000);
+    await stream(own.store, blob);
+    const path = own.pathOf(blob.info.blobId);
+    const encoded = await readFile(path);
+    await own.store.remove([blob.info.blobId]);
+    await writeFile(path, encoded);
+    await own.store.remove([blob.info.blobId]);
+    assert.deepEqual(own.store.usage(), { files: 0, bytes: 0 });
+    await own.close();
+  });
+});
+
+describe("File blob store: descriptors", () => {
+  before(async () => {
+    harness = await blobHarness({ segments: onlyFiles });
+  });
+  after(() => harness.close());
+
+  test("no iteration leaks one, however it ends", async (t) => {
+    const blob = blobOf(3_000_000);
+    await stream(harness.store, blob);
+    const before = openFilesBelow(harness.dataDir);
+    if (before === undefined) return t.skip("NOT RUN: this system does not list open files");
+    const range = { start: 0, end: 3_000_000 };
+    const begin = async () => (await harness.store.open(blob.info.blobId)).read(range)[Symbol.asyncIterator]();
+
+    for await (const _ of (await harness.store.open(blob.info.blobId)).read(range)) break;
+    await assert.rejects(async () => {
+      for await (const _ of (await harness.store.open(blob.info.blobId)).read(range))
+        throw new Error("the consumer failed");
+    }, /the consumer failed/);
+    await (await begin()).return?.();
+    await assert.rejects(async () => (await begin()).throw?.(new Error("thrown in")), /thrown in/);
+    const inTheMiddle = await begin();
+    await Promise.all([inTheMiddle.next(), inTheMiddle.next(), inTheMiddle.return?.()]);
+    const reader = await harness.store.open(blob.info.blobId);
+    const closedFromOutside = reader.read(range)[Symbol.asyncIterator]();
+    const next = closedFromOutside.next();
+    await Promise.allSettled([reader.close(), reader.close(), next]);
+    await assert.rejects(async () => {
+      if ((await closedFromOutside.next()).done === true) throw new Error("nothing more comes");
+    });
+    await (await harness.store.open(newBlobId()).catch(() => undefined))?.close();
+    await harness.damage(blob.info.blobId, "bytes");
+    await rejectsWith("blob-damaged", readBack(harness.store, blob.info.blobId));
+    await harness.damage(blob.info.blobId, "header");
+    await rejectsWith("blob-damaged", harness.store.open(blob.info.blobId));
+    assert.equal(openFilesBelow(harness.dataDir), before);
+  });
+
+  test("no upload leaks one, however it ends, and closing the store closes all", async (t) => {
+    const blob = blobOf(100_000);
+    await stream(harness.store, blob); // its directory stays open
+    const before = openFilesBelow(harness.dataDir);
+    if (before === undefined) return t.skip("NOT RUN: this system does not list open files");
+    const cancelled = await harness.store.stage(blob.info.blobId, undefined);
+    await cancelled.write(blob.bytes);
+    await cancelled.cancel();
+    const wrong = await harness.store.stage(blob.info.blobId, undefined);
+    await rejectsWith("size-mismatch", wrong.commit(blob.info));
+    assert.equal(openFilesBelow(harness.dataDir), before);
+    await harness.store.stage(newBlobId(), undefined);
+    await harness.store.open(blob.info.blobId);
+    await harness.store.close();
+    assert.equal(openFilesBelow(harness.dataDir), 0);
+  });
+});
+
+describe("File blob store: memory", () => {
+  test("a writer whose disk stalls takes two lots of 256 KiB, and then no more until it goes on", async () => {
+    disk = spyDisk();
+    harness = await blobHarness({ disk, segments: onlyFiles });
+    const stall = Promise.withResolvers<void>();
+    const writer = await harness.store.stage(newBlobId(), undefined);
+    disk.before = ({ operation }) => (operation === "write" ? stall.promise : undefined);
+    for (let written = 0; written < 7; written += 1) await writer.write(Buffer.alloc(blockBytes));
+    let isTaken = false;
+    const eighth = writer.write(Buffer.alloc(blockBytes)).then(() => {
+      isTaken = true;
+    });
+    await new Promise(setImmediate);
+    assert.equal(isTaken, false);
+    stall.resolve();
+    await eighth;
+    await writer.cancel();
+    await harness.close();
+  });
+
+  test("a writer never has more than one sync under way: on a slow disk it waits", async () => {
+    disk = spyDisk();
+    harness = await blobHarness({ disk, segments: onlyFiles });
+    const writer = await harness.store.stage(newBlobId(), undefined);
+    disk.done.length = 0;
+    let begun = 0;
+    disk.before = async ({ operation }) => {
+      if (operation !== "sync-file") return;
+      begun += 1;
+      const done = disk.done.filter((call) => call.operation === "sync-file").length;
+      assert.equal(begun - done, 1);
+      await setTimeout(100); // the slow disk
+    };
+    for (let written = 0; written < 50; written += 1) await writer.write(Buffer.alloc(1024 * 1024));
+    assert.equal(begun, 3);
+    await writer.cancel();
+    await harness.close();
+  });
+});

@@ -1,0 +1,306 @@
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { dirname, join } from "node:path";
+import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { checksumsOf, headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
+import { listDirectory } from "../../../../node/storage/disk/directories.ts";
+import type { StorageDisk } from "../../../../node/storage/disk/storage-disk.ts";
+import type { BlobStore } from "../../../../node/storage/types.ts";
+import { seeded } from "../../../raft/support/fixtures.ts";
+import { SelfWindingClock } from "../../../simulator/disk/self-winding-clock.ts";
+import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
+import { isChange, type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
+import { flipByte, onEachDisk, putFile, simulatedPlace } from "../../test-disks.ts";
+import { type BlobHarness, blobHarness, onlyFiles } from "../blob-harness.ts";
+import { blobOf, openFilesBelow, readBack, rejectsWith, stream, type TestBlob } from "../builders.ts";
+
+/** Parts that end inside blocks and chunks; the last two lie in a segment. */
+const sizes = [1_200_001, 300_000, 0, 1000];
+
+async function storeParts(store: BlobStore, partSizes: readonly number[] = sizes): Promise<readonly TestBlob[]> {
+  const parts = partSizes.map((size) => blobOf(size));
+  for (const part of parts) await stream(store, part);
+  return parts;
+}
+
+function joined(parts: readonly TestBlob[]): TestBlob {
+  return blobOf(Buffer.concat(parts.map(({ bytes }) => bytes)));
+}
+
+async function link(store: BlobStore, parts: readonly TestBlob[], whole = joined(parts)): Promise<TestBlob> {
+  const writer = await store.stageLinked(whole.info.blobId);
+  for (const { info } of parts) await writer.append(info, async () => undefined);
+  await writer.commit(whole.info, checksumsOf(whole.info.blobId, whole.bytes).tableCrc);
+  return whole;
+}
+
+/** A linked blob whose parts are gone. */
+async function linkAlone(store: BlobStore, partSizes?: readonly number[]): Promise<TestBlob> {
+  const parts = await storeParts(store, partSizes);
+  const whole = await link(store, parts);
+  await store.remove(parts.map(({ info }) => info.blobId));
+  return whole;
+}
+
+/** The names of a blob's file and folder that exist. */
+async function namesOf(disk: StorageDisk, harness: BlobHarness, { info }: TestBlob): Promise<readonly string[]> {
+  const names = await listDirectory(disk, dirname(harness.pathOf(info.blobId)));
+  return names.filter((name) => name.startsWith(info.blobId));
+}
+
+const writtenBytes = ({ done }: SpyDisk) =>
+  done.reduce((sum, { operation, bytes }) => sum + (operation === "write" ? bytes : 0), 0);
+
+onEachDisk((newPlace) => {
+  async function open(): Promise<{ readonly disk: SpyDisk; readonly harness: BlobHarness } & AsyncDisposable> {
+    const place = await newPlace();
+    const disk = spyDisk(place.disk);
+    await disk.makeDirectory(place.path);
+    const harness = await blobHarness({ disk, dataDir: place.path });
+    await harness.counted();
+    return { disk, harness, [Symbol.asyncDispose]: () => harness.close() };
+  }
+
+  test("Linked blob: only parts in segments are written again, and any range is read after the parts are gone", async () => {
+    await using opened = await open();
+    const { disk, harness } = opened;
+    const parts = await storeParts(harness.store);
+    disk.done.length = 0;
+    const { info, bytes } = await link(harness.store, parts);
+    assert.ok(writtenBytes(disk) < 2000, `${writtenBytes(disk)} bytes were written`);
+    await harness.store.remove(parts.map((part) => part.info.blobId));
+    const store = await harness.reopen();
+    const edges = [0, 65_536, 1_200_000, 1_200_001, 1_200_002, 1_500_001, bytes.length];
+    for (const start of edges)
+      for (const end of edges.filter((edge) => edge >= start))
+        assert.ok((await readBack(store, info.blobId, { start, end })).equals(bytes.subarray(start, end)));
+    const [listed] = await store.list(undefined, 10);
+    assert.deepEqual(listed, { ...info, staged: listed?.staged });
+  });
+
+  test("Linked blob: parts that begin at the edge of a block get the same CRCs as if their bytes were written", async () => {
+    await using opened = await open();
+    const { store } = opened.harness;
+    const { info, bytes } = await linkAlone(store, [5 * 65_536, 17 * 65_536 + 1, 6 * 65_536 - 1, 5 * 65_536 + 7]);
+    assert.ok((await readBack(store, info.blobId)).equals(bytes));
+  });
+
+  test("Linked blob: it counts with its plain bytes, also after a start, and collecting it leaves nothing", async () => {
+    await using opened = await open();
+    const { disk, harness } = opened;
+    const whole = await linkAlone(harness.store);
+    const usage = { files: 1, bytes: whole.bytes.length };
+    assert.deepEqual(harness.store.usage(), usage);
+    const store = await harness.reopen();
+    await harness.counted();
+    assert.deepEqual(store.usage(), usage);
+    const collected = await store.collect([whole.info.blobId], store.lastStaged);
+    assert.deepEqual(collected, { ...usage, lowestRemaining: undefined });
+    assert.deepEqual([store.usage(), await namesOf(disk, harness, whole)], [{ files: 0, bytes: 0 }, []]);
+  });
+
+  test("Linked blob: a reader reaches the end of one that is removed meanwhile, and then its folder goes", async () => {
+    await using opened = await open();
+    const { disk, harness } = opened;
+    const whole = await linkAlone(harness.store);
+    const reader = await harness.store.open(whole.info.blobId);
+    await harness.store.remove([whole.info.blobId]);
+    await rejectsWith("blob-not-found", harness.store.open(whole.info.blobId));
+    const chunks = await Array.fromAsync(reader.read({ start: 0, end: whole.bytes.length }));
+    assert.ok(Buffer.concat(chunks).equals(whole.bytes));
+    await harness.store.close();
+    assert.deepEqual(await namesOf(disk, harness, whole), []);
+  });
+
+  test("Linked blob: a repair puts a plain file in its place, and its folder goes", async () => {
+    await using opened = await open();
+    const { disk, harness } = opened;
+    const whole = await linkAlone(harness.store);
+    await stream(harness.store, whole);
+    assert.deepEqual(await namesOf(disk, harness, whole), [whole.info.blobId]);
+    assert.deepEqual(harness.store.usage(), { files: 1, bytes: whole.bytes.length });
+    assert.ok((await readBack(harness.store, whole.info.blobId)).equals(whole.bytes));
+  });
+
+  test("Linked blob: damage to any byte of its file is found, and its plain bytes can still be saved", async () => {
+    await using opened = await open();
+    const { disk, harness } = opened;
+    const { info, bytes } = await linkAlone(harness.store, [270_000, 10]);
+    const path = harness.pathOf(info.blobId);
+    for (let at = 0, length = (await disk.sizeAt(path)) ?? 0; at < length; at += 1) {
+      await flipByte(disk, path, at);
+      await rejectsWith("blob-damaged", readBack(harness.store, info.blobId));
+      assert.ok(bytes.equals(await harness.store.readUnverified(info.blobId, 0, bytes.length)), `byte ${at}`);
+      await flipByte(disk, path, at);
+    }
+  });
+
+  test("Linked blob: a damaged or missing extent makes it damaged", async () => {
+    await using opened = await open();
+    const { disk, harness } = opened;
+    const { info } = await linkAlone(harness.store);
+    const second = `${harness.pathOf(info.blobId)}.links/1200001.128`;
+    await flipByte(disk, second, headerBytes + 200_000);
+    await rejectsWith("blob-damaged", readBack(harness.store, info.blobId));
+    await disk.unlink(second);
+    await rejectsWith("blob-damaged", readBack(harness.store, info.blobId));
+  });
+
+  test("Linked blob: nothing is kept of one whose part is damaged, missing, or not the one that was hashed", async () => {
+    await using opened = await open();
+    const { disk, harness } = opened;
+    const { store } = harness;
+    const parts = await storeParts(store);
+    const whole = joined(parts);
+    await rejectsWith("digest-mismatch", link(store, parts.toReversed(), whole));
+    await rejectsWith("size-mismatch", link(store, parts.slice(1), whole));
+    await rejectsWith("blob-not-found", link(store, [...parts, blobOf(300_000)], whole));
+    await harness.damage(parts[1]!.info.blobId, "bytes");
+    await rejectsWith("blob-damaged", link(store, parts, whole));
+    assert.deepEqual([await namesOf(disk, harness, whole), await harness.stagesOnDisk()], [[], 0]);
+  });
+
+  test("Linked blob: an id that exists is refused, and its blob stays", async () => {
+    await using opened = await open();
+    const { store } = opened.harness;
+    const { info, bytes } = await linkAlone(store);
+    await rejectsWith("internal-error", store.stageLinked(info.blobId));
+    assert.ok((await readBack(store, info.blobId)).equals(bytes));
+  });
+
+  test("Linked blob: parts are copied on a file system without hard links", async () => {
+    await using opened = await open();
+    const { disk, harness } = opened;
+    disk.before = ({ operation }) => {
+      if (operation === "link") throw systemError("EPERM");
+    };
+    const { info, bytes } = await linkAlone(harness.store);
+    assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
+  });
+
+  test("Linked blob: of a stream, only what follows the linked extent is written", async () => {
+    await using opened = await open();
+    const { disk, harness } = opened;
+    const { info, bytes } = blobOf(300_001);
+    const path = join(harness.dataDir, "spool");
+    await putFile(disk, path, Buffer.concat([randomBytes(100), bytes.subarray(0, -1), randomBytes(100)]));
+    disk.done.length = 0;
+    const writer = await harness.store.stageLinked(info.blobId);
+    assert.ok(await writer.link({ path, offsetBytes: 100, sizeBytes: 300_000 }));
+    for (const chunk of [bytes.subarray(0, 1000), bytes.subarray(1000)]) await writer.write(chunk);
+    await writer.commit(info, checksumsOf(info.blobId, bytes).tableCrc);
+    assert.ok(writtenBytes(disk) < 1000);
+    await disk.unlink(path);
+    assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
+  });
+});
+
+test("Linked blob: writing and reading one of many parts keeps few files open", async (t) => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, segments: onlyFiles });
+  t.after(() => harness.close());
+  const [part] = await storeParts(harness.store, [700]);
+  const before = openFilesBelow(harness.dataDir) ?? 0;
+  let most = 0;
+  disk.before = ({ operation }) => {
+    if (operation === "open") most = Math.max(most, openFilesBelow(harness.dataDir) ?? 0);
+  };
+  const { info, bytes } = await link(
+    harness.store,
+    Array.from({ length: 200 }, () => part!),
+  );
+  assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
+  assert.ok(most <= before + 3, `${most} files were open, ${before} before`);
+});
+
+test("Linked blob: closing the store removes one that is not committed", async () => {
+  const { disk, path } = simulatedPlace();
+  await disk.makeDirectory(path);
+  const harness = await blobHarness({ disk, dataDir: path });
+  const parts = await storeParts(harness.store);
+  const whole = joined(parts);
+  const writer = await harness.store.stageLinked(whole.info.blobId);
+  await writer.append(parts[0]!.info, async () => undefined);
+  await harness.close();
+  assert.deepEqual(await namesOf(disk, harness, whole), []);
+});
+
+test("Linked blob: its folder is durable before its file appears, and stays until the file's removal is durable", async (t) => {
+  const clock = new SelfWindingClock();
+  const disk = spyDisk(new SimulatedDisk({ clock, random: seeded(1) }).boot());
+  const harness = await blobHarness({ disk, dataDir: "/", segments: onlyFiles });
+  const parts = await storeParts(harness.store, [10, 10]);
+  disk.done.length = 0;
+  const { blobId } = (await link(harness.store, parts)).info;
+  const file = harness.pathOf(blobId);
+  const reader = await harness.store.open(blobId);
+  // A folder that could not be listed is examined when its last reader leaves: here, while the removal is not synced yet.
+  t.mock.method(disk, "names", () => Promise.reject(systemError("EIO")), { times: 1 });
+  disk.before = async ({ operation }) => {
+    if (operation !== "sync-directory") return;
+    await reader.close();
+    await new Promise<void>((resolve) => clock.after(60_000, resolve));
+  };
+  await harness.store.remove([blobId]);
+  await harness.close();
+  const labels = new Map([
+    [dirname(file), "shard"],
+    [file, "file"],
+    [`${file}.links`, "folder"],
+  ]);
+  const steps = disk.done.filter((call) => isChange(call) && labels.has(call.path));
+  const all = steps.map(({ operation, path }) => `${operation} ${labels.get(path)}`);
+  assert.deepEqual(all.slice(all.indexOf("make-directory folder")), [
+    "make-directory folder",
+    "sync-directory folder",
+    "sync-directory shard",
+    "rename file",
+    "sync-directory shard",
+    "unlink file",
+    "sync-directory shard",
+    "remove-tree folder",
+  ]);
+});
+
+for (const ending of ["removed", "replaced"] as const)
+  test(`Linked blob: after a power cut at any step until it is ${ending}, it is whole or gone, and no folder is left over`, async () => {
+    for (let run = 0, isCut = true; isCut; run += 1) {
+      const simulated = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(run) });
+      const disk = spyDisk(simulated.boot());
+      const segments = { limitBytes: 100, preallocateBytes: 1000 };
+      const { store } = await blobHarness({ disk, dataDir: "/", segments });
+      const parts = await storeParts(store, [3000, 5000, 10]);
+      const whole = joined(parts);
+      const cut = Promise.withResolvers<true>();
+      // Each step several times, since chance decides what a power cut takes.
+      let stepsLeft = Math.floor(run / 4);
+      disk.before = async (call) => {
+        if (!isChange(call) || stepsLeft-- > 0) return;
+        cut.resolve(true);
+        await new Promise(() => undefined);
+      };
+      let mustExist = false;
+      const work = async () => {
+        await link(store, parts, whole);
+        mustExist = true;
+        await store.remove(parts.slice(0, 2).map(({ info }) => info.blobId));
+        mustExist = ending === "replaced";
+        await (ending === "removed" ? store.remove([whole.info.blobId]) : stream(store, whole));
+        return false;
+      };
+      isCut = await Promise.race([cut.promise, work()]);
+      await setImmediate();
+      simulated.crash("power-cut");
+      const again = simulated.boot();
+      const harness = await blobHarness({ disk: again, dataDir: "/", segments });
+      await harness.counted();
+      const names = await namesOf(again, harness, whole);
+      const exists = names.includes(whole.info.blobId);
+      assert.ok(exists || !mustExist, `run ${run}: an acknowledged blob is gone`);
+      if (exists) assert.ok((await readBack(harness.store, whole.info.blobId)).equals(whole.bytes), `run ${run}`);
+      const isLinked = exists && ((await again.sizeAt(harness.pathOf(whole.info.blobId))) ?? 0) < whole.bytes.length;
+      assert.equal(names.length, Number(exists) + Number(isLinked), `run ${run}: ${names.join(", ")}`);
+      await harness.close();
+    }
+  });

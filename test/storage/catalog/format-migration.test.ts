@@ -1,0 +1,128 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { hasCode } from "../../../node/base/errors.ts";
+import { newIncarnation } from "../../../node/base/ids.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import { allRowsRange } from "../../../node/catalog/tables/keys.ts";
+import { readMeta } from "../../../node/catalog/tables/meta.ts";
+import type { Row } from "../../../node/catalog/tables/read-rows.ts";
+import { migrateCatalog } from "../../../node/startup/migrate.ts";
+import { migrateCatalogFormat } from "../../../node/storage/catalog/format-migration.ts";
+import { openDataDirectory } from "../../../node/storage/data-directory.ts";
+import type { DataDirectory } from "../../../node/storage/types.ts";
+import { count, deposit, founding, n1, n2, n3, nodes, remove, TestCatalog } from "../../catalog/support/fixture.ts";
+import { rowsOfFirstFormat } from "../../support/first-format.ts";
+import { isChange, spyDisk } from "../spy-disk.ts";
+import { type DiskPlace, onEachDisk } from "../test-disks.ts";
+
+const catalog = new TestCatalog();
+for (let file = 1; file <= 40; file++) catalog.apply(deposit("x", file, [n1, n2, n3], { name: `f${file}` }));
+catalog.apply(deposit("y", 99, [n1, n2], { name: "short", replicas: count(3) }));
+catalog.apply(remove({ name: "f1" }));
+
+function open({ path, disk }: DiskPlace): Promise<DataDirectory> {
+  const readApplied = (view: Parameters<typeof readMeta>[0]) => readMeta(view).applied;
+  return openDataDirectory({ path, nodeId: n1, disk, logger: silentLogger, readApplied });
+}
+
+/** A data directory as the first release left it. */
+async function leaveFirstFormat(place: DiskPlace): Promise<void> {
+  const directory = await open(place);
+  await directory.claim(newIncarnation());
+  await directory.bootstrap(founding(nodes(3)), rowsOfFirstFormat([...catalog.rows.values()]), catalog.meta.applied);
+  await directory.close();
+}
+
+/** What a start finds in the end, and how far it said to be; `begins` is called when the stores are open, and `ends` before they are closed. */
+async function start(
+  place: DiskPlace,
+  { begins, ends }: { begins(): void; ends(): void } = { begins: () => undefined, ends: () => undefined },
+): Promise<{ readonly rows: readonly Row[]; readonly told: readonly number[] }> {
+  const directory = await open(place);
+  try {
+    const stores = await directory.open();
+    assert.ok(stores.catalog);
+    begins();
+    const told: number[] = [];
+    const present = await migrateCatalogFormat({
+      catalog: stores.catalog,
+      installCatalog: () => stores.installCatalog({ isRewrite: true }),
+      logger: silentLogger,
+      onProgress: (percent) => told.push(percent),
+    });
+    return { rows: await present.range({ ...allRowsRange, limit: 1000 }), told };
+  } finally {
+    ends();
+    await directory.close();
+  }
+}
+
+/** Starts on a disk that does nothing more from its change number `moment` on. Whether it came to that. */
+async function dieAt(place: DiskPlace, moment: number): Promise<boolean> {
+  const disk = spyDisk(place.disk);
+  let [touched, isArmed, hasDied] = [0, false, false];
+  disk.before = (call) => {
+    if (!isArmed || !isChange(call) || ++touched < moment) return;
+    hasDied = true;
+    throw new Error("the process died");
+  };
+  const arm = (armed: boolean) => () => {
+    isArmed = armed;
+  };
+  try {
+    await start({ ...place, disk }, { begins: arm(true), ends: arm(false) });
+  } catch (error) {
+    if (!hasCode(error, "storage-failed") && !hasDied) throw error;
+  }
+  return hasDied;
+}
+
+onEachDisk((newPlace) => {
+  test("Format: data of the first release is taken over whole, at whatever moment the process died before", async () => {
+    const expected = catalog.range(allRowsRange).map(({ key, value }) => [Buffer.from(key), Buffer.from(value)]);
+    for (let moment = 1; ; moment += 1) {
+      const place = await newPlace();
+      await leaveFirstFormat(place);
+      const hasDied = await dieAt(place, moment);
+      const { rows, told } = await start(place);
+      assert.deepEqual(
+        rows.map(({ key, value }) => [Buffer.from(key), Buffer.from(value)]),
+        expected,
+        `died at ${moment}`,
+      );
+      if (hasDied) continue;
+      assert.ok(moment > 8, `${moment} moments`);
+      assert.deepEqual(told, [], "what was taken over stays so");
+      return;
+    }
+  });
+
+  test("Format: a node that is stopped meanwhile ends at once, and takes the data over at its next start", async () => {
+    const place = await newPlace();
+    await leaveFirstFormat(place);
+    const directory = await open(place);
+    const stores = await directory.open();
+    assert.ok(stores.catalog);
+    const reason = new Error("this node is stopping");
+    const context = { logger: silentLogger, late: { waitReason: undefined }, stop: AbortSignal.abort(reason) };
+    await assert.rejects(migrateCatalog(context, stores, stores.catalog), reason);
+    await directory.close();
+    assert.equal((await start(place)).rows.length, catalog.rows.size);
+  });
+
+  test("Format: where there is no room for a second catalog, none is begun, and the refusal says how much it takes", async () => {
+    const place = await newPlace();
+    await leaveFirstFormat(place);
+    const disk = spyDisk(place.disk);
+    disk.space = async () => ({ freeBytes: 0, totalBytes: 1 << 30 });
+    const changes = () => disk.done.filter(isChange).length;
+    let before = 0;
+    const begins = () => void (before = changes());
+    const ends = () => assert.equal(changes(), before);
+    await assert.rejects(start({ ...place, disk }, { begins, ends }), {
+      code: "not-enough-space",
+      message: /takes up to \d+ MiB/,
+    });
+    assert.equal((await start(place)).rows.length, catalog.rows.size);
+  });
+});

@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { RowCache } from "../../../node/storage/catalog/row-cache.ts";
+
+test("Row cache: hands out the same array until the row is written", () => {
+  const cache = new RowCache();
+  const value = Buffer.from("value");
+  cache.set("key", value);
+  assert.equal(cache.get("key"), value);
+  cache.update("key", Buffer.from("another"));
+  const another = cache.get("key");
+  assert.equal(another?.toString(), "another");
+  assert.equal(cache.get("key"), another);
+  cache.update("key", undefined);
+  assert.equal(cache.get("key"), undefined);
+});
+
+test("Row cache: what is written is kept only where it was read before", () => {
+  const cache = new RowCache();
+  cache.update("key", Buffer.from("value"));
+  assert.equal(cache.get("key"), undefined);
+});
+
+test("Row cache: what is read again and again stays, what is not makes room", () => {
+  const cache = new RowCache();
+  const value = Buffer.from("value");
+  cache.set("hot", value);
+  cache.set("cold", value);
+  for (let row = 0; row < 100_000; row += 1) {
+    cache.set(`row ${row}`, value);
+    if (row % 1000 === 0) assert.equal(cache.get("hot"), value);
+  }
+  assert.equal(cache.get("cold"), undefined);
+});
+
+test("Row cache: a row of any age goes when it is removed", () => {
+  const cache = new RowCache();
+  cache.set("aged", Buffer.from("value"));
+  for (let row = 0; row < 16_384; row += 1) cache.set(`row ${row}`, Buffer.from("value"));
+  assert.ok(cache.get("aged"));
+  cache.update("aged", undefined);
+  assert.equal(cache.get("aged"), undefined);
+});
+
+test("Row cache: large values are not kept", () => {
+  const cache = new RowCache();
+  cache.set("large", Buffer.alloc(1 << 20));
+  assert.equal(cache.get("large"), undefined);
+});

@@ -1,0 +1,260 @@
+import assert from "node:assert/strict";
+import { basename, join } from "node:path";
+import { test } from "node:test";
+import { hasCode } from "../../../node/base/errors.ts";
+import { logIndex, term } from "../../../node/base/ids.ts";
+import { InvariantError } from "../../../node/base/invariant.ts";
+import { decodeSlot, encodeSlot } from "../../../node/storage/log/hard-state-slot.ts";
+import { type DiskCall, spyDisk, systemError } from "../spy-disk.ts";
+import { entries, type InUse, layout, node, openDirectory, vote, withStores } from "../support.ts";
+import { bytesOf, flipByte, onEachDisk, putFile } from "../test-disks.ts";
+
+const isHardState = ({ path }: DiskCall) => basename(path) === "hard-state";
+
+onEachDisk((newPlace) => {
+  test("hard state: a vote is there after a restart", async () => {
+    const place = await newPlace();
+    await withStores(place, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
+    await withStores(place, async ({ log }) => assert.deepEqual(log.recovered.hardState, vote(7, "n3")));
+  });
+
+  test("hard state: a second vote in one term, or an older term, is a bug and never written", async () => {
+    const place = await newPlace();
+    await withStores(place, async ({ log }) => {
+      await log.persist({ hardState: vote(7, "n3"), append: [] });
+      await assert.rejects(log.persist({ hardState: vote(7, "n2"), append: [] }), InvariantError);
+      await assert.rejects(log.persist({ hardState: vote(7), append: [] }), InvariantError);
+      await assert.rejects(log.persist({ hardState: vote(6, "n2"), append: [] }), InvariantError);
+    });
+    await withStores(place, async ({ log }) => assert.deepEqual(log.recovered.hardState, vote(7, "n3")));
+  });
+
+  for (const { slot, last } of [
+    { slot: 0, last: 1 },
+    { slot: 1, last: 1 },
+    { slot: 0, last: 4 },
+    { slot: 1, last: 4 },
+  ]) {
+    test(`hard state: with slot ${slot} damaged after entry ${last} the vote is kept, but promises count as lost until the core says otherwise`, async () => {
+      const { path, disk } = await newPlace();
+      await withStores({ path, disk }, async ({ log }) => {
+        await log.persist({ hardState: vote(7, "n3"), append: [] });
+        for (let index = 2; index <= last; index += 1) {
+          await log.persist({ hardState: undefined, append: entries(index, index, 7) });
+        }
+      });
+      await flipByte(disk, layout(path).hardState, slot * 4096 + 100);
+      await withStores({ path, disk }, async ({ log }) => {
+        assert.equal(log.recovered.lostAcks, true);
+        assert.deepEqual(log.recovered.hardState, vote(7, "n3"));
+        assert.equal(log.recovered.lastIndex, last);
+        await log.persist({ hardState: undefined, append: entries(last + 1, 9, 7) });
+      });
+      await withStores({ path, disk }, async ({ log }) => {
+        assert.equal(log.recovered.lostAcks, true, "it outlives a restart, and appends do not heal it");
+        await log.markAcksRestored();
+      });
+      await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
+    });
+  }
+
+  test("hard state: every single flipped bit of a slot is noticed", async () => {
+    const { path, disk } = await newPlace();
+    await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
+    const slot = await bytesOf(disk, layout(path).hardState, 512);
+    const decoded = decodeSlot(slot);
+    assert.notEqual(decoded, undefined);
+    assert.deepEqual(decoded && encodeSlot(decoded.sequence, decoded.state), slot);
+    for (let bit = 0; bit < 512 * 8; bit += 1) {
+      const flipped = Buffer.from(slot);
+      flipped.writeUInt8(flipped.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3);
+      assert.equal(decodeSlot(flipped), undefined, `bit ${bit}`);
+    }
+  });
+
+  test("hard state: a slot of zeros is damage too, and a truncated file", async () => {
+    const { path, disk } = await newPlace();
+    await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
+    await putFile(disk, layout(path).hardState, await bytesOf(disk, layout(path).hardState, 4096));
+    await withStores({ path, disk }, async ({ log }) => {
+      assert.equal(log.recovered.lostAcks, true);
+      assert.deepEqual(log.recovered.hardState, vote(7, "n3"));
+    });
+  });
+
+  test("hard state: a write that the disk puts in the place of the other slot costs no vote, however often it starts again", async () => {
+    const { path, disk } = await newPlace();
+    await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
+    for (const target of [0, 1]) {
+      // Both slots have the vote; of the second write, which made that so, the other place got everything.
+      const file = await bytesOf(disk, layout(path).hardState, 8192);
+      const [even, odd] = [0, 4096].map((at) => Buffer.from(file.subarray(at, at + 512)));
+      const state = decodeSlot(even ?? file)?.state ?? assert.fail();
+      const sequence = 1 + Math.max(decodeSlot(even ?? file)?.sequence ?? 0, decodeSlot(odd ?? file)?.sequence ?? 0);
+      const misplaced = sequence % 2 === target ? sequence + 1 : sequence;
+      encodeSlot(misplaced, { ...state, term: term(9 + target), votedFor: node("n2") }).copy(file, target * 4096);
+      await putFile(disk, layout(path).hardState, file);
+      for (const start of [1, 2]) {
+        await withStores({ path, disk }, async ({ log }) => {
+          assert.deepEqual(log.recovered.hardState, vote(9 + target, "n2"), `start ${start}`);
+          assert.equal(log.recovered.lostAcks, true);
+          assert.deepEqual(log.recovered.promised, { index: Number.MAX_SAFE_INTEGER, term: 9 + target });
+        });
+      }
+    }
+  });
+
+  test("hard state: entries that are lost stay promised with their term, or the newest possible where an earlier build kept none", async () => {
+    for (const isOfEarlierBuild of [false, true]) {
+      const { path, disk } = await newPlace();
+      await withStores({ path, disk }, ({ log }) =>
+        log.persist({ hardState: vote(7, "n3"), append: entries(2, 5, 3) }),
+      );
+      const file = await bytesOf(disk, layout(path).hardState, 8192);
+      for (const at of [0, 4096]) {
+        const { sequence, state } = decodeSlot(file.subarray(at, at + 512)) ?? assert.fail();
+        const { index, chain } = state.promised;
+        if (isOfEarlierBuild) encodeSlot(sequence, { ...state, promised: { index, chain } }).copy(file, at);
+        const json: unknown = JSON.parse(file.toString("latin1", at + 20, at + 20 + file.readUInt32BE(at + 16)));
+        assert.deepEqual((json as typeof state).promised, { index, chain }, "what earlier builds read is as ever");
+      }
+      await putFile(disk, layout(path).hardState, file);
+      await disk.removeTree(layout(path).log(1));
+      await disk.makeDirectory(layout(path).log(1));
+      await putFile(disk, join(layout(path).log(1), "CURRENT"), Buffer.alloc(0));
+      const promised = { index: 5, term: isOfEarlierBuild ? 7 : 3 };
+      for (const start of [1, 2])
+        await withStores({ path, disk }, async ({ log }) =>
+          assert.deepEqual(log.recovered.promised, promised, `start ${start}`),
+        );
+    }
+  });
+
+  test("hard state: whichever slot is damaged, as many votes and acknowledgements are found as there were", async () => {
+    for (const damaged of [undefined, 100, 4196]) {
+      const { path, disk } = await newPlace();
+      const writesAfter = (voted: number) =>
+        withStores({ path, disk }, async ({ directory, log }) => {
+          await log.persist({ hardState: vote(voted, "n3"), append: [] });
+          return directory.hardStateWrites;
+        });
+      const written = await writesAfter(7);
+      if (damaged !== undefined) await flipByte(disk, layout(path).hardState, damaged);
+      const { found, now } = await writesAfter(8);
+      assert.ok(found >= written.now && found <= written.now + 1 && now > found, `${written.now}, ${found}, ${now}`);
+    }
+  });
+
+  test("hard state: a start counts once it is reported, and its writes once they promise something", async () => {
+    const place = await newPlace();
+    const start = (work: (stores: InUse) => Promise<void> = async () => undefined) =>
+      withStores(place, async (stores) => {
+        const { starts, hardStateWrites } = stores.directory;
+        await work(stores);
+        return [starts, hardStateWrites.found];
+      });
+    const [starts = 0, found = 0] = await start();
+    assert.deepEqual(await start(), [starts, found]);
+    assert.deepEqual(await start(({ directory }) => directory.countStart()), [starts, found]);
+    assert.deepEqual(await start(({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] })), [
+      starts + 1,
+      found,
+    ]);
+    assert.deepEqual(await start(), [starts + 1, found + 1]);
+  });
+
+  test("hard state: the commit index is written with entries, or alone, and is not believed of another log", async () => {
+    const { path, disk } = await newPlace();
+    const found = (work: (log: InUse["log"]) => Promise<void> = async () => undefined) =>
+      withStores({ path, disk }, async ({ log }) => {
+        await work(log);
+        return log.recovered.commitIndex;
+      });
+    const append = entries(2, 5, 3);
+    await found((log) => log.persist({ hardState: vote(7, "n3"), append, commitIndex: logIndex(3) }));
+    assert.equal(await found((log) => log.persist({ hardState: undefined, append: [], commitIndex: logIndex(4) })), 3);
+    assert.equal(await found((log) => log.persist({ hardState: undefined, append: entries(5, 6, 7) })), 4);
+    assert.equal(await found(), 4);
+    await disk.removeTree(layout(path).log(1));
+    await disk.makeDirectory(layout(path).log(1));
+    await putFile(disk, join(layout(path).log(1), "CURRENT"), Buffer.alloc(0));
+    assert.equal(await found(), 0);
+  });
+
+  test("hard state: what a start writes that peers refused does not count for the next one", async () => {
+    const place = await newPlace();
+    const written = await withStores(place, async ({ directory }) => directory.hardStateWrites.now);
+    for (const start of [1, 2, 3])
+      await withStores(place, async ({ directory, log }) => {
+        assert.equal(directory.hardStateWrites.found, written, `start ${start}`);
+        await log.persist({ hardState: vote(start, "n3"), append: [] });
+        await directory.markStartRefused();
+      });
+  });
+
+  test("hard state: with both slots damaged the node is refused and told what to do, never a fresh voter", async () => {
+    const { path, disk } = await newPlace();
+    await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
+    await flipByte(disk, layout(path).hardState, 100);
+    await flipByte(disk, layout(path).hardState, 4196);
+    await assert.rejects(
+      openDirectory({ path, disk }),
+      (error) => hasCode(error, "data-directory-foreign") && /add it again/.test(error.message),
+    );
+  });
+
+  test("hard state: the loss of either slot write leaves the vote before or after it, and nothing between", async () => {
+    for (const failing of [1, 2]) {
+      for (const operation of ["write", "sync-file"]) {
+        const { path, disk } = await newPlace();
+        await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
+        const failingDisk = spyDisk(disk);
+        await withStores({ path, disk: failingDisk }, async ({ log }) => {
+          let seen = 0;
+          failingDisk.before = (call) => {
+            if (isHardState(call) && call.operation === operation && ++seen === failing) throw systemError("EIO");
+          };
+          await assert.rejects(log.persist({ hardState: vote(8, "n2"), append: [] }), { code: "storage-failed" });
+        });
+        await withStores({ path, disk }, async ({ log }) => {
+          const found = log.recovered.hardState;
+          assert.ok(
+            (found.term === 7 && found.votedFor === "n3") || (found.term === 8 && found.votedFor === "n2"),
+            JSON.stringify(found),
+          );
+          assert.equal(log.recovered.lostAcks, false);
+        });
+      }
+    }
+  });
+
+  test("hard state: after a failed sync nothing is written any more, by any store of the directory", async () => {
+    const { path, disk } = await newPlace();
+    const failingDisk = spyDisk(disk);
+    await withStores({ path, disk: failingDisk }, async ({ log, catalog, markCatalogDamaged, installCatalog }) => {
+      await log.persist({ hardState: undefined, append: entries(2, 5, 1) });
+      failingDisk.before = (call) => {
+        if (!isHardState(call) || call.operation !== "sync-file") return;
+        failingDisk.before = () => undefined;
+        throw systemError("EIO");
+      };
+      const failed = { code: "storage-failed" };
+      await assert.rejects(log.persist({ hardState: undefined, append: entries(6, 7, 1) }), failed);
+      await assert.rejects(log.persist({ hardState: undefined, append: entries(6, 7, 1) }), failed);
+      await assert.rejects(log.persist({ hardState: vote(3, "n2"), append: [] }), failed);
+      await assert.rejects(log.read(entries(2, 2, 1)[0]?.index ?? assert.fail(), 100), failed);
+      await assert.rejects(
+        log.reset({ index: entries(5, 5, 1)[0]?.index ?? assert.fail(), term: vote(1).term }),
+        failed,
+      );
+      await assert.rejects(Promise.resolve(catalog?.write([], { sync: true })), failed);
+      await assert.rejects(markCatalogDamaged(), failed);
+      await assert.rejects(installCatalog(), failed);
+    });
+    await withStores({ path, disk }, async ({ log }) => {
+      assert.deepEqual(log.recovered.hardState, vote(1));
+      assert.ok(log.recovered.lastIndex >= 5);
+      assert.equal(log.recovered.lostAcks, false);
+    });
+  });
+});

@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Throttle } from "../../node/base/flow/background-throttle.ts";
+import type { LevelDbReader } from "../../node/storage/disk/storage-disk.ts";
+import { examples } from "../support/long-form.ts";
+import { blobHarness, tinySegments } from "./blobs/blob-harness.ts";
+import { blobOf } from "./blobs/builders.ts";
+import { rows, there } from "./catalog/catalog-rows.ts";
+import { type SpyDisk, spyDisk } from "./spy-disk.ts";
+import { temporaryDirectory, use } from "./support.ts";
+
+/** Counts the rows that are read of any LevelDB. */
+function countReads(disk: SpyDisk): { rows: number } {
+  const read = { rows: 0 };
+  disk.reads = (_, level): LevelDbReader => ({
+    get: (key) => {
+      read.rows += 1;
+      return level.get(key);
+    },
+    first: async (range, limit) => {
+      const found = await level.first(range, limit);
+      read.rows += found.length;
+      return found;
+    },
+    async *rows(range, groupBytes) {
+      for await (const group of level.rows(range, groupBytes)) {
+        read.rows += group.length;
+        yield group;
+      }
+    },
+  });
+  return read;
+}
+
+/** Gives no turn: what is done in spare time is no part of a start. */
+const never: Throttle = {
+  run: (signal) =>
+    new Promise((_, reject) => {
+      signal.addEventListener("abort", () => reject(signal.reason), { once: true });
+    }),
+};
+
+test("Storage: a start reads as few rows, however many versions there are, and blobs were removed", async (t) => {
+  const disk = spyDisk();
+  const read = countReads(disk);
+  const path = await temporaryDirectory();
+  const harness = await blobHarness({ disk, segments: tinySegments, pace: never });
+  t.after(() => harness.close());
+
+  /** Of a node that has stored one blob since the start before. */
+  const startCost = async () => {
+    await (await harness.reopen()).store([blobOf(100)]);
+    const before = read.rows;
+    await harness.reopen();
+    const { directory } = await use({ path, disk });
+    const cost = read.rows - before;
+    await directory.close();
+    return cost;
+  };
+  await startCost();
+  const first = await startCost();
+  const { directory, catalog } = await use({ path, disk });
+  await there(catalog).write(rows(1, examples(2000, 100_000)), { sync: true });
+  await directory.close();
+  const store = await harness.reopen();
+  for (let round = 0; round < examples(10, 500); round++) {
+    const blobs = Array.from({ length: 200 }, () => blobOf(100));
+    await store.store(blobs);
+    await store.remove(blobs.slice(50).map(({ info }) => info.blobId));
+  }
+  // A segment that was being given back has a note of its own.
+  const last = await startCost();
+  assert.ok(last <= first + 1, `${last} rows, not ${first}`);
+});

@@ -1,0 +1,77 @@
+import assert from "node:assert/strict";
+import { readdir, rm, utimes } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { LevelDbDamagedError, type LevelDbHandle } from "../../../node/storage/disk/storage-disk.ts";
+import { createDatabase, openDatabase } from "../../../node/storage/system/leveldb-database.ts";
+import { systemDisk } from "../../../node/storage/system/system-disk.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { temporaryDirectory } from "../support.ts";
+import { flipByte } from "../test-disks.ts";
+
+const memory = { writeBufferBytes: 1 << 16, cacheBytes: 1 << 16 };
+const key = (at: number) => Buffer.from(String(at).padStart(6, "0"));
+
+/** A LevelDB of several tables, all as old as each other. */
+async function filled(): Promise<{ readonly folder: string; readonly tables: readonly string[] }> {
+  const folder = await temporaryDirectory();
+  const level = await createDatabase(folder, memory);
+  for (let at = 0; at < 3000; at += 1)
+    await level.write([{ key: key(at), value: Buffer.alloc(100, at) }], { sync: false });
+  await level.close();
+  const names = (await readdir(folder)).filter((name) => name.endsWith(".ldb"));
+  assert.ok(names.length > 1);
+  const tables = names.map((name) => join(folder, name));
+  for (const table of tables) await utimes(table, 1, 1);
+  return { folder, tables };
+}
+
+/** Time passes until it is so. */
+async function until(clock: ManualClock, isSo: () => Promise<boolean> | boolean): Promise<void> {
+  while (!(await isSo())) {
+    clock.advance(1000);
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+}
+
+function isDamaged(level: LevelDbHandle): boolean {
+  try {
+    level.get(key(1));
+    return false;
+  } catch (error) {
+    assert.ok(error instanceof LevelDbDamagedError);
+    return true;
+  }
+}
+
+test("LevelDB tables: those that were sound are read beside the work, and with one that has rotted nothing is believed any more", async () => {
+  const { folder, tables } = await filled();
+  const clock = new ManualClock();
+  const first = await openDatabase(folder, memory, clock);
+  await until(clock, async () => (await readdir(folder)).includes("CHECKED"));
+  await first.close();
+  const [rotten] = tables as [string];
+  await flipByte(systemDisk, rotten, 2000);
+  await utimes(rotten, 1, 1);
+
+  const level = await openDatabase(folder, memory, clock);
+  assert.equal(isDamaged(level), false, "it is open at once");
+  await until(clock, () => isDamaged(level));
+  await level.close();
+  await assert.rejects(openDatabase(folder, memory, clock), LevelDbDamagedError);
+});
+
+test("LevelDB tables: while it is open nothing says that they are sound until all were read: who dies of one reads them first", async () => {
+  const { folder, tables } = await filled();
+  const clock = new ManualClock();
+  await (await openDatabase(folder, memory, clock)).close();
+  assert.ok((await readdir(folder)).includes("CHECKED"));
+  const level = await openDatabase(folder, memory, clock);
+  assert.ok(!(await readdir(folder)).includes("CHECKED"));
+  await level.close();
+  await rm(join(folder, "CHECKED"));
+  const [rotten] = tables as [string];
+  await flipByte(systemDisk, rotten, 2000);
+  await utimes(rotten, 1, 1);
+  await assert.rejects(openDatabase(folder, memory, clock), LevelDbDamagedError);
+});

@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { closeSync, openSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { PageCacheReader } from "../../../node/storage/system/page-cache-reader.ts";
+import { temporaryFolder } from "../blobs/builders.ts";
+
+const sizeBytes = 1000;
+
+/** Reads a file again and again; each takes so long on a clock that nothing else moves. */
+async function reads(t: { after(task: () => Promise<void>): void }) {
+  const folder = await temporaryFolder();
+  const path = join(folder.path, "file");
+  writeFileSync(path, Buffer.alloc(sizeBytes, 7));
+  const fd = openSync(path, "r");
+  t.after(async () => {
+    closeSync(fd);
+    await folder.remove();
+  });
+  let nowMs = 0;
+  let takesMs = 0;
+  let isReading = false;
+  const cache = new PageCacheReader({
+    monotonicMs: () => {
+      if (isReading) nowMs += takesMs;
+      isReading = !isReading;
+      return nowMs;
+    },
+  });
+  return {
+    readCold: () => cache.read(fd, Buffer.alloc(sizeBytes), 0),
+    read: (lastsMs = 0, position = 0, length = sizeBytes) => {
+      isReading = false;
+      cache.recordAccess(fd, 0, 1);
+      isReading = false;
+      takesMs = lastsMs;
+      return cache.read(fd, Buffer.alloc(length), position);
+    },
+    pass: (ms: number) => {
+      nowMs += ms;
+    },
+  };
+}
+
+test("Page cache: what was not touched lately is left to threads, for the disk may try to read it for long", async (t) => {
+  const { read, readCold, pass } = await reads(t);
+  assert.equal(readCold(), undefined);
+  read();
+  assert.equal(readCold(), sizeBytes);
+  pass(1_300_000);
+  assert.equal(readCold(), undefined);
+});
+
+test("Page cache: small reads are done at once, whole or up to the end of the file; large ones are left to threads", async (t) => {
+  const { read } = await reads(t);
+  assert.equal(read(), sizeBytes);
+  assert.equal(read(0, 900), 100);
+  assert.equal(read(0, sizeBytes), 0);
+  assert.equal(read(0, 0, 1 << 20), undefined);
+});
+
+test("Page cache: after a read that had to wait for the disk, threads do the next ones, and each time for longer", async (t) => {
+  const { read, pass } = await reads(t);
+  assert.equal(read(8), sizeBytes);
+  assert.equal(read(), undefined);
+  pass(25);
+  assert.equal(read(8), sizeBytes);
+  pass(25);
+  assert.equal(read(), undefined);
+  pass(25);
+  assert.equal(read(), sizeBytes, "the disk is prompt again");
+  assert.equal(read(8), sizeBytes);
+  pass(25);
+  assert.equal(read(), sizeBytes, "so the next pause is a short one");
+});
+
+test("Page cache: a disk that always keeps readers waiting is tried every ten seconds", async (t) => {
+  const { read, pass } = await reads(t);
+  for (let tried = 0; tried < 20; tried++) {
+    assert.equal(read(8), sizeBytes);
+    pass(10_000);
+  }
+  assert.equal(read(8), sizeBytes);
+  pass(9999);
+  assert.equal(read(), undefined);
+});

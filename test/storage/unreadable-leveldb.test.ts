@@ -1,0 +1,65 @@
+import assert from "node:assert/strict";
+import { mkdir, readdir, rename, rmdir } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+
+import { put, there } from "./catalog/catalog-rows.ts";
+import { entries, layout, temporaryDirectory, use, vote, withStores } from "./support.ts";
+
+/** A directory with something in tables and in write-ahead logs. */
+async function written(): Promise<string> {
+  const path = await temporaryDirectory();
+  for (const from of [2, 12]) // the second start makes a table of the former write-ahead log
+    await withStores(path, async ({ log, catalog }) => {
+      await log.persist({ hardState: vote(2), append: entries(from, from + 9, 2) });
+      await there(catalog).write([put(`k${from}`, "v")], { sync: true });
+    });
+  return path;
+}
+
+async function assertWhole(path: string): Promise<void> {
+  await withStores(path, async ({ log, catalog }) => {
+    assert.deepEqual([log.recovered.lostAcks, log.recovered.lastIndex], [false, 21]);
+    assert.equal(there(catalog).get(Buffer.from("k2"))?.toString(), "v");
+  });
+}
+
+for (const what of ["log", "catalog"] as const)
+  test(`Start: a file of the ${what} that is missing, as in a directory copied by half, ends it by name, and all is there when the copy is whole`, async () => {
+    const path = await written();
+    const folder = layout(path)[what](1);
+    const names = await readdir(folder);
+    const needed = names.filter((name) => /\.(ldb|log)$|^CURRENT$|^MANIFEST/.test(name));
+    assert.ok(needed.length >= 4, names.join());
+    for (const name of needed) {
+      await rename(join(folder, name), `${path}-away`);
+      await assert.rejects(use(path), { code: "storage-failed", message: new RegExp(`ENOENT.*${name}`) });
+      await rename(`${path}-away`, join(folder, name));
+    }
+    await rename(folder, `${path}-away`);
+    await assert.rejects(use(path), { code: "storage-failed", message: /ENOENT.*CURRENT/ });
+    await rename(`${path}-away`, folder);
+    await assertWhole(path);
+  });
+
+for (const what of ["log", "catalog"] as const)
+  for (const ending of [".ldb", ".log"])
+    test(`Start: a ${ending} file of the ${what} that cannot be read ends it, and all is there when it can be read again`, async () => {
+      const [path, away] = [await written(), await temporaryDirectory()];
+      await mkdir(away);
+      const folder = layout(path)[what](1);
+      const names = (await readdir(folder)).filter((name) => name.endsWith(ending));
+      assert.ok(names.length > 0);
+      for (const name of names) {
+        await rename(join(folder, name), join(away, name));
+        await mkdir(join(folder, name));
+      }
+
+      await assert.rejects(use(path), { code: "storage-failed", message: /cannot be read now.*start the node again/ });
+
+      for (const name of names) {
+        await rmdir(join(folder, name));
+        await rename(join(away, name), join(folder, name));
+      }
+      await assertWhole(path);
+    });

@@ -1,0 +1,227 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { newBlobId, newClientId, newUploadId, parseNodeId } from "../../../node/base/ids.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { syncAncestors } from "../../../node/storage/disk/directories.ts";
+import { layoutOf } from "../../../node/storage/disk/layout.ts";
+import type { StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
+import type { UploadRecord } from "../../../node/storage/uploads/upload-record.ts";
+import { UploadStore } from "../../../node/storage/uploads/upload-store.ts";
+import { seeded } from "../../raft/support/fixtures.ts";
+import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { SimulatedDisk } from "../../simulator/disk/simulated-disk.ts";
+import { spyDisk, systemError } from "../spy-disk.ts";
+import { flipByte, onEachDisk, putFile, simulatedPlace } from "../test-disks.ts";
+
+const self = parseNodeId("n1");
+assert.ok(self !== undefined);
+const uploadId = newUploadId(self);
+const contentFrom = 32 * 1024;
+
+const begun: UploadRecord = {
+  facts: {
+    clientId: newClientId(),
+    name: parseFileName("a/ö.txt"),
+    sizeBytes: 1_000_000,
+    contentType: "text/plain",
+    replicas: 3,
+    preconditions: { ifMatch: { type: "tags", tags: ['"a"'] }, ifNoneMatch: undefined },
+    metadata: "name YQ==",
+  },
+  keptBytes: 0,
+  crc: 0,
+  touchedAt: 5,
+  blobIds: [],
+};
+
+async function openFiles(dataDir: string, disk: StorageDisk): Promise<UploadStore> {
+  await disk.makeDirectory(dataDir);
+  await syncAncestors(disk, dataDir);
+  return UploadStore.open({ dataDir, disk, logger: silentLogger, checkpointEveryBytes: 20_000 });
+}
+
+async function readAll(files: UploadStore): Promise<Buffer> {
+  await using file = await files.open(uploadId);
+  assert.ok(file !== undefined, "the upload is gone");
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of file.read()) chunks.push(chunk);
+  return Buffer.concat(chunks);
+}
+
+onEachDisk((newPlace) => {
+  test("Uploads on disk: what was kept is found again, with everything that was said; what was not, is not", async () => {
+    const { path, disk } = await newPlace();
+    const files = await openFiles(path, disk);
+    await files.put(uploadId, begun);
+    const blobIds = [newBlobId()];
+    {
+      await using file = await files.open(uploadId);
+      assert.deepEqual(file?.record, begun);
+      await file.write(Buffer.from("kept, "));
+      await file.write(Buffer.from("too"));
+      await file.commit({ touchedAt: 7, blobIds });
+      await file.write(Buffer.from(" and this not"));
+    }
+    const [found] = await (await openFiles(path, disk)).list();
+    assert.deepEqual(found?.uploadId, uploadId);
+    assert.deepEqual({ ...found.record, crc: 0 }, { ...begun, keptBytes: 9, touchedAt: 7, blobIds });
+    assert.equal(String(await readAll(files)), "kept, too");
+  });
+
+  test("Uploads on disk: what was forgotten is written over", async () => {
+    const { path, disk } = await newPlace();
+    const files = await openFiles(path, disk);
+    await files.put(uploadId, begun);
+    {
+      await using file = await files.open(uploadId);
+      await file?.write(Buffer.from("ab"));
+      await file?.commit({ touchedAt: 7 });
+      await file?.write(Buffer.from("wrong"));
+      await file?.rollBack();
+      await file?.write(Buffer.from("cd"));
+      await file?.commit({ touchedAt: 8 });
+    }
+    assert.equal(String(await readAll(files)), "abcd");
+  });
+
+  test("Uploads on disk: a flipped bit is met before the last byte is handed out, and a damaged record is the other one", async () => {
+    const { path, disk } = await newPlace();
+    const files = await openFiles(path, disk);
+    await files.put(uploadId, begun);
+    {
+      await using file = await files.open(uploadId);
+      await file?.write(Buffer.alloc(3_000_000, "x"));
+      await file?.commit({ touchedAt: 7 });
+    }
+    const upload = `${layoutOf(path).uploads}/${uploadId}`;
+    await flipByte(disk, upload, contentFrom + 1_500_000);
+    await assert.rejects(readAll(files), { code: "blob-damaged" });
+    await flipByte(disk, upload, contentFrom / 2 + 100); // the slot that was written last
+    assert.deepEqual((await files.list())[0]?.record, begun);
+    await flipByte(disk, upload, 100);
+    assert.deepEqual(await files.list(), []);
+    assert.equal(await files.open(uploadId), undefined, "of no use, and removed");
+  });
+
+  test("Uploads on disk: an end takes the place of the bytes, and orphaned files go", async () => {
+    const { path, disk } = await newPlace();
+    const files = await openFiles(path, disk);
+    await files.put(uploadId, begun);
+    const end = { type: "refused", code: "digest-mismatch", detail: "other bytes" } as const;
+    await files.put(uploadId, { ...begun, end });
+    await putFile(disk, `${layoutOf(path).uploads}/${uploadId}.new`, Buffer.from("half"));
+    assert.deepEqual(await (await openFiles(path, disk)).list(), [{ uploadId, record: { ...begun, end } }]);
+    assert.deepEqual(await disk.names(layoutOf(path).uploads), [uploadId]);
+    assert.ok(((await disk.sizeAt(`${layoutOf(path).uploads}/${uploadId}`)) ?? 0) < 4096, "it keeps no room");
+    await files.remove(uploadId);
+    assert.deepEqual(await files.list(), []);
+  });
+});
+
+test("Uploads on disk: one that the disk has no room for is refused, and leaves nothing", async () => {
+  const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(1) });
+  const disk = machine.boot();
+  const files = await openFiles("/data", disk);
+  machine.fill(1000);
+  await assert.rejects(files.put(uploadId, begun), { code: "not-enough-space" });
+  assert.deepEqual(await disk.names("/data/uploads"), []);
+  machine.fill(1 << 20);
+  await files.put(uploadId, begun);
+});
+
+test("Uploads on disk: a want of descriptors fails one call only, and changes nothing", async () => {
+  const { path, disk: inner } = simulatedPlace();
+  const disk = spyDisk(inner);
+  const files = await openFiles(path, disk);
+  await files.put(uploadId, begun);
+  disk.before = ({ operation }) => {
+    if (operation === "open") throw systemError("EMFILE");
+  };
+  await assert.rejects(files.put(uploadId, { ...begun, touchedAt: 9 }), { code: "internal-error" });
+  await assert.rejects(files.remove(uploadId), { code: "internal-error" });
+  disk.before = () => undefined;
+  assert.deepEqual(await files.list(), [{ uploadId, record: begun }]);
+  await files.put(uploadId, { ...begun, touchedAt: 9 });
+  await files.remove(uploadId);
+});
+
+test("Uploads on disk: a failed sync ends all writing, also one that was not awaited; bytes that cannot be read now are no damage", async () => {
+  const { path, disk: inner } = simulatedPlace();
+  const disk = spyDisk(inner);
+  const files = await openFiles(path, disk);
+  await files.put(uploadId, begun);
+  {
+    await using file = await files.open(uploadId);
+    await file?.write(Buffer.alloc(30_000));
+    await file?.commit({ touchedAt: 7 });
+  }
+  disk.before = ({ operation, bytes }) => {
+    if (operation === "read" && bytes < contentFrom) throw systemError("EIO");
+  };
+  await assert.rejects(readAll(files), { code: "storage-unreadable" });
+  const file = await files.open(uploadId);
+  disk.before = ({ operation }) => {
+    if (operation === "sync-file") throw systemError("EIO");
+  };
+  await file?.write(Buffer.alloc(30_000));
+  await file?.checkpointIfDue();
+  await file?.[Symbol.asyncDispose]();
+  disk.before = () => undefined;
+  await assert.rejects(files.put(uploadId, begun), { code: "storage-failed" });
+});
+
+test("Uploads on disk: one that the disk does not show now stays, and keeps no start from the others", async () => {
+  const { path, disk: inner } = simulatedPlace();
+  const disk = spyDisk(inner);
+  const files = await openFiles(path, disk);
+  const other = newUploadId(self);
+  await files.put(uploadId, begun);
+  await files.put(other, begun);
+  disk.before = ({ operation, path: read }) => {
+    if (operation === "read" && read.endsWith(uploadId)) throw systemError("EIO");
+  };
+  const found = await (await openFiles(path, disk)).list();
+  assert.deepEqual(
+    found.map((each) => each.uploadId),
+    [other],
+  );
+  disk.before = () => undefined;
+  assert.equal((await (await openFiles(path, disk)).list()).length, 2);
+});
+
+test("Uploads on disk: whenever the power is cut, what was told to be kept is there, and nothing else is told", async () => {
+  const content = Buffer.from(Array.from({ length: 300_000 }, (_, at) => (at * 31 + (at >> 8)) & 0xff));
+  let cutInTheMiddle = 0;
+  for (let seed = 1; seed <= 60; seed += 1) {
+    const random = seeded(seed);
+    const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random });
+    const files = await openFiles("/data", machine.boot());
+    await files.put(uploadId, begun);
+    let told = 0;
+    const write = async () => {
+      await using file = await files.open(uploadId);
+      for (let at = 0; file !== undefined && at < content.length; ) {
+        const chunk = content.subarray(at, at + 1 + Math.floor(random() * 9000));
+        await file.write(chunk);
+        at += chunk.length;
+        if (random() < 0.2) await file.checkpointIfDue();
+        if (random() >= 0.1) continue;
+        await file.commit({ touchedAt: at });
+        told = at;
+      }
+    };
+    void write();
+    for (let turns = Math.floor(random() * 400); turns > 0; turns -= 1) await new Promise(setImmediate);
+    machine.crash(seed % 2 === 0 ? "power-cut" : "kill");
+    const after = await openFiles("/data", machine.boot());
+    const found = await readAll(after);
+    assert.ok(found.length >= told, `seed ${seed}: told ${told}, found ${found.length}`);
+    assert.ok(found.equals(content.subarray(0, found.length)), `seed ${seed}: other bytes`);
+    if (told > 0 && told < content.length) cutInTheMiddle += 1;
+    // What is told once must stay true at the next cut as well.
+    machine.crash("power-cut");
+    assert.equal((await readAll(await openFiles("/data", machine.boot()))).length, found.length, `seed ${seed}`);
+  }
+  assert.ok(cutInTheMiddle > 20, `the power was cut in the middle of ${cutInTheMiddle} uploads only`);
+});
