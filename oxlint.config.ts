@@ -102,7 +102,7 @@ export default defineConfig({
     "no-var": "error",
     "prefer-const": "error",
     "no-restricted-exports": ["error", { restrictDefaultExports: { direct: true } }],
-    "import/no-cycle": "error",
+    "import/no-cycle": ["error", { ignoreTypes: false }],
     "no-unused-vars": ["error", { argsIgnorePattern: "^_", varsIgnorePattern: "^_", caughtErrors: "all" }],
   },
   overrides: [

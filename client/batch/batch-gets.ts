@@ -1,5 +1,6 @@
 import { sha256Of } from "../base/sha256.ts";
-import type { Connection, OpenResponse } from "../connection/connection.ts";
+import type { Connection } from "../connection/connection.ts";
+import type { OpenResponse } from "../connection/response-checks.ts";
 import { NodesUnreachable } from "../errors.ts";
 import { sha256Keyword } from "../tar/digests.ts";
 import { TarReader } from "../tar/read.ts";

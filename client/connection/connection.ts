@@ -3,13 +3,13 @@ import { DepositoProblem, readProblem, unexpectedResponse } from "../errors.ts";
 import { fetchTransport } from "../transport/fetch.ts";
 import { platformTransport } from "../transport/platform.ts";
 import { isStreamed, type OutgoingRequest, type Transport } from "../transport/request.ts";
-import type { OnActivity } from "../upload/upload-source.ts";
+import type { OnActivity } from "../upload/keep-alive-stream.ts";
 import { isOutcomeUnknown, isPermanent, networkError } from "./classify-error.ts";
 import { detectCorsRefusal } from "./cors-refusal.ts";
 import { Endpoints } from "./endpoints.ts";
 import { newIdempotencyKey } from "./idempotency-key.ts";
 import { IdleTimer } from "./idle-timer.ts";
-import { account, hasNodeHeaders, hasShape, type Shape } from "./response-checks.ts";
+import { account, hasNodeHeaders, hasShape, type OpenResponse, type Shape } from "./response-checks.ts";
 import { type FailedAttempt, type RetryOptions, RetryPolicy } from "./retry-policy.ts";
 
 /** The nodes, and how to talk to them. */
@@ -47,14 +47,6 @@ export interface RequestOptions {
   readonly limitMs?: number;
   /** Whether to repeat it after a failure, by whether the failed attempt may have had an effect; true if left out. */
   readonly mayRetry?: (mayHaveHappened: boolean) => boolean;
-}
-
-/** An answer whose body is still to be read, and its node. */
-export interface OpenResponse {
-  readonly response: Response;
-  readonly endpoint: string;
-  /** The reader must call this within `request` when a part of the body has arrived. */
-  readonly onActivity: OnActivity;
 }
 
 const defaultIdleTimeoutMs = 30_000;

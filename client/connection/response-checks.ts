@@ -2,6 +2,7 @@ import { parseDigestHeader } from "../base/sha256.ts";
 import { unexpectedResponse } from "../errors.ts";
 import type { PublicFolderJson, PublicFolders } from "../publish-wire.ts";
 import type { AllRules, FolderRulesJson, RulesPlanJson } from "../rules-wire.ts";
+import type { OnActivity } from "../upload/keep-alive-stream.ts";
 import type { FolderReverted, Purged, VersionPage } from "../versions-wire.ts";
 import type { WhatIfJson } from "../what-if-wire.ts";
 import type {
@@ -24,7 +25,6 @@ import type {
   UnsafeFilePage,
   UsagePage,
 } from "../wire.ts";
-import type { OpenResponse } from "./connection.ts";
 
 // How an answer is known to be a node's: a login page, a proxy or another server at the same address may say 200 to
 // everything. Only what all released nodes send is looked at, because newer ones may send more.
@@ -116,4 +116,12 @@ export function readUploadPath({ response, endpoint }: OpenResponse): string {
   const [path] = /\/v1\/uploads\/[^/?#]+$/.exec(response.headers.get("location") ?? "") ?? [];
   if (response.status !== 201 || path === undefined) throw unexpectedResponse(response, endpoint, "and no upload");
   return path;
+}
+
+/** An answer whose body is still to be read, and its node. */
+export interface OpenResponse {
+  readonly response: Response;
+  readonly endpoint: string;
+  /** The reader must call this within `request` when a part of the body has arrived. */
+  readonly onActivity: OnActivity;
 }

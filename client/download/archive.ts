@@ -1,4 +1,5 @@
-import type { Abortable, Connection, OpenResponse } from "../connection/connection.ts";
+import type { Abortable, Connection } from "../connection/connection.ts";
+import type { OpenResponse } from "../connection/response-checks.ts";
 import { unexpectedResponse } from "../errors.ts";
 
 /** All files whose names begin with `prefix`, or those of these names: 10,000 at most. */

@@ -1,7 +1,7 @@
 import { BodyReader } from "../connection/body-reader.ts";
 import { networkError } from "../connection/classify-error.ts";
-import type { Connection, OpenResponse } from "../connection/connection.ts";
-import { requireFile } from "../connection/response-checks.ts";
+import type { Connection } from "../connection/connection.ts";
+import { type OpenResponse, requireFile } from "../connection/response-checks.ts";
 import type { RetryPolicy } from "../connection/retry-policy.ts";
 import { unexpectedResponse } from "../errors.ts";
 

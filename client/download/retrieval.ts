@@ -1,7 +1,8 @@
 import { metadataHeaderNames } from "../base/file-metadata.ts";
 import { encodeName } from "../base/names.ts";
 import { hexOf, newSha256, parseDigestHeader } from "../base/sha256.ts";
-import type { Connection, OpenResponse } from "../connection/connection.ts";
+import type { Connection } from "../connection/connection.ts";
+import type { OpenResponse } from "../connection/response-checks.ts";
 import { DigestMismatch } from "../errors.ts";
 import type { Progress } from "../upload/upload-source.ts";
 import { ResumableReader } from "./resumable-reader.ts";

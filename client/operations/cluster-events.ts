@@ -1,8 +1,8 @@
 import { sleep } from "../base/abortable.ts";
 import { BodyReader } from "../connection/body-reader.ts";
-import type { Connection, OpenResponse } from "../connection/connection.ts";
+import type { Connection } from "../connection/connection.ts";
 import { IdleTimer } from "../connection/idle-timer.ts";
-import { hasShape, type Shape } from "../connection/response-checks.ts";
+import { hasShape, type OpenResponse, type Shape } from "../connection/response-checks.ts";
 import { NodesUnreachable, unexpectedResponse } from "../errors.ts";
 import type {
   EmptyingJson,

@@ -1,5 +1,3 @@
-import type { OnActivity } from "./upload-source.ts";
-
 /** How much is held back: enough for days of silence, one byte at a time. */
 const reserveBytes = 64 * 1024;
 /** Much shorter than a node waits for the next byte. */
@@ -84,3 +82,6 @@ export class KeepAliveStream implements AsyncIterable<Uint8Array> {
     return taken;
   }
 }
+
+/** Called when bytes have moved; the next ones may take `graceMs` longer than usual. */
+export type OnActivity = (graceMs?: number) => void;

@@ -2,7 +2,7 @@ import { hexOf, newSha256, parseSha256, sha256Of } from "../base/sha256.ts";
 import { openSource, type Source } from "../base/source.ts";
 import { DigestMismatch } from "../errors.ts";
 import type { StreamedBody } from "../transport/request.ts";
-import { KeepAliveStream } from "./keep-alive-stream.ts";
+import { KeepAliveStream, type OnActivity } from "./keep-alive-stream.ts";
 
 /** The progress of a transfer. */
 export interface Progress {
@@ -11,9 +11,6 @@ export interface Progress {
   /** Undefined where the size is not known. */
   readonly total: number | undefined;
 }
-
-/** Called when bytes have moved; the next ones may take `graceMs` longer than usual. */
-export type OnActivity = (graceMs?: number) => void;
 
 /** Sources in memory up to this size are sent in one piece. */
 const smallBytes = 256 * 1024;

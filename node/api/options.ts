@@ -12,7 +12,7 @@ import type { SealedCursors } from "../service/access/sealed-cursors.ts";
 import type { NodeEndpoint } from "../service/cluster/node-endpoint.ts";
 import type { RequestLatencies } from "../service/cluster/request-latencies.ts";
 import type { TrafficHistory } from "../service/cluster/traffic-history.ts";
-import type { Service } from "../service/types.ts";
+import type { Service } from "../service/service.ts";
 import { maxOpenFiles } from "../storage/system/open-file-limit.ts";
 import { EventLoopThrottle } from "./admission/event-loop-throttle.ts";
 import { RequestQueue } from "./admission/request-queue.ts";

@@ -77,3 +77,9 @@ export class DepositoError extends Error {
 export function hasCode(error: unknown, code: ErrorCode): error is DepositoError {
   return error instanceof DepositoError && error.code === code;
 }
+
+/** Makes a result of an expected failure. @throws any other error: a bug */
+export function asExpectedError(error: unknown): DepositoError {
+  if (error instanceof DepositoError) return error;
+  throw error;
+}

@@ -5,7 +5,8 @@
  */
 import type { Clock } from "../base/clock.ts";
 import { fileCommandTypes } from "../catalog/commands/command-layouts.ts";
-import type { Command, FileCommand, WallMs } from "../catalog/model/types.ts";
+import type { Command, FileCommand } from "../catalog/commands/command-types.ts";
+import type { WallMs } from "../catalog/model/types.ts";
 import type { Gossip, Replication } from "./types.ts";
 
 /** Clocks that differ by less are as good as equal, for rules that speak of days. */

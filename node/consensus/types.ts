@@ -1,6 +1,7 @@
 import type { DepositoError } from "../base/errors.ts";
 import type { CommandId, LogIndex, NodeId } from "../base/ids.ts";
-import type { CatalogReader, CatalogTotals, Command, MemberRecord, Outcome, TaskRow } from "../catalog/model/types.ts";
+import type { Command } from "../catalog/commands/command-types.ts";
+import type { CatalogReader, CatalogTotals, MemberRecord, Outcome, TaskRow } from "../catalog/model/types.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { Configuration, RaftStatus } from "../raft/types.ts";
 import type { FileWatch } from "./file-watch.ts";

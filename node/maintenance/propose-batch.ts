@@ -1,4 +1,5 @@
-import type { FileCommand, Outcome } from "../catalog/model/types.ts";
+import type { FileCommand } from "../catalog/commands/command-types.ts";
+import type { Outcome } from "../catalog/model/types.ts";
 import type { ProposalRequest, Replication } from "../consensus/types.ts";
 
 /** Every node applies them, and clients wait for that. */

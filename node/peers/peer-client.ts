@@ -4,8 +4,7 @@ import type { NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Address } from "../catalog/model/types.ts";
 import type { SmallBlob } from "../storage/types.ts";
-import type { Hello } from "./calls/hello.ts";
-import { parseHello } from "./calls/hello.ts";
+import { type Hello, parseHello } from "./calls/hello.ts";
 import { linkParts } from "./calls/link-parts.ts";
 import { readBlob, readBlobs } from "./calls/read-blobs.ts";
 import { RemoteSink } from "./calls/remote-sink.ts";
@@ -13,11 +12,12 @@ import { discard, requestCopy, requestPull, store, verify } from "./calls/replic
 import { SmallBlobBatcher, type StagedBlobs } from "./calls/small-blob-batcher.ts";
 import { pullSnapshot } from "./calls/snapshot.ts";
 import { remoteUploads } from "./calls/uploads.ts";
+import type { PeerDirectory } from "./peer-directory.ts";
 import { awaitResponse, CallConnection, ConnectionPool, type Dial, type PeerDeadlines } from "./rpc/connection-pool.ts";
 import { SocketConnection } from "./transport/connection.ts";
 import type { ClusterSecrets } from "./transport/encryption.ts";
 import { createHandshakeContext, describePeer, dial } from "./transport/handshake.ts";
-import type { PeerClient, PeerDirectory, SnapshotChunk, SnapshotCursor } from "./types.ts";
+import type { PeerClient, SnapshotChunk, SnapshotCursor } from "./types.ts";
 
 export interface PeerClientOptions extends ClusterSecrets {
   readonly directory: PeerDirectory;

@@ -1,4 +1,4 @@
-import type { BlobId, ClusterId, Incarnation, LogIndex, NodeId, Staged, Term } from "../base/ids.ts";
+import type { BlobId, LogIndex, NodeId, Staged, Term } from "../base/ids.ts";
 import type { Address, BlobInfo } from "../catalog/model/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../storage/local-holder.ts";
@@ -13,20 +13,6 @@ export type PeerFrame =
   /** Encoded proposals for the leader to append; the door waits for its own apply, and sends them again if it must. */
   | { readonly type: "proposals"; readonly proposals: readonly Uint8Array[] }
   | { readonly type: "status"; readonly status: NodeStatus };
-
-/** The other nodes and their addresses; read for each connection, so that changes take effect. */
-export interface PeerDirectory {
-  readonly self: {
-    readonly nodeId: NodeId;
-    readonly incarnation: Incarnation;
-    readonly clusterId: ClusterId | undefined;
-  };
-  peers(): readonly { readonly id: NodeId; readonly address: Address }[];
-  /** Whether this node knows `nodeId` as a member in this `incarnation`. */
-  isMember(nodeId: NodeId, incarnation: Incarnation): boolean;
-  /** What answered at `address`, if anything did, was not `node`: `peers` may know of another one. */
-  reportUnreachable(node: NodeId, address: Address): void;
-}
 
 /** The long-lived streams, one to each peer, connected and reconnected by themselves. */
 export interface PeerStreams {

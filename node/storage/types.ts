@@ -1,6 +1,7 @@
 import type { BackupId, BlobId, ClusterId, Incarnation, LogIndex, NodeId, Sha256, Staged, Term } from "../base/ids.ts";
 import type { BlobInfo, CatalogReader, CatalogView, Founding, WallMs, Write } from "../catalog/model/types.ts";
 import type { Entry, HardState, LogPosition } from "../raft/types.ts";
+import type { StoredBlob } from "./blobs/blob-format.ts";
 import type { ReadBufferPool } from "./blobs/read-buffer-pool.ts";
 import type { HardStateWrites } from "./log/hard-state-file.ts";
 
@@ -160,11 +161,6 @@ export interface CatalogInstaller extends Pick<CatalogReader, "range"> {
   complete(atTerm?: Term): Promise<CatalogStore>;
   /** Removes what was written; may be called at any time, also twice. */
   cancel(): Promise<void>;
-}
-
-/** A blob on this node's disk. */
-export interface StoredBlob extends BlobInfo {
-  readonly staged: Staged;
 }
 
 /** A blob with its bytes in memory. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
+import type { FileCommand } from "../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
-import type { FileCommand } from "../../node/catalog/model/types.ts";
 import { readFile } from "../../node/catalog/tables/read-rows.ts";
 import { clusterClock, withLaterTimestamps } from "../../node/consensus/cluster-clock.ts";
 import { ann, deposit, edit, n1, n2, n3, nodes, refusal, remove, TestCatalog } from "../catalog/support/fixture.ts";

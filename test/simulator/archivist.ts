@@ -1,12 +1,12 @@
 import { DepositoError } from "../../node/base/errors.ts";
 import type { BlobId, NodeId } from "../../node/base/ids.ts";
-import type { FileAttributes } from "../../node/catalog/model/attributes.ts";
+import type { Command } from "../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
-import type { Command, FileRecord } from "../../node/catalog/model/types.ts";
+import type { FileAttributes, FileRecord } from "../../node/catalog/model/types.ts";
 import type { RulesChange } from "../../node/catalog/tables/rules.ts";
 import { entryOf } from "../../node/catalog/versions/read-history.ts";
 import type { Grant } from "../../node/service/request/grant.ts";
-import type { Service } from "../../node/service/types.ts";
+import type { Service } from "../../node/service/service.ts";
 import { versionRefOf } from "../../node/service/versions/list-versions.ts";
 import { bytesOf, callDoor } from "./client.ts";
 import { mustBeKept } from "./kept-content.ts";

@@ -1,5 +1,5 @@
 import { Coverage } from "./coverage.ts";
-import { faultNames } from "./faults/fault.ts";
+import { faultNames } from "./faults/fault-names.ts";
 import { otherNames, type PlanWishes } from "./plan.ts";
 import { runSeed } from "./run-seed.ts";
 import { type PlayedSeed, playInChildren } from "./seed-children.ts";

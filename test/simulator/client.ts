@@ -3,7 +3,7 @@ import type { Clock } from "../../node/base/clock.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import type { ClientId, NodeId } from "../../node/base/ids.ts";
 import type { BlobInfo } from "../../node/catalog/model/types.ts";
-import type { Service } from "../../node/service/types.ts";
+import type { Service } from "../../node/service/service.ts";
 import type { World } from "./world.ts";
 
 /** What a client learns of a call through a door. */

@@ -1,5 +1,5 @@
 import { type DiskEvent, diskEvents } from "./disk/disk-events.ts";
-import { faultNames } from "./faults/fault.ts";
+import { faultNames } from "./faults/fault-names.ts";
 
 /** What a run of many seeds should have met; one that did not meet something says so. */
 const states = [

@@ -1,9 +1,9 @@
 import type { NodeId, Version } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
 import type { Grant } from "../../node/service/request/grant.ts";
-import type { Service } from "../../node/service/types.ts";
+import type { Service } from "../../node/service/service.ts";
 import { bytesOf } from "./client.ts";
-import type { FaultName } from "./faults/fault.ts";
+import type { FaultName } from "./faults/fault-names.ts";
 import { mustBeKept } from "./kept-content.ts";
 import { SeededChance } from "./seeded-chance.ts";
 import { noPreconditions, SimulatedClient } from "./simulated-client.ts";

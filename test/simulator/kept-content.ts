@@ -1,6 +1,7 @@
 import { hasCode } from "../../node/base/errors.ts";
 import type { Grant } from "../../node/service/request/grant.ts";
-import type { Retrieval, Service } from "../../node/service/types.ts";
+import type { Service } from "../../node/service/service.ts";
+import type { Retrieval } from "../../node/service/types.ts";
 import { bytesOf } from "./client.ts";
 import type { SimulatedClient } from "./simulated-client.ts";
 import { type CheckName, must } from "./violation.ts";

@@ -1,5 +1,6 @@
+import type { ReplicaMove } from "../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
-import type { FileRecord, ReplicaMove } from "../../node/catalog/model/types.ts";
+import type { FileRecord } from "../../node/catalog/model/types.ts";
 import { leaderOf } from "./faults/processes.ts";
 import { orderThrough } from "./ordering.ts";
 import { SeededChance } from "./seeded-chance.ts";

@@ -1,6 +1,6 @@
 import { DepositoError } from "../../node/base/errors.ts";
 import type { NodeId } from "../../node/base/ids.ts";
-import type { Command } from "../../node/catalog/model/types.ts";
+import type { Command } from "../../node/catalog/commands/command-types.ts";
 import type { Replication } from "../../node/consensus/types.ts";
 import type { World } from "./world.ts";
 

@@ -1,7 +1,7 @@
 import type { GcSettings, RaftSettings } from "../../node/base/settings.ts";
 import { defaultTuning, type ReplicationTuning } from "../../node/consensus/options.ts";
 import type { SegmentTuning } from "../../node/storage/blobs/segments/segment-tuning.ts";
-import { type FaultName, faultNames } from "./faults/fault.ts";
+import { type FaultName, faultNames } from "./faults/fault-names.ts";
 import type { NetworkHabits } from "./network/links.ts";
 import { SeededChance } from "./seeded-chance.ts";
 

@@ -1,8 +1,7 @@
 import { hasCode } from "../../node/base/errors.ts";
 import type { ClientId, NodeId, Version } from "../../node/base/ids.ts";
-import { parseFileName } from "../../node/catalog/model/names.ts";
-import type { PublicName } from "../../node/catalog/tables/publications.ts";
-import type { Service } from "../../node/service/types.ts";
+import { type PublicName, parseFileName } from "../../node/catalog/model/names.ts";
+import type { Service } from "../../node/service/service.ts";
 import { checkHistoryOf, type Invocation } from "../linearizability/checker.ts";
 import { publishedBucket as folder, publicNames } from "./checkers/public-names.ts";
 import { type Answer, bytesOf, callDoor, isRefusedUntilUpgraded } from "./client.ts";

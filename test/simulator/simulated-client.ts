@@ -1,7 +1,9 @@
 import type { NodeId } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
+import type { DepositRequest } from "../../node/service/request/file-requests.ts";
 import type { Grant } from "../../node/service/request/grant.ts";
-import type { DepositRequest, DepositResult, Service } from "../../node/service/types.ts";
+import type { Service } from "../../node/service/service.ts";
+import type { DepositResult } from "../../node/service/types.ts";
 import { type Answer, type Credentials, callDoor } from "./client.ts";
 import type { SeededChance } from "./seeded-chance.ts";
 import type { World } from "./world.ts";

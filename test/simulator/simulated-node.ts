@@ -1,6 +1,7 @@
 import { basename } from "node:path";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import { type BlobId, logIndex, type NodeId } from "../../node/base/ids.ts";
+import type { Logger } from "../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../node/base/telemetry/metrics.ts";
 import { currentLevel, firstLevel } from "../../node/catalog/model/level.ts";
 import type { MemberRole } from "../../node/catalog/model/types.ts";
@@ -11,24 +12,44 @@ import { baseKey, decodeBase, decodeUnchained, entryKey } from "../../node/stora
 import { decodeSlot, slotBytes } from "../../node/storage/log/hard-state-slot.ts";
 import { isIntact } from "../support/encoded-replica.ts";
 import { blobsIn, holdsWhole, indexKeyOf, isCovered, lastRecordOf, removedIn } from "../support/segment-records.ts";
+import type { Checks } from "./checkers/checks.ts";
+import type { Coverage } from "./coverage.ts";
 import { SimulatedDisk } from "./disk/simulated-disk.ts";
 import { pageBytes } from "./disk/simulated-file.ts";
+import type { DamagedNodes } from "./faults/damaged-nodes.ts";
 import { blobOfFile, type CopyPlace, extentPlaces, goodCopyOn, isDurableCopy, placeKey } from "./good-copies.ts";
+import type { SimulatedHosts } from "./network/hosts.ts";
 import { networkOf } from "./network/network.ts";
+import type { Plan } from "./plan.ts";
 import { chanceOf, SeededChance } from "./seeded-chance.ts";
 import { SimulatedProcess } from "./simulated-process.ts";
+import type { Timeline } from "./timeline.ts";
+import type { Trace } from "./trace.ts";
 import { Violation, violationOf } from "./violation.ts";
-import type { World } from "./world.ts";
 
 const empty = Buffer.alloc(0);
 
 /** Room on each disk, unless a fault takes it. */
 export const capacityBytes = 256 << 20;
 
+/** What a node needs from the world that it runs in. */
+interface NodeWorld {
+  readonly plan: Plan;
+  readonly timeline: Timeline;
+  readonly trace: Trace;
+  readonly coverage: Coverage;
+  readonly hosts: SimulatedHosts;
+  readonly checks: Checks;
+  readonly damagedNodes: DamagedNodes<SimulatedNode>;
+  mayLoseFiles: boolean;
+  loggerOf(node: NodeId): Logger;
+  fail(violation: Violation): void;
+}
+
 /** One node of the world: a disk that stays, and one process after the other on it. */
 export class SimulatedNode {
   readonly id: NodeId;
-  readonly #world: World;
+  readonly #world: NodeWorld;
   readonly #config: Config;
   readonly #random: SeededChance;
   readonly #diskLots: SeededChance;
@@ -55,7 +76,7 @@ export class SimulatedNode {
   readonly #removed = new Set<string>();
   #disk: SimulatedDisk;
 
-  constructor(world: World, id: NodeId, config: Config) {
+  constructor(world: NodeWorld, id: NodeId, config: Config) {
     this.id = id;
     this.#world = world;
     this.#config = config;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { faultNames } from "./faults/fault.ts";
+import { faultNames } from "./faults/fault-names.ts";
 import { drawPlan } from "./plan.ts";
 import { World } from "./world.ts";
 

@@ -1,7 +1,7 @@
 import type { NodeId } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
 import type { Grant } from "../../node/service/request/grant.ts";
-import type { Service } from "../../node/service/types.ts";
+import type { Service } from "../../node/service/service.ts";
 import { bytesOf, type Credentials } from "./client.ts";
 import { mustBeKept } from "./kept-content.ts";
 import { SeededChance } from "./seeded-chance.ts";

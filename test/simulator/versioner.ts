@@ -4,7 +4,7 @@ import { type FileName, parseFileName } from "../../node/catalog/model/names.ts"
 import { modifiedAtOf } from "../../node/catalog/model/record-updates.ts";
 import type { RulesChange } from "../../node/catalog/tables/rules.ts";
 import type { Grant } from "../../node/service/request/grant.ts";
-import type { Service } from "../../node/service/types.ts";
+import type { Service } from "../../node/service/service.ts";
 import { markerIdOf, parseVersionId, versionIdOf } from "../../node/service/versions/s3-version-id.ts";
 import { bytesOf, callDoor } from "./client.ts";
 import { SeededChance } from "./seeded-chance.ts";

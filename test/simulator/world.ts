@@ -4,7 +4,7 @@ import type { FileRecord } from "../../node/catalog/model/types.ts";
 import type { Config } from "../../node/config/config.ts";
 import { Checks } from "./checkers/checks.ts";
 import { Coverage } from "./coverage.ts";
-import { DamagedNodes } from "./faults/disks.ts";
+import { DamagedNodes } from "./faults/damaged-nodes.ts";
 import { loggerInto } from "./logger.ts";
 import type { SimulatedHosts } from "./network/hosts.ts";
 import { Links } from "./network/links.ts";
@@ -35,7 +35,7 @@ export class World {
   readonly nodes: SimulatedNode[];
   /** The blank node, until it is added. */
   readonly spare: SimulatedNode;
-  readonly damagedNodes: DamagedNodes;
+  readonly damagedNodes: DamagedNodes<SimulatedNode>;
   /** How many nodes were added and not removed again. Doors whose catalog is behind may list others. */
   spareMembers = 0;
   /**

@@ -17,9 +17,10 @@ import {
 } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { applyEntries, foundingWrites, readMeta } from "../../node/catalog/apply/apply.ts";
+import type { Command } from "../../node/catalog/commands/command-types.ts";
 import { encodeProposal } from "../../node/catalog/commands/proposal-codec.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
-import type { Command, MemberInfo } from "../../node/catalog/model/types.ts";
+import type { MemberInfo } from "../../node/catalog/model/types.ts";
 import { createFounding } from "../../node/consensus/membership/founding.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { openDataDirectory } from "../../node/storage/data-directory.ts";

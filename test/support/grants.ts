@@ -5,7 +5,7 @@ import type { CatalogView, ClientRecord } from "../../node/catalog/model/types.t
 import { clientKey, keyText } from "../../node/catalog/tables/keys.ts";
 import { encodeClient } from "../../node/catalog/tables/row-codec.ts";
 import { Grant } from "../../node/service/request/grant.ts";
-import type { Service } from "../../node/service/types.ts";
+import type { Service } from "../../node/service/service.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
 
 /** What a client may do, as of a request that another node has authenticated; without `provenBy` the log checks no secret. */

@@ -1,22 +1,15 @@
-import { DepositoError } from "../../node/base/errors.ts";
+import { asExpectedError, DepositoError } from "../../node/base/errors.ts";
 import { type CommandId, type LogIndex, logIndex, type NodeId, newCommandId, term } from "../../node/base/ids.ts";
 import { Listeners } from "../../node/base/listeners.ts";
 import { applyEntries, type CatalogMeta, foundingWrites } from "../../node/catalog/apply/apply.ts";
+import type { Command } from "../../node/catalog/commands/command-types.ts";
 import { encodeProposal } from "../../node/catalog/commands/proposal-codec.ts";
-import type {
-  CatalogTotals,
-  Command,
-  Founding,
-  MemberRecord,
-  Outcome,
-  TaskRow,
-} from "../../node/catalog/model/types.ts";
+import type { CatalogTotals, Founding, MemberRecord, Outcome, TaskRow } from "../../node/catalog/model/types.ts";
 import { readMembers } from "../../node/catalog/tables/read-rows.ts";
 import { FileWatch } from "../../node/consensus/file-watch.ts";
 import { StartCounter } from "../../node/consensus/membership/start-counter.ts";
 import type { ProposalRequest, ProposalResult, Replication } from "../../node/consensus/types.ts";
 import type { Configuration, Entry, RaftStatus } from "../../node/raft/types.ts";
-import { asExpectedError } from "../../node/service/request/propose.ts";
 import { MapCatalog } from "./map-catalog.ts";
 import { nextPosition } from "./report-positions.ts";
 

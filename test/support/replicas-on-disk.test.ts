@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import type { StoredBlob } from "../../node/storage/blobs/blob-format.ts";
 import { layoutOf } from "../../node/storage/disk/layout.ts";
-import type { StoredBlob } from "../../node/storage/types.ts";
 import { placesIn, ReplicasPutThere, replicasIn } from "./replicas-on-disk.ts";
 import { sha256Of } from "./sha256.ts";
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { Level } from "level";
 import type { BlobId } from "../../node/base/ids.ts";
-import { writeRecord } from "../../node/storage/blobs/blob-format.ts";
+import { type StoredBlob, writeRecord } from "../../node/storage/blobs/blob-format.ts";
 import {
   blobRecordBytes,
   encodeSegmentHeader,
@@ -13,7 +13,6 @@ import {
   recordLocation,
 } from "../../node/storage/blobs/segments/segment-format.ts";
 import { layoutOf } from "../../node/storage/disk/layout.ts";
-import type { StoredBlob } from "../../node/storage/types.ts";
 import { damage } from "./disk-faults.ts";
 import { type HeaderFacts, headerBytes, headerFacts, inOneFile, isIntact } from "./encoded-replica.ts";
 import { blobsIn, isCovered, type RemovedBlob, removedIn } from "./segment-records.ts";

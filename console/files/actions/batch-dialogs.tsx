@@ -11,7 +11,6 @@ import { undoDays } from "../../state/files/undo-days.ts";
 import { folder } from "../../state/route.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
-import type { SelectionTotals } from "./selection-tray.tsx";
 
 // The questions before something happens to all that was chosen.
 
@@ -157,4 +156,12 @@ export function ConfirmRename({ entries: [entry], onClose }: BatchDialogProps) {
 function extensionStart(name: string): number {
   const dot = name.lastIndexOf(".");
   return dot > name.lastIndexOf("/") + 1 ? dot : name.length;
+}
+
+/** All files of what was chosen, those in folders too, as far as they are counted. */
+export interface SelectionTotals {
+  readonly files: number;
+  readonly size: number;
+  /** Of all replicas. */
+  readonly stored: number;
 }

@@ -8,7 +8,13 @@ import { selectedEntries, setSelection } from "../../state/files/selection.ts";
 import { folder } from "../../state/route.ts";
 import { downloads, downloadZip, zipKey } from "../../state/transfers/downloads.ts";
 import { text } from "../../text/text.ts";
-import { ConfirmMove, ConfirmRemove, ConfirmRename, ConfirmReplicaCount } from "./batch-dialogs.tsx";
+import {
+  ConfirmMove,
+  ConfirmRemove,
+  ConfirmRename,
+  ConfirmReplicaCount,
+  type SelectionTotals,
+} from "./batch-dialogs.tsx";
 import { DownloadButton } from "./download-button.tsx";
 
 type Action = "remove" | "keep" | "move" | "rename";
@@ -73,14 +79,6 @@ export function SelectionTray() {
       {dialogProps && pending.action === "rename" && <ConfirmRename {...dialogProps} />}
     </section>
   );
-}
-
-/** All files of what was chosen, those in folders too, as far as they are counted. */
-export interface SelectionTotals {
-  readonly files: number;
-  readonly size: number;
-  /** Of all replicas. */
-  readonly stored: number;
 }
 
 function totalsOf(entries: readonly Entry[]): SelectionTotals {

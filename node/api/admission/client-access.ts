@@ -1,7 +1,7 @@
 import { repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { Grant } from "../../service/request/grant.ts";
-import type { Service } from "../../service/types.ts";
+import type { Service } from "../../service/service.ts";
 import type { ApiResponse, CredentialGuard } from "../exchange.ts";
 import type { AdmissionControl, ApiOptions } from "../options.ts";
 import { acquireSlot } from "./request-pipeline.ts";

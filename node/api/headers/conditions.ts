@@ -1,7 +1,8 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import type { Match } from "../../catalog/commands/command-types.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { FileRecord, Match } from "../../catalog/model/types.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import type { ApiOptions } from "../options.ts";
 import { matchesTag, parseIfMatch, parseIfNoneMatch } from "./entity-tags.ts";

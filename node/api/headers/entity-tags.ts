@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
+import type { Match, Preconditions } from "../../catalog/commands/command-types.ts";
 import { maxTagLength } from "../../catalog/model/limits.ts";
-import type { Match, Preconditions } from "../../catalog/model/types.ts";
 import { stripContentType } from "./browser-display.ts";
 
 /** Of a whole condition. A header field cannot be longer, but JSON, XML and archives bring conditions too. */

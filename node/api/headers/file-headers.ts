@@ -1,5 +1,4 @@
-import type { FileAttributes } from "../../catalog/model/attributes.ts";
-import type { FileRecord } from "../../catalog/model/types.ts";
+import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { metadataHeadersOf } from "./file-metadata.ts";
 import { formatReprDigest } from "./repr-digest.ts";
 

@@ -4,9 +4,9 @@ import { z } from "zod";
 import { type MetadataField, metadataFields, metadataHeaderNames } from "../../../client/base/file-metadata.ts";
 import { type FileMetadataJson, type FileRecordJson, fileMetadata } from "../../../client/wire.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { type FileAttributes, recordAttributes } from "../../catalog/model/attributes.ts";
+import { recordAttributes } from "../../catalog/model/attributes.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
-import type { FileRecord } from "../../catalog/model/types.ts";
+import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 
 // What a client says of a file, as all doors read and answer it: its count, its type, and the attributes that are in its record.
 

@@ -1,5 +1,5 @@
 import type { FileRecord } from "../../catalog/model/types.ts";
-import type { Service } from "../../service/types.ts";
+import type { Service } from "../../service/service.ts";
 import type { Exchange } from "../exchange.ts";
 
 /** Proxies give up an answer that brings no byte for a minute. */

@@ -1,6 +1,5 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
-import type { FileAttributes } from "../../catalog/model/attributes.ts";
-import type { FileRecord } from "../../catalog/model/types.ts";
+import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import type { Exchange } from "../exchange.ts";
 import { S3Error, toS3Error } from "./errors.ts";
 import type { S3Options } from "./exchange.ts";

@@ -1,8 +1,9 @@
 import { DepositoError } from "../../base/errors.ts";
 import { copyTransient } from "../../base/transient-buffers.ts";
-import { type FileAttributes, recordAttributes } from "../../catalog/model/attributes.ts";
-import type { FileRecord } from "../../catalog/model/types.ts";
-import type { DepositRequest, Retrieval } from "../../service/types.ts";
+import { recordAttributes } from "../../catalog/model/attributes.ts";
+import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
+import type { DepositRequest } from "../../service/request/file-requests.ts";
+import type { Retrieval } from "../../service/types.ts";
 import type { ApiResponse } from "../exchange.ts";
 import { storedHeaders } from "../headers/file-headers.ts";
 

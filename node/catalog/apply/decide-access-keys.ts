@@ -1,6 +1,7 @@
+import type { Command } from "../commands/command-types.ts";
 import { refuse } from "../model/preconditions.ts";
 import { secretFingerprint } from "../model/secret-fingerprint.ts";
-import type { Actor, CatalogView, Command, Outcome } from "../model/types.ts";
+import type { Actor, CatalogView, Outcome } from "../model/types.ts";
 import { isFullAccess, readAccessKey, readKeyBySecret } from "../tables/access-keys.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readClient } from "../tables/read-rows.ts";

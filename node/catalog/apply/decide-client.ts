@@ -1,7 +1,8 @@
 import type { ClientId } from "../../base/ids.ts";
+import type { Command } from "../commands/command-types.ts";
 import { refuse } from "../model/preconditions.ts";
 import { type SecretFingerprint, secretFingerprint } from "../model/secret-fingerprint.ts";
-import type { CatalogView, ClientRecord, Command, Outcome } from "../model/types.ts";
+import type { CatalogView, ClientRecord, Outcome } from "../model/types.ts";
 import { readAccessKey } from "../tables/access-keys.ts";
 import type { Draft } from "../tables/draft.ts";
 import { clientTombstoneKey } from "../tables/keys.ts";

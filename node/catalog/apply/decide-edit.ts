@@ -1,15 +1,16 @@
 /** Edits, moves and restores, from level 4 on. */
 import type { LogIndex, NodeId, ReplicaCount } from "../../base/ids.ts";
+import type { CommandOf } from "../commands/command-types.ts";
 import { epochForAcl, staysPublic } from "../folders/public-access.ts";
 import { rulesOfClient } from "../folders/read-folders.ts";
 import { dueRuleAction } from "../folders/rule-actions.ts";
-import { type FileAttributes, withAttributes } from "../model/attributes.ts";
+import { withAttributes } from "../model/attributes.ts";
 import { type FileMetadata, mergeMetadata, pickReplicaCount, type StoredMetadata } from "../model/file-metadata.ts";
 import { expiryTime } from "../model/locks.ts";
 import { originalName } from "../model/names.ts";
 import { refuse, refuseByRecord, refuseMissingFile, refuseOutdatedCommand } from "../model/preconditions.ts";
 import { originOf, updateRecord } from "../model/record-updates.ts";
-import type { CatalogView, ClientTotals, CommandOf, FileContext, FileRecord, Outcome } from "../model/types.ts";
+import type { CatalogView, ClientTotals, FileAttributes, FileContext, FileRecord, Outcome } from "../model/types.ts";
 import { countPresent } from "../placement/holders.ts";
 import { storingMembers } from "../placement/members.ts";
 import { recountHolders, refuseByCount } from "../placement/replica-count.ts";

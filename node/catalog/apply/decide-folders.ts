@@ -1,5 +1,6 @@
 /** The commands that change the settings of folders, from level 4 on. */
 import type { ClientId, LogIndex } from "../../base/ids.ts";
+import type { Command, CommandOf } from "../commands/command-types.ts";
 import { applyPatch, bucketOf, type Folder } from "../folders/folder.ts";
 import { withHistorySince } from "../folders/history-completeness.ts";
 import { exposes } from "../folders/public-access.ts";
@@ -7,7 +8,7 @@ import { foldersIn, readFolder, rulesIn } from "../folders/read-folders.ts";
 import { cancelBucketDeletion, putFolders } from "../folders/write-folders.ts";
 import type { FileName } from "../model/names.ts";
 import { refuse } from "../model/preconditions.ts";
-import type { Command, CommandOf, Outcome } from "../model/types.ts";
+import type { Outcome } from "../model/types.ts";
 import { refuseByCount } from "../placement/replica-count.ts";
 import type { Draft } from "../tables/draft.ts";
 import { type PublicationChange, type PublicationSettings, readPublicNameOwner } from "../tables/publications.ts";

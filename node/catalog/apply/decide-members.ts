@@ -1,9 +1,9 @@
-import type { NodeId } from "../../base/ids.ts";
-import { staged } from "../../base/ids.ts";
+import { type NodeId, staged } from "../../base/ids.ts";
 import { isVoter } from "../../raft/configuration.ts";
+import type { Command } from "../commands/command-types.ts";
 import { hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
-import type { Command, DecisionContext, MemberRecord, Outcome } from "../model/types.ts";
+import type { DecisionContext, MemberRecord, Outcome } from "../model/types.ts";
 import { isStaying, memberInEpoch, nodesInTransition, stayingMembers, storingMembers } from "../placement/members.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readCluster, readMembers, readTask } from "../tables/read-rows.ts";

@@ -1,5 +1,6 @@
+import type { Command, Reassignment } from "../commands/command-types.ts";
 import { hasFeature } from "../model/level.ts";
-import type { Command, FileRecord, Outcome, Reassignment } from "../model/types.ts";
+import type { FileRecord, Outcome } from "../model/types.ts";
 import { moveHolder, reconcileHolders } from "../placement/holders.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readCluster, readFile, readMembers } from "../tables/read-rows.ts";

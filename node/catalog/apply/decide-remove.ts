@@ -1,12 +1,13 @@
 /** Deletions of files and of entries of their history, from level 4 on. */
 import { type LogIndex, version } from "../../base/ids.ts";
+import type { CommandOf } from "../commands/command-types.ts";
 import { dueRuleAction } from "../folders/rule-actions.ts";
 import { cancelBucketDeletion } from "../folders/write-folders.ts";
 import { expiryTime } from "../model/locks.ts";
 import type { FileName } from "../model/names.ts";
 import { refuse, refuseByFile, refuseMissingFile } from "../model/preconditions.ts";
 import { ageStartOf, modifiedAtOf, originOf } from "../model/record-updates.ts";
-import type { CommandOf, FileContext, FileRecord, Outcome } from "../model/types.ts";
+import type { FileContext, FileRecord, Outcome } from "../model/types.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readClient, readFile } from "../tables/read-rows.ts";
 import { readMarkerPositions } from "../versions/history-entries.ts";

@@ -16,17 +16,16 @@
  * None of this changes a file's version, because clients see the same file.
  */
 import { invariant } from "../../base/invariant.ts";
+import type { Command, ReplicaReport } from "../commands/command-types.ts";
 import type {
   CatalogView,
   ClusterState,
-  Command,
   FileRecord,
   Holder,
   LastReport,
   MemberRecord,
   Outcome,
   Replica,
-  ReplicaReport,
 } from "../model/types.ts";
 import { isReadable, trimHolders } from "../placement/holders.ts";
 import { memberInEpoch } from "../placement/members.ts";

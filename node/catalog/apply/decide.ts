@@ -1,8 +1,9 @@
 import type { LogIndex } from "../../base/ids.ts";
 import { encodeFields } from "../codec/fields.ts";
+import type { Command } from "../commands/command-types.ts";
 import { hasFolderAndVersionRows, requireKnownLevel } from "../model/level.ts";
 import { refuseOutdatedCommand } from "../model/preconditions.ts";
-import type { Command, DecisionContext, Outcome } from "../model/types.ts";
+import type { DecisionContext, Outcome } from "../model/types.ts";
 import { memberInEpoch } from "../placement/members.ts";
 import type { Draft } from "../tables/draft.ts";
 import { migrationKey } from "../tables/keys.ts";

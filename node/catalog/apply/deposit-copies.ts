@@ -1,13 +1,12 @@
 /** What deposits have in common at every level: the copies that they bring, and how they compare with the file that is there. */
 import type { ReplicaCount } from "../../base/ids.ts";
+import type { CommandOf, Copy } from "../commands/command-types.ts";
 import { hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
 import { ageStartOf } from "../model/record-updates.ts";
 import type {
   BlobInfo,
   ClusterState,
-  CommandOf,
-  Copy,
   DepositOutcome,
   FileRecord,
   Holder,

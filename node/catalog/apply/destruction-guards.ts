@@ -1,10 +1,9 @@
 /** May these bytes be destroyed or weakened, by this actor, now? Every deletion, expiry, eviction and edit asks here. */
 import { isDeepStrictEqual } from "node:util";
-import type { FileAttributes } from "../model/attributes.ts";
 import type { StoredMetadata } from "../model/file-metadata.ts";
 import { expiryTime, isLocked, type LockRequest, refuseByLock, refuseShorterLock } from "../model/locks.ts";
 import { refuse } from "../model/preconditions.ts";
-import type { FileRecord, Outcome } from "../model/types.ts";
+import type { FileAttributes, FileRecord, Outcome } from "../model/types.ts";
 import { isS3Version } from "../versions/history-entries.ts";
 
 export interface DestroyRequest extends LockRequest {

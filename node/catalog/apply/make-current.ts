@@ -7,7 +7,7 @@ import { type ClientId, type ReplicaCount, version } from "../../base/ids.ts";
 import { epochForAcl } from "../folders/public-access.ts";
 import { rulesOfClient } from "../folders/read-folders.ts";
 import { cancelBucketDeletion } from "../folders/write-folders.ts";
-import { type FileAttributes, maxDateMs, withAttributes } from "../model/attributes.ts";
+import { maxDateMs, withAttributes } from "../model/attributes.ts";
 import { pickReplicaCount, type StoredMetadata, type StoredReplicaCount } from "../model/file-metadata.ts";
 import { type CommandTime, refuseShorterLock } from "../model/locks.ts";
 import { type FileName, originalName } from "../model/names.ts";
@@ -17,6 +17,7 @@ import type {
   CatalogView,
   ClientRecord,
   ClientTotals,
+  FileAttributes,
   FileContext,
   FileRecord,
   MemberRecord,

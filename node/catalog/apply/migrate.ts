@@ -4,17 +4,18 @@
  * readers see the same before and after it, so clients go on and the next leader resumes.
  */
 import type { ClientId, LogIndex } from "../../base/ids.ts";
+import type { CommandOf } from "../commands/command-types.ts";
 import { bucketOf } from "../folders/folder.ts";
 import { bucketFromMarkerFile, hasLegacyRows, legacyFolders } from "../folders/legacy-folders.ts";
 import { readPrefixes } from "../folders/read-folders.ts";
 import { putFolder, putFolders } from "../folders/write-folders.ts";
 import { originalName } from "../model/names.ts";
 import { originOf } from "../model/record-updates.ts";
-import type { CatalogView, CommandOf, FileRecord, Outcome } from "../model/types.ts";
+import type { CatalogView, DeleteMarker, FileRecord, Outcome } from "../model/types.ts";
 import type { Draft } from "../tables/draft.ts";
 import { migrationKey, publicationsKey } from "../tables/keys.ts";
 import { readClient, readFile } from "../tables/read-rows.ts";
-import { type DeleteMarker, isS3Version, namedAtOf, readMarkerPositions } from "../versions/history-entries.ts";
+import { isS3Version, namedAtOf, readMarkerPositions } from "../versions/history-entries.ts";
 import { changeEvent } from "../versions/write-history.ts";
 
 export function decideMigrate(

@@ -36,18 +36,19 @@ import {
 } from "../codec/layouts.ts";
 import { type Definitions, fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { bucketChangeField, bucketSettingsField } from "../folders/folder.ts";
-import { attributeFields, attributesOf, type FileAttributes, fileAttributes } from "../model/attributes.ts";
+import { attributeFields, attributesOf, fileAttributes } from "../model/attributes.ts";
 import { firstLevel } from "../model/level.ts";
 import { maxBatchCommands, maxContentTypeLength, maxLabelLength, maxTagLength } from "../model/limits.ts";
 import { type FileName, levelOfName, maxNameBytes } from "../model/names.ts";
 import { provenByField } from "../model/secret-fingerprint.ts";
-import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "../model/types.ts";
+import type { FileAttributes } from "../model/types.ts";
 import { rights } from "../tables/access-keys.ts";
 import { memberInfoFields, memberInfoOf } from "../tables/member-codec.ts";
 import { publicationChangeFields, publicNameOf } from "../tables/publications.ts";
 import { fileNameOf, sealedSecretOf } from "../tables/row-codec.ts";
 import { ruleChangeFields, rulesField } from "../tables/rules.ts";
 import { entryRefField } from "../versions/history-entries.ts";
+import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "./command-types.ts";
 
 type Extras<C> = { readonly [Name in keyof C as object extends Pick<C, Name> ? Name : never]: C[Name] };
 

@@ -1,11 +1,10 @@
 import type { BlobId, ClientId, CommandId, LogIndex, NodeId, ReplicaCount, Sha256, Staged } from "../../base/ids.ts";
 import type { BucketChange, BucketSettings } from "../folders/folder.ts";
-import type { FileAttributes } from "../model/attributes.ts";
-import type { FileName } from "../model/names.ts";
+import type { FileName, PublicName } from "../model/names.ts";
 import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
-import type { BlobInfo, MemberInfo, WallMs } from "../model/types.ts";
+import type { BlobInfo, FileAttributes, MemberInfo, WallMs } from "../model/types.ts";
 import type { AccessKey, KeyId } from "../tables/access-keys.ts";
-import type { PublicationChange, PublicName } from "../tables/publications.ts";
+import type { PublicationChange } from "../tables/publications.ts";
 import type { FolderRules, RulesChange } from "../tables/rules.ts";
 import type { EntryRef } from "../versions/history-entries.ts";
 

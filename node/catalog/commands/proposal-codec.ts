@@ -7,8 +7,8 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { choiceOf, decodeFields, encodeFields, type Fields, idOf, logIndexOf, uuidField } from "../codec/fields.ts";
 import { maxProposalBytes } from "../model/limits.ts";
-import type { Command, Proposal } from "../model/types.ts";
 import { commandFields, commandOf, commandTypes } from "./command-layouts.ts";
+import type { Command, Proposal } from "./command-types.ts";
 
 // Whether a node may be removed depends on which others take replicas: so a drain decides with. Behind another level not all can be read here.
 const membershipTypes = (["add-member", "remove-member", "forget-member", "drain-member", "raise-level"] as const).map(

@@ -4,11 +4,10 @@
  */
 import type { ClientId } from "../../base/ids.ts";
 import { decodeFields, integerOf, listOf } from "../codec/fields.ts";
-import type { FileAttributes } from "../model/attributes.ts";
 import { hasFolderAndVersionRows } from "../model/level.ts";
 import type { FileName } from "../model/names.ts";
 import { originOf } from "../model/record-updates.ts";
-import type { CatalogView } from "../model/types.ts";
+import type { CatalogView, FileAttributes } from "../model/types.ts";
 import { migrationKey } from "../tables/keys.ts";
 import { readPublications } from "../tables/publications.ts";
 import { readClient, readFile, readLevel } from "../tables/read-rows.ts";

@@ -7,9 +7,9 @@
  */
 import type { ClientId, LogIndex } from "../../base/ids.ts";
 import { matchesWildcard } from "../../base/wildcard.ts";
-import { originalName } from "../model/names.ts";
+import { originalName, type PublicName } from "../model/names.ts";
 import type { CatalogView, ClientRecord, FileRecord } from "../model/types.ts";
-import type { PublicationSettings, PublicName } from "../tables/publications.ts";
+import type { PublicationSettings } from "../tables/publications.ts";
 import { readClient } from "../tables/read-rows.ts";
 import { type BucketSettings, bucketOf, type Folder } from "./folder.ts";
 import { publishedFolder, readFolder } from "./read-folders.ts";

@@ -1,10 +1,10 @@
 /** Reads the settings of folders, at any level and during the migration to level 4. Everything here can throw `catalog-damaged`. */
 import type { ClientId } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
-import { isHidden } from "../model/names.ts";
+import { isHidden, type PublicName } from "../model/names.ts";
 import type { CatalogReader, CatalogView, ClientRecord, FileRecord } from "../model/types.ts";
 import { folderIndexKey, folderIndexRange, folderKey, folderRange, keyAfter, textAfterClient } from "../tables/keys.ts";
-import { type PublicName, readPublications, readPublicName } from "../tables/publications.ts";
+import { readPublications, readPublicName } from "../tables/publications.ts";
 import { readClient } from "../tables/read-rows.ts";
 import { type FileRules, type FolderRules, readRules, rulesFor } from "../tables/rules.ts";
 import { bucketOf, decodeFolder, decodePrefixes, type Folder } from "./folder.ts";

@@ -1,9 +1,10 @@
 /** The window of recent commands, by which a retry is recognised. `journal/` writes it. */
 import type { CommandId, LogIndex } from "../../base/ids.ts";
 import { uuidSizeBytes } from "../codec/uuid-bytes.ts";
+import type { Proposal } from "../commands/command-types.ts";
 import { hasJournal } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
-import type { CatalogReader, CatalogView, Outcome, Proposal } from "../model/types.ts";
+import type { CatalogReader, CatalogView, Outcome } from "../model/types.ts";
 import { commandKey, commandRows, commandSlotOf, levelKey, recentCommandsRange } from "../tables/keys.ts";
 import { readLevel } from "../tables/read-rows.ts";
 import {

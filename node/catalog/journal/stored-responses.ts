@@ -15,8 +15,8 @@ import {
   integerOf,
   textOf,
 } from "../codec/fields.ts";
-import { type FileAttributes, hasOnly, recordAttributes, withAttributes } from "../model/attributes.ts";
-import type { CatalogView, DepositOutcome, FileRecord, Outcome, RefusalCode } from "../model/types.ts";
+import { hasOnly, recordAttributes, withAttributes } from "../model/attributes.ts";
+import type { CatalogView, DepositOutcome, FileAttributes, FileRecord, Outcome, RefusalCode } from "../model/types.ts";
 import { fileOf } from "../tables/row-codec.ts";
 import { batchResponseFields } from "./batch-responses.ts";
 import { findStoredResponse } from "./response-rows.ts";

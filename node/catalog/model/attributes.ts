@@ -4,62 +4,9 @@ import { booleanOf, choiceOf, type Fields, fieldsOf, integerOf, listOf, malforme
 import { choice, rowOf, verbatim } from "../codec/layouts.ts";
 import { OptionalFields } from "../codec/optional-fields.ts";
 import { maxAttributeLength, maxFileParts } from "./limits.ts";
-
-/** Texts are as the client gave them. None of them is empty in a record. */
-export interface FileAttributes {
-  /**
-   * The `ETag` of S3 without quotes: the MD5 of the bytes, or the MD5 of the parts' MD5s, a dash, and the number of
-   * parts.
-   */
-  readonly s3Tag?: string | undefined;
-  /** A checksum of the client's choice. */
-  readonly checksum?: Checksum | undefined;
-  /** The bytes of each part in which the file was deposited. */
-  readonly partSizes?: readonly number[] | undefined;
-  /** The concatenated checksums of those parts in Base64; left out if they are too long. */
-  readonly partChecksums?: string | undefined;
-  readonly cacheControl?: string | undefined;
-  readonly contentDisposition?: string | undefined;
-  readonly contentEncoding?: string | undefined;
-  readonly contentLanguage?: string | undefined;
-  readonly expires?: string | undefined;
-  /** Names in lower case, without `x-amz-meta-`. */
-  readonly metadata?: Readonly<Record<string, string>> | undefined;
-  readonly tags?: Readonly<Record<string, string>> | undefined;
-  /** The modification time of the client's own file: RFC 3339, UTC, with milliseconds. */
-  readonly sourceModifiedAt?: string | undefined;
-  /** The permissions of the client's own file, in four octal digits. */
-  readonly sourceMode?: string | undefined;
-  /** For people. */
-  readonly description?: string | undefined;
-  /** Everyone may read the file, where the folder that it lies in has a public name. False only takes it away. */
-  readonly isPublic?: boolean | undefined;
-  /** Until then nothing ends these bytes; see `locks.ts`. */
-  readonly retention?: Retention | undefined;
-  /** Nothing ends these bytes while this is set. */
-  readonly isHeld?: boolean | undefined;
-}
-
-export interface Retention {
-  readonly mode: (typeof retentionModes)[number];
-  /** Milliseconds since 1970; 0 takes the retention away. */
-  readonly until: number;
-}
+import { type Checksum, checksumAlgorithms, type FileAttributes, type Retention, retentionModes } from "./types.ts";
 /** The last moment that has a date. */
 export const maxDateMs = 8.64e15;
-/** Who may do everything can shorten the first one. */
-export const retentionModes = ["governance", "compliance"] as const;
-
-export interface Checksum {
-  readonly algorithm: (typeof checksumAlgorithms)[number];
-  /** In Base64. */
-  readonly value: string;
-  /** Of all bytes, or of the checksums of the parts. */
-  readonly of: "bytes" | "parts";
-}
-
-/** A place here is the algorithm's number in the encoding, for ever: new ones come last, and need a level. */
-export const checksumAlgorithms = ["crc32", "crc32c", "crc64nvme", "sha1", "sha256", "sha512", "md5"] as const;
 const laterAlgorithms: readonly Checksum["algorithm"][] = ["sha512", "md5"];
 const checksumScopes = ["bytes", "parts"] as const;
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ReplicaCount } from "../../base/ids.ts";
-import { type FileAttributes, recordAttributes, withAttributes } from "./attributes.ts";
-import type { FileRecord, Mutable } from "./types.ts";
+import { recordAttributes, withAttributes } from "./attributes.ts";
+import type { FileAttributes, FileRecord, Mutable } from "./types.ts";
 
 /**
  * What a client says of a file besides its name and its bytes, passed on whole from the doors to the row and back. What is new

@@ -2,9 +2,8 @@
  * Locks of S3: until its retention is over, and while it is held, nothing ends the bytes of a file. The log refuses every command that
  * would, whoever orders it. What is replaced or removed becomes a former version, whatever the rules of its folder say.
  */
-import type { FileAttributes } from "./attributes.ts";
 import { refuse } from "./preconditions.ts";
-import type { FileRecord, Outcome, WallMs } from "./types.ts";
+import type { FileAttributes, FileRecord, Outcome, WallMs } from "./types.ts";
 
 type Lockable = Pick<FileRecord, "attributes">;
 /** The times of a change of a file; see `expiryAt` in `command-types.ts`. */

@@ -123,3 +123,6 @@ function problemOf(text: string): string | undefined {
   const relative = text.split("/").find((segment) => segment === "." || segment === "..");
   return relative && `the name has the segment "${relative}": leave it out or rename it`;
 }
+
+/** What everyone asks for: 3 to 63 characters, as in a bucket's name, which can be part of a host's. */
+export type PublicName = Brand<string, "PublicName">;

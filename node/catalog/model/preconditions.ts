@@ -1,6 +1,7 @@
 import type { Sha256, Version } from "../../base/ids.ts";
+import type { Match, Preconditions } from "../commands/command-types.ts";
 import { hasFeature } from "./level.ts";
-import type { FileRecord, Match, Outcome, Preconditions, RefusalCode } from "./types.ts";
+import type { FileRecord, Outcome, RefusalCode } from "./types.ts";
 
 /** The tag of a file: its bytes. Quoted, as in the `ETag` field. */
 export function fileTag(sha256: Sha256): string {

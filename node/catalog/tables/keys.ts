@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { type BlobId, type ClientId, type CommandId, type LogIndex, type NodeId, parseNodeId } from "../../base/ids.ts";
 import { isUuidV4, uuidSizeBytes, uuidText, writeUuid } from "../codec/uuid-bytes.ts";
 import { commandWindowEntries } from "../model/limits.ts";
-import { type FileName, hiddenPrefix, parseStoredName } from "../model/names.ts";
+import { type FileName, hiddenPrefix, type PublicName, parseStoredName } from "../model/names.ts";
 import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
 import {
   asBuffer,
@@ -15,7 +15,6 @@ import {
   textKey,
   uuidKey,
 } from "./key-space.ts";
-import type { PublicName } from "./publications.ts";
 
 /** The number of rows for the recent commands up to level 3, some eight in each. */
 export const commandRows = 8192;

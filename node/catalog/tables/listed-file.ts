@@ -2,15 +2,20 @@ import type { BlobId, ClientId, ReplicaCount, Sha256, Version } from "../../base
 import { guardAgainstSpread } from "../../base/spread-guard.ts";
 import { type ByteSlice, isBoolean, RowCursor } from "../codec/row-cursor.ts";
 import { uuidSizeBytes, uuidText } from "../codec/uuid-bytes.ts";
+import { fileAttributes, recordAttributes } from "../model/attributes.ts";
+import type { FileName } from "../model/names.ts";
 import {
+  type BlobInfo,
   type Checksum,
+  type CurrentPeriod,
   checksumAlgorithms,
   type FileAttributes,
-  fileAttributes,
-  recordAttributes,
-} from "../model/attributes.ts";
-import type { FileName } from "../model/names.ts";
-import type { BlobInfo, CurrentPeriod, FileRecord, Holder, Origin, VersionEnd, WallMs } from "../model/types.ts";
+  type FileRecord,
+  type Holder,
+  type Origin,
+  type VersionEnd,
+  type WallMs,
+} from "../model/types.ts";
 import { fileNameOffset } from "./key-space.ts";
 import { fileKey, parseFileKeyName } from "./keys.ts";
 import type { Row } from "./read-rows.ts";

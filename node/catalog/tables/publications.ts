@@ -4,7 +4,6 @@
  *   2A clientId      [[folder, its publication], …]     up to level 3; later it is part of each folder's row
  *   2C public name   clientId, and from level 4 on the folder
  */
-import type { Brand } from "../../base/brand.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
 import {
@@ -28,12 +27,9 @@ import {
   patchFolderList,
 } from "../codec/optional-fields.ts";
 import { maxAttributeLength } from "../model/limits.ts";
-import { maxNameBytes } from "../model/names.ts";
+import { maxNameBytes, type PublicName } from "../model/names.ts";
 import type { CatalogView } from "../model/types.ts";
 import { publicationsKey, publicNameKey } from "./keys.ts";
-
-/** What everyone asks for: 3 to 63 characters, as in a bucket's name, which can be part of a host's. */
-export type PublicName = Brand<string, "PublicName">;
 
 /** What everyone may do in a folder. The names in it are without the folder's own. */
 export interface PublicationSettings {

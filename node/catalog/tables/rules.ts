@@ -10,9 +10,14 @@ import { DecodeCache } from "../codec/decode-cache.ts";
 import { decodeFields, encodeFields, fieldsOf, flagOf, listOf, replicaCountOf, textOf } from "../codec/fields.ts";
 import { choice, type Field, integer, rowOf, verbatim } from "../codec/layouts.ts";
 import { type Definitions, OptionalFields, type OrNull, orNull, patchFolderList } from "../codec/optional-fields.ts";
-import { type Retention, retentionModes } from "../model/attributes.ts";
 import { isHidden, maxNameBytes } from "../model/names.ts";
-import type { CatalogView, ClientRecord, FileRecord } from "../model/types.ts";
+import {
+  type CatalogView,
+  type ClientRecord,
+  type FileRecord,
+  type Retention,
+  retentionModes,
+} from "../model/types.ts";
 import { rulesKey } from "./keys.ts";
 
 /** The rules for a file. Of each kind, that of the longest folder that has one decides. */

@@ -16,7 +16,7 @@ import { choiceOf, decodeFields, encodeFields, fieldsOf, idOf, integerOf, option
 import { choice, type Field, integer, optional, rowOf, verbatim } from "../codec/layouts.ts";
 import { uuidFrom, uuidToBytes } from "../codec/uuid-bytes.ts";
 import type { FileName } from "../model/names.ts";
-import type { CatalogView, FileRecord, WallMs } from "../model/types.ts";
+import type { CatalogView, DeleteMarker, EventBase, FileRecord, WallMs } from "../model/types.ts";
 import type { Row } from "../tables/read-rows.ts";
 import { fileNameOf } from "../tables/row-codec.ts";
 import type { FileRules } from "../tables/rules.ts";
@@ -29,25 +29,6 @@ export const entryTypes = ["marker", "moved", "version"] as const;
 export interface EntryRef {
   readonly type: (typeof entryTypes)[number];
   readonly position: Version;
-}
-
-interface EventBase {
-  readonly clientId: ClientId;
-  readonly name: FileName;
-  readonly position: Version;
-  readonly id: BlobId;
-  readonly at: WallMs;
-  /** Since when the name had had a file without a known break, up to `at`; undefined if it had none. */
-  readonly namedAt: WallMs | undefined;
-  /** As of a version; for a move it only chooses the rule by which it expires. */
-  readonly s3Version: FileRecord["s3Version"];
-}
-
-/** From `at` on the name had no file. */
-export interface DeleteMarker extends EventBase {
-  readonly type: "marker";
-  /** Set where the file was not deleted but moved, which S3 cannot tell apart. */
-  readonly movedTo: FileName | undefined;
 }
 
 /** Stands in the place of a version that the name held from `since` to `at`, and that is the entry `to` now. */

@@ -1,7 +1,7 @@
 /** What a name held at a time, by the entries of its history. */
 import { originOf } from "../model/record-updates.ts";
-import type { WallMs } from "../model/types.ts";
-import { type DeleteMarker, type HistoryEntry, namedAtOf } from "./history-entries.ts";
+import type { DeleteMarker, WallMs } from "../model/types.ts";
+import { type HistoryEntry, namedAtOf } from "./history-entries.ts";
 
 /** `lost`: it had a file, of which no entry is left. `none`: no entry that is left tells of a file. */
 export type PointInTimeEntry = Exclude<HistoryEntry, DeleteMarker> | "lost" | "none";

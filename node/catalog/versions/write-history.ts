@@ -4,14 +4,13 @@ import { encodeFields } from "../codec/fields.ts";
 import { type CommandTime, expiryTime, isLocked } from "../model/locks.ts";
 import { type FileName, noncurrentName, originalName } from "../model/names.ts";
 import { originOf } from "../model/record-updates.ts";
-import type { CatalogView, FileRecord, VersionEnd, WallMs } from "../model/types.ts";
+import type { CatalogView, DeleteMarker, FileRecord, VersionEnd, WallMs } from "../model/types.ts";
 import { countPresent } from "../placement/holders.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readNoncurrentNull } from "../tables/read-rows.ts";
 import type { FileRules } from "../tables/rules.ts";
 import { expiryKey, markersKey } from "../tables/version-keys.ts";
 import {
-  type DeleteMarker,
   encodeEvent,
   encodeEventExpiry,
   type HistoryEvent,

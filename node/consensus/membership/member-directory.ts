@@ -1,7 +1,7 @@
 import type { Incarnation, NodeId } from "../../base/ids.ts";
 import type { Address, MemberInfo } from "../../catalog/model/types.ts";
+import type { PeerDirectory } from "../../peers/peer-directory.ts";
 import type { AddressBook, NodeAddress } from "../../peers/transport/peer-authenticator.ts";
-import type { PeerDirectory } from "../../peers/types.ts";
 import type { NodeIdentity } from "../../storage/types.ts";
 
 export interface MemberDirectoryOptions {

@@ -1,8 +1,8 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { LogIndex, NodeId } from "../../base/ids.ts";
+import type { CatalogReader } from "../../catalog/model/types.ts";
 import { readLastReport } from "../../catalog/tables/read-rows.ts";
 import type { AcceptedReport } from "../../peers/streams/node-status.ts";
-import type { Replication } from "../types.ts";
 
 /** Positions of one start: far more than there can be. */
 const positionsPerStart = 2 ** 30;
@@ -43,13 +43,19 @@ export class StartCounter {
   }
 }
 
+/** This node's catalog, and the log index up to which it is applied. */
+interface AppliedCatalog {
+  readonly catalog: CatalogReader;
+  readonly applied: LogIndex;
+}
+
 /** The last accepted report of each node, as far as this node has applied. */
 export class LastReports {
-  readonly #replication: Pick<Replication, "catalog" | "applied">;
+  readonly #replication: AppliedCatalog;
   /** Kept for the time without a catalog: without the last report an older copy of a data directory could vote. */
   readonly #cache = new Map<NodeId, { readonly applied: LogIndex; readonly report: AcceptedReport | undefined }>();
 
-  constructor(replication: Pick<Replication, "catalog" | "applied">) {
+  constructor(replication: AppliedCatalog) {
     this.#replication = replication;
   }
 

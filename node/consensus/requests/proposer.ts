@@ -2,8 +2,9 @@ import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { type CommandId, type LogIndex, newCommandId } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
+import type { Command } from "../../catalog/commands/command-types.ts";
 import { encodeProposal, reencodeProposal } from "../../catalog/commands/proposal-codec.ts";
-import type { Command, Outcome } from "../../catalog/model/types.ts";
+import type { Outcome } from "../../catalog/model/types.ts";
 import type { QueueDepth } from "../queue-depth.ts";
 import type { ProposalRequest, ProposalResult } from "../types.ts";
 

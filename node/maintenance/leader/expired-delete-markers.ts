@@ -1,12 +1,13 @@
 /** When a delete marker of S3 hides nothing. Only then may it expire: otherwise what it deleted would come back. */
 import type { BlobId } from "../../base/ids.ts";
 import { noncurrentName, noncurrentPrefixOf } from "../../catalog/model/names.ts";
+import type { DeleteMarker } from "../../catalog/model/types.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileKey, fileRange, keyAfter, rangeFrom } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { type Row, readFile } from "../../catalog/tables/read-rows.ts";
 import { eventRange } from "../../catalog/tables/version-keys.ts";
-import { type DeleteMarker, eventOfRow, isS3Version, keyOfEvent } from "../../catalog/versions/history-entries.ts";
+import { eventOfRow, isS3Version, keyOfEvent } from "../../catalog/versions/history-entries.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { rangePages } from "./range-pages.ts";
 

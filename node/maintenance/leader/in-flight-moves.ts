@@ -1,5 +1,5 @@
 import type { BlobId, NodeId } from "../../base/ids.ts";
-import type { Reassignment, ReplicaMove } from "../../catalog/model/types.ts";
+import type { Reassignment, ReplicaMove } from "../../catalog/commands/command-types.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
 import { readFile, readTask } from "../../catalog/tables/read-rows.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";

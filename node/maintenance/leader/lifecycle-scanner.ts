@@ -9,12 +9,13 @@
  * unless the rules were changed.
  */
 import type { ClientId, Sha256 } from "../../base/ids.ts";
+import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
 import { dueRuleAction, type RuleAction } from "../../catalog/folders/rule-actions.ts";
 import { isLocked } from "../../catalog/model/locks.ts";
 import { fileTag, recordTag } from "../../catalog/model/preconditions.ts";
 import { ageStartOf } from "../../catalog/model/record-updates.ts";
-import type { FileCommand, FileRecord, WallMs } from "../../catalog/model/types.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { presentNodes } from "../../catalog/placement/holders.ts";
 import { placementMembers, storingMembers } from "../../catalog/placement/members.ts";
 import { clientRange, fileRange } from "../../catalog/tables/keys.ts";

@@ -9,14 +9,8 @@
  * All but the last are settled anew (`reconcileHolders`); a whole file moves one replica (`moveHolder`).
  */
 
-import type {
-  ClusterState,
-  FileRecord,
-  Holder,
-  MemberRecord,
-  Reassignment,
-  ReplicaMove,
-} from "../../catalog/model/types.ts";
+import type { Reassignment, ReplicaMove } from "../../catalog/commands/command-types.ts";
+import type { ClusterState, FileRecord, Holder, MemberRecord } from "../../catalog/model/types.ts";
 import { countPresent, presentNodes, reconcileHolders } from "../../catalog/placement/holders.ts";
 import { isAvailable, placementMembers } from "../../catalog/placement/members.ts";
 import { type CapacityView, rankCandidates } from "../replica-ranking.ts";

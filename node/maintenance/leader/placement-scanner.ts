@@ -10,14 +10,8 @@
  * remembered: the next leader finds the same in the catalog.
  */
 import type { Clock } from "../../base/clock.ts";
-import type {
-  CatalogTotals,
-  FileRecord,
-  Holder,
-  MemberRecord,
-  Reassignment,
-  ReplicaMove,
-} from "../../catalog/model/types.ts";
+import type { Reassignment, ReplicaMove } from "../../catalog/commands/command-types.ts";
+import type { CatalogTotals, FileRecord, Holder, MemberRecord } from "../../catalog/model/types.ts";
 import { isAvailable, placementMembers } from "../../catalog/placement/members.ts";
 import { allFilesRange, keyAfter } from "../../catalog/tables/keys.ts";
 import { fileOfRow, type Row, readCluster } from "../../catalog/tables/read-rows.ts";

@@ -1,8 +1,9 @@
 import type { ClientId } from "../../base/ids.ts";
+import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
 import { partsFolder, uploadOfPart, uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { ageStartOf } from "../../catalog/model/record-updates.ts";
-import type { FileCommand, FileRecord, WallMs } from "../../catalog/model/types.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { readClient, readFile } from "../../catalog/tables/read-rows.ts";

@@ -8,12 +8,13 @@
  */
 import type { BlobId, ClientId, Sha256 } from "../../base/ids.ts";
 import { isEvictable } from "../../catalog/apply/destruction-guards.ts";
+import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import { dueAt } from "../../catalog/folders/rule-actions.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
 import { originalName } from "../../catalog/model/names.ts";
-import type { FileCommand, FileRecord, WallMs } from "../../catalog/model/types.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { migrationKey } from "../../catalog/tables/keys.ts";
 import { type Row, readClient, readFileByBlob, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type FolderRules, type Rules, rulesFor } from "../../catalog/tables/rules.ts";

@@ -1,10 +1,10 @@
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
+import type { PeerDirectory } from "../peer-directory.ts";
 import type { PeerConnection } from "../transport/connection.ts";
 import { type EncodedFrame, frameTypes } from "../transport/frames.ts";
 import { type DialTarget, unreachableError } from "../transport/handshake.ts";
-import type { PeerDirectory } from "../types.ts";
 import { Exchange, encodeMessage, keepAliveEveryMs, type Message } from "./exchange.ts";
 
 /** Opens a line. @throws {DepositoError} `peer-unreachable`, `not-a-member` */

@@ -7,11 +7,12 @@ import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { ReadBufferPool } from "../../storage/blobs/read-buffer-pool.ts";
 import type { LocalHolder, LostReplica } from "../../storage/local-holder.ts";
 import type { UploadHolder } from "../../storage/uploads/upload-holder.ts";
+import type { PeerDirectory } from "../peer-directory.ts";
 import type { PeerConnection } from "../transport/connection.ts";
 import { type EncodedFrame, encodeFrame, type Frame, frameTypes } from "../transport/frames.ts";
 import type { Caller } from "../transport/peer-authenticator.ts";
 import { refusalOf } from "../transport/refusal.ts";
-import type { PeerDirectory, SnapshotSource } from "../types.ts";
+import type { SnapshotSource } from "../types.ts";
 import { decodeMessage, Exchange, keepAliveEveryMs } from "./exchange.ts";
 
 /** What members may use of a node. */

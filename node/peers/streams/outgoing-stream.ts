@@ -4,6 +4,7 @@ import type { NodeId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { Metrics } from "../../base/telemetry/metrics.ts";
 import type { Address } from "../../catalog/model/types.ts";
+import type { PeerDirectory } from "../peer-directory.ts";
 import { SocketConnection } from "../transport/connection.ts";
 import type { ClusterSecrets } from "../transport/encryption.ts";
 import { frameTypes } from "../transport/frames.ts";
@@ -15,7 +16,7 @@ import {
   supportsStatusUpdates,
 } from "../transport/handshake.ts";
 import { SendWindow } from "../transport/send-window.ts";
-import type { PeerDirectory, PeerFrame, PeerStreamEvents } from "../types.ts";
+import type { PeerFrame, PeerStreamEvents } from "../types.ts";
 import type { NodeStatus } from "./node-status.ts";
 import { PingSchedule } from "./ping-schedule.ts";
 import { fingerprintOf, toStatusUpdate } from "./status-updates.ts";

@@ -8,7 +8,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { idSchema } from "../../base/id-schema.ts";
 import { type NodeId, parseClusterId, parseIncarnation, parseNodeId } from "../../base/ids.ts";
 import type { Address } from "../../catalog/model/types.ts";
-import type { PeerDirectory } from "../types.ts";
+import type { PeerDirectory } from "../peer-directory.ts";
 import { type ClusterSecrets, Encryption, isKeyMismatchError, isPlaintextPeerError } from "./encryption.ts";
 import { type AddressBook, type Caller, PeerAuthenticator, proofBytes } from "./peer-authenticator.ts";
 import { errorOfRefusal, isUnknownRefusal, type Refusal, refusalSchema, secretMismatchError } from "./refusal.ts";

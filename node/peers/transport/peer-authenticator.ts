@@ -1,7 +1,7 @@
 import { createHmac, hkdfSync, timingSafeEqual } from "node:crypto";
 import type { ClusterId, Incarnation, NodeId } from "../../base/ids.ts";
 import type { Address } from "../../catalog/model/types.ts";
-import type { PeerDirectory } from "../types.ts";
+import type { PeerDirectory } from "../peer-directory.ts";
 import type { ClusterSecrets } from "./encryption.ts";
 
 /** Where a node says that it is. */

@@ -8,11 +8,11 @@ import { type AccessKey, decodeKeyId, type KeyId, readAccessKey } from "../../ca
 import { keyBySecretRange } from "../../catalog/tables/keys.ts";
 import type { ServiceOptions } from "../options.ts";
 import { usage } from "../read/usage.ts";
-import { type Grant, hashSecret } from "../request/grant.ts";
+import { type Credentials, type Grant, hashSecret } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
 import { proposeOnce, type SettingContext } from "../request/propose-once.ts";
-import type { Credentials, RequestContext } from "../types.ts";
+import type { RequestContext } from "../types.ts";
 import { newSecret } from "./authentication.ts";
 import { type ClientOperations, clientOperations } from "./client-operations.ts";
 import { KeyUseRecorder } from "./key-use-recorder.ts";

@@ -9,10 +9,14 @@ import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
-import { Grant, hashSecret } from "../request/grant.ts";
+import { type Credentials, Grant, hashSecret } from "../request/grant.ts";
 import type { SharedBarrier } from "../request/shared-barrier.ts";
-import type { Credentials, OptimisticGrant, Service, SetSecretOptions } from "../types.ts";
+import type { OptimisticGrant, RequestContext, SetSecretOptions } from "../types.ts";
 import type { Signers } from "./signers.ts";
+
+export interface RegisterClientContext extends Pick<RequestContext, "isAborted"> {
+  readonly credentials?: Credentials | undefined;
+}
 
 /** What is needed to check credentials. */
 type AuthOptions = Pick<ServiceOptions, "replication" | "clock"> & {
@@ -27,7 +31,7 @@ const secretBytes = 32;
 export async function registerClient(
   { replication, clock, random, signers, keepFormerMs = 0 }: ServiceOptions & { readonly signers: Signers },
   label: string | undefined,
-  { credentials, isAborted }: Parameters<Service["registerClient"]>[1] = {},
+  { credentials, isAborted }: RegisterClientContext = {},
 ): Promise<{ readonly client: ClientRecord; readonly secret: string }> {
   const clientId = parseClientId(credentials?.clientId ?? newClientId(random));
   invariant(clientId !== undefined, () => "a client was to be registered without an id");

@@ -1,20 +1,29 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
+import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { clientRange, parseClientKey } from "../../catalog/tables/keys.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import type { Requester } from "../../consensus/types.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { Service } from "../types.ts";
+
+export interface ClientPageRequest {
+  readonly after: ClientId | undefined;
+  readonly limit: number;
+}
+
+export interface ClientPage {
+  readonly clients: readonly ClientRecord[];
+  readonly next: ClientId | undefined;
+}
+
+export type ClientEdit = Pick<CommandOf<"edit-client">, "label" | "quotaBytes" | "isDisabled">;
 
 type Options = Pick<ServiceOptions, "replication">;
 
 /** Every client that is registered, by id, as the newest change left them. @throws {DepositoError} `no-quorum` */
-export async function listClients(
-  { replication }: Options,
-  { after, limit }: Parameters<Service["clients"]>[0],
-): ReturnType<Service["clients"]> {
+export async function listClients({ replication }: Options, { after, limit }: ClientPageRequest): Promise<ClientPage> {
   await replication.barrier();
   const { catalog } = replication;
   const rows = await catalog.range({ ...clientRange(after), limit: limit + 1 });
@@ -27,7 +36,7 @@ export async function listClients(
 export async function editClient(
   { replication }: Options,
   clientId: ClientId,
-  edit: Parameters<Service["editClient"]>[1],
+  edit: ClientEdit,
   requester: Requester = {},
 ): Promise<ClientRecord> {
   // When the request comes again, another operator may have changed the client since.

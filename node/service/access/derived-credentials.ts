@@ -1,7 +1,7 @@
 import { createHmac } from "node:crypto";
 import { encodeSecret } from "../../base/encode-secret.ts";
 import { uuidFrom } from "../../catalog/codec/uuid-bytes.ts";
-import type { Credentials } from "../types.ts";
+import type { Credentials } from "../request/grant.ts";
 
 /**
  * Credentials that a request makes, the same however often it is sent, and to any node, because the response may be

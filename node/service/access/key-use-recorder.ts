@@ -1,7 +1,8 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
-import type { CatalogView, Command, WallMs } from "../../catalog/model/types.ts";
+import type { Command } from "../../catalog/commands/command-types.ts";
+import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";

@@ -1,18 +1,15 @@
 import type { DepositoError } from "../../base/errors.ts";
 import type { Sha256 } from "../../base/ids.ts";
+import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { FileRecord, Preconditions } from "../../catalog/model/types.ts";
-import type { Replication } from "../../consensus/types.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import type { DepositRequest, EditRequest } from "../request/file-requests.ts";
 import type { DepositResult, RemoveRequest, RemoveResult, RequestContext } from "../types.ts";
 
 /** What came of one file of many: a refused one stops no other. */
 export type ItemResult<Value> = { readonly value: Value } | { readonly refusal: DepositoError };
-
-/** Puts the commands of one request's files into one log entry. */
-export type SharedProposer = Pick<Replication, "propose" | "proposeAll">;
 
 /** What all files of one request have in common. The read barrier was passed before. */
 export interface BatchContext

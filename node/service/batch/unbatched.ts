@@ -1,7 +1,9 @@
 import { DepositoError } from "../../base/errors.ts";
+import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { Preconditions } from "../../catalog/model/types.ts";
-import type { Body, DepositResult, RequestContext, Service } from "../types.ts";
+import type { Body } from "../request/file-requests.ts";
+import type { Service } from "../service.ts";
+import type { DepositResult, RequestContext } from "../types.ts";
 import type { BatchContext, BatchOperations, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
 
 export type FileOperations = Pick<Service, "deposit" | "edit" | "remove">;

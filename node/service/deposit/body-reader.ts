@@ -5,8 +5,7 @@ import type { Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { TextDetector } from "../../base/media-type.ts";
 import { freeTransient, markTransient } from "../../base/transient-buffers.ts";
-import type { DelegatedDigests } from "../request/file-requests.ts";
-import type { DepositRequest } from "../types.ts";
+import type { DelegatedDigests, DepositRequest } from "../request/file-requests.ts";
 
 /** A body up to this size is held in memory and sent to each node in one piece. */
 export const smallBytes = 64 * 1024;

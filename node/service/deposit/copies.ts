@@ -1,7 +1,8 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, ClientId, LogIndex, NodeId, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { BlobInfo, Copy, FileRecord } from "../../catalog/model/types.ts";
+import type { Copy } from "../../catalog/commands/command-types.ts";
+import type { BlobInfo, FileRecord } from "../../catalog/model/types.ts";
 import { memberInEpoch } from "../../catalog/placement/members.ts";
 import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
 import { readBlob } from "../../catalog/tables/read-rows.ts";

@@ -14,7 +14,7 @@ import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { LinkedParts } from "../../storage/local-holder.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { DepositRequest } from "../types.ts";
+import type { DepositRequest } from "../request/file-requests.ts";
 import { addCopies, type CopyPlan, copyOf, type DurableCopies, logFailures, tooFewCopies, tryEach } from "./copies.ts";
 
 /**

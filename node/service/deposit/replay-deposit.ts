@@ -1,12 +1,16 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { Sha256 } from "../../base/ids.ts";
+import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import { matchesMetadata } from "../../catalog/model/file-metadata.ts";
 import { fileTag } from "../../catalog/model/preconditions.ts";
-import type { FileRecord, Preconditions } from "../../catalog/model/types.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
-import { idempotencyKeyReused, metadataForLevel, type StoredSuccess } from "../request/run-change.ts";
-import type { DepositRequest, DepositResult, Service } from "../types.ts";
+import type { DepositRequest } from "../request/file-requests.ts";
+import { idempotencyKeyReused } from "../request/idempotency.ts";
+import { metadataForLevel, type StoredSuccess } from "../request/run-change.ts";
+import type { Service } from "../service.ts";
+import type { DepositResult } from "../types.ts";
 import { type BodyReader, smallBytes } from "./body-reader.ts";
 import { hasReadableReplica, type ProbeOptions } from "./replica-probe.ts";
 

@@ -2,24 +2,21 @@ import { hasCode } from "../../base/errors.ts";
 import type { BucketChange, BucketSettings, Folder } from "../../catalog/folders/folder.ts";
 import { foldersIn, isConfigured, readFolder } from "../../catalog/folders/read-folders.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { CommandOf } from "../../catalog/model/types.ts";
-import type { RulesChange } from "../../catalog/tables/rules.ts";
 import type { Grant } from "../request/grant.ts";
 import { forbidden, requireDeposit, requireFullAccess } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
-import { type DeleteBucketContext, deleteBucket } from "./delete-bucket.ts";
+import { deleteBucket } from "./delete-bucket.ts";
 import { createMarkedBucket, prepareVersioning, setInMarker, tryLegacyWrite } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
-import type { FolderOptions } from "./options.ts";
+import type {
+  CreateBucketContext,
+  DeleteBucketContext,
+  FolderOptions,
+  NewBucket,
+  VersioningChange,
+} from "./options.ts";
 import { mapNameTakenError } from "./publications.ts";
 import { setRules } from "./rules.ts";
-
-export type NewBucket = Pick<CommandOf<"create-bucket">, "settings" | "hasLocks" | "listedAs">;
-export interface CreateBucketContext extends SettingContext {
-  /** Level 3 needs several commands, and each is idempotent under an id of its own. */
-  readonly step?: ((name: string) => SettingContext) | undefined;
-}
-export type VersioningChange = Pick<RulesChange, "s3Versions" | "hasLocks" | "retention">;
 
 /** A bucket is a top-level folder, and is named with its `/`. Reads go by what this node has applied. */
 export interface BucketOperations {

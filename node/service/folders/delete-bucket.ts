@@ -3,15 +3,10 @@ import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { foldersIn } from "../../catalog/folders/read-folders.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
-import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
+import { proposeOnce, proposeSetting } from "../request/propose-once.ts";
 import { isBucketEmpty } from "./is-bucket-empty.ts";
 import { deleteMarkedBucket, isLegacyLevel, tryLegacyWrite } from "./legacy-buckets.ts";
-import type { FolderOptions } from "./options.ts";
-
-export interface DeleteBucketContext extends SettingContext {
-  /** Removes what else goes with the bucket, once it was found empty. */
-  readonly whenEmpty?: (() => Promise<void>) | undefined;
-}
+import type { DeleteBucketContext, FolderOptions } from "./options.ts";
 
 /** Each further one needs a file or a setting that came during the one before, and left the bucket empty. */
 const maxAttempts = 8;

@@ -5,14 +5,14 @@
 import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../../base/errors.ts";
 import { refuseByVersioning } from "../../catalog/apply/decide-folders.ts";
+import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { applyPatch, type BucketChange, bucketOf, publicBlocks } from "../../catalog/folders/folder.ts";
 import { lifecycleOf, markerFields } from "../../catalog/folders/legacy-folders.ts";
 import { readFolder } from "../../catalog/folders/read-folders.ts";
-import type { FileAttributes } from "../../catalog/model/attributes.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { parseFileName } from "../../catalog/model/names.ts";
-import type { CommandOf } from "../../catalog/model/types.ts";
+import type { FileAttributes } from "../../catalog/model/types.ts";
 import { type PublicationChange, readPublications } from "../../catalog/tables/publications.ts";
 import { readClient, readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type FolderRules, keepsOnlyVersions, type Rules, readRules, rulesDigest } from "../../catalog/tables/rules.ts";
@@ -20,10 +20,14 @@ import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
-import type { CreateBucketContext, NewBucket, VersioningChange } from "./buckets.ts";
-import type { DeleteBucketContext } from "./delete-bucket.ts";
 import { checkRulesSize } from "./limits.ts";
-import type { FolderOptions } from "./options.ts";
+import type {
+  CreateBucketContext,
+  DeleteBucketContext,
+  FolderOptions,
+  NewBucket,
+  VersioningChange,
+} from "./options.ts";
 
 const unconditional = { ifMatch: undefined, ifNoneMatch: undefined };
 

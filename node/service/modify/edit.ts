@@ -3,11 +3,12 @@ import { type NodeId, parseReplicaCount } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { refuseByNewName, refuseMove } from "../../catalog/apply/decide-edit.ts";
 import { writeTargetOf } from "../../catalog/apply/make-current.ts";
+import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { matchesMetadata } from "../../catalog/model/file-metadata.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { refuseByRecord } from "../../catalog/model/preconditions.ts";
-import type { CommandOf, FileRecord, Outcome } from "../../catalog/model/types.ts";
+import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { type CopyPlan, discardCopies } from "../deposit/copies.ts";
 import { withCurrentHolders } from "../deposit/replay-deposit.ts";
@@ -16,18 +17,19 @@ import { type CountChange, countAfterMove, planCountChange, unchangedCount } fro
 import { parseCount } from "../placement/replica-count.ts";
 import type { SpaceLedger } from "../placement/space-ledger.ts";
 import type { RetrieveOptions } from "../read/retrieve.ts";
+import type { EditRequest } from "../request/file-requests.ts";
 import { actorOf } from "../request/grant.ts";
+import { idempotencyKeyReused } from "../request/idempotency.ts";
 import { redactQuotaError, requireEdit } from "../request/permissions.ts";
 import { readRecord } from "../request/read-record.ts";
 import {
-  idempotencyKeyReused,
   metadataForLevel,
   proposeChange,
   type ReadConsistency,
   runChange,
   type StoredSuccess,
 } from "../request/run-change.ts";
-import type { EditPlan, EditRequest } from "../types.ts";
+import type { EditPlan } from "../types.ts";
 import { fileToCopy, makeCopy, planCopy } from "./move-copy.ts";
 
 interface PlannedEdit extends CountChange {

@@ -19,8 +19,9 @@ import { streamCopies } from "../deposit/stream-copies.ts";
 import type { ServiceOptions } from "../options.ts";
 import { chooseNodesFor, requireCandidates, requireReserve } from "../placement/choose-nodes.ts";
 import type { RetrieveOptions } from "../read/retrieve.ts";
+import type { EditRequest } from "../request/file-requests.ts";
 import type { Grant } from "../request/grant.ts";
-import type { EditRequest, RequestContext } from "../types.ts";
+import type { RequestContext } from "../types.ts";
 import { streamRecord } from "../versions/restore.ts";
 
 /** The file that an edit has to copy, by this node's catalog; undefined if it copies none. */

@@ -1,8 +1,9 @@
 import { refuseOverLegacyQuota } from "../../catalog/apply/legacy/decide-deposit.ts";
 import { refuseOverQuota, writeTargetOf } from "../../catalog/apply/make-current.ts";
+import type { CompletedUpload } from "../../catalog/commands/command-types.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { CompletedUpload, Outcome } from "../../catalog/model/types.ts";
+import type { Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { actorOf, type Grant } from "../request/grant.ts";

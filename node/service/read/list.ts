@@ -6,7 +6,7 @@ import type { CatalogReader, FileRecord } from "../../catalog/model/types.ts";
 import { afterFilePrefix, fileRange, keyAfter, parseFileKeyName } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
-import type { ListPage, ListRequest } from "../types.ts";
+import type { ListPage, ListRequest } from "./list-types.ts";
 import { isSearch, type SearchRequest, search } from "./search.ts";
 
 /** Rows read at once where every row is an entry: a millisecond's work. */

@@ -3,7 +3,7 @@ import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { CatalogReader, FileRecord } from "../../catalog/model/types.ts";
 import { afterFilePrefix, fileRange, keyAfter, parseFileKeyName } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
-import type { ListPage, ListRequest } from "../types.ts";
+import type { ListPage, ListRequest } from "./list-types.ts";
 
 export interface SearchRequest extends ListRequest {
   /** What names have in them after the prefix. */

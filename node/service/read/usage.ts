@@ -9,8 +9,8 @@ import type { Row } from "../../catalog/tables/read-rows.ts";
 import { addToClient, clientTotalsOf, noClientTotals } from "../../catalog/tables/totals.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
-import type { FolderUsage, ListRequest, UsagePage } from "../types.ts";
 import { groupOf } from "./list.ts";
+import type { FolderUsage, ListRequest, UsagePage } from "./list-types.ts";
 
 interface UsageOptions {
   readonly replication: Pick<Replication, "catalog">;

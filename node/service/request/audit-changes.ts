@@ -1,8 +1,9 @@
 /** Describes a decided command for the audit log, in the names that clients use. */
 import type { BlobId, Version } from "../../base/ids.ts";
+import type { Command, CommandOf, FileCommand } from "../../catalog/commands/command-types.ts";
 import { isHidden, originalName, versionInName } from "../../catalog/model/names.ts";
 import { originOf } from "../../catalog/model/record-updates.ts";
-import type { Command, CommandOf, FileCommand, FileRecord, Outcome, RemovedEntry } from "../../catalog/model/types.ts";
+import type { FileRecord, Outcome, RemovedEntry } from "../../catalog/model/types.ts";
 import type { KeyId } from "../../catalog/tables/access-keys.ts";
 
 export interface AuditChange {

@@ -1,13 +1,13 @@
-import { DepositoError, hasCode } from "../../base/errors.ts";
+import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import type { CommandId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { checkedCommandBytes } from "../../catalog/commands/proposal-codec.ts";
 import { indexOfCommand } from "../../catalog/journal/recent-commands.ts";
-import type { FileCommand, Outcome } from "../../catalog/model/types.ts";
+import type { Outcome } from "../../catalog/model/types.ts";
 import type { ProposalRequest, ProposalResult, Replication } from "../../consensus/types.ts";
-import type { SharedProposer } from "../batch/types.ts";
+import type { SharedProposer } from "../types.ts";
 import type { BatchIdempotency } from "./batch-idempotency.ts";
-import { asExpectedError } from "./propose.ts";
 import { storedOutcomes } from "./stored-outcomes.ts";
 
 /** A command of one file, as its request orders it. */

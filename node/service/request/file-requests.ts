@@ -1,9 +1,9 @@
 import type { DigestAlgorithm, Digests } from "../../base/hash/digests.ts";
 import type { BlobId, Sha256 } from "../../base/ids.ts";
-import type { FileAttributes } from "../../catalog/model/attributes.ts";
+import type { CompletedUpload, Preconditions } from "../../catalog/commands/command-types.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { CompletedUpload, FileRecord, Preconditions } from "../../catalog/model/types.ts";
+import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import type { FileExtent } from "../../storage/types.ts";
 import type { RequestContext } from "../types.ts";
 

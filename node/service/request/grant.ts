@@ -2,7 +2,7 @@ import { hash, timingSafeEqual } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
 import { mayList, mayRead, type PublicAccess, publicAccess } from "../../catalog/folders/public-access.ts";
-import { isHidden } from "../../catalog/model/names.ts";
+import { isHidden, type PublicName } from "../../catalog/model/names.ts";
 import { type SecretFingerprint, secretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
 import type { Actor, CatalogView, ClientRecord, FileRecord } from "../../catalog/model/types.ts";
 import {
@@ -13,9 +13,7 @@ import {
   readAccessKey,
   rights,
 } from "../../catalog/tables/access-keys.ts";
-import type { PublicName } from "../../catalog/tables/publications.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
-import type { Credentials } from "../types.ts";
 import type { ChangeListener } from "./audit-changes.ts";
 
 /** What an unknown client's secret is compared with, so that the answer takes as long. */
@@ -166,4 +164,10 @@ export function actorOf(grant: Grant): Actor {
 
 export function hashSecret(secret: string): Sha256 {
   return hash("sha256", secret) as Sha256;
+}
+
+/** A client's id and secret. Checking the same object again costs less. */
+export interface Credentials {
+  readonly clientId: string;
+  readonly secret: string;
 }

@@ -1,4 +1,5 @@
 import { hash } from "node:crypto";
+import { DepositoError } from "../../base/errors.ts";
 import type { CommandId, LogIndex, Sha256 } from "../../base/ids.ts";
 import { uuidFrom, uuidSizeBytes } from "../../catalog/codec/uuid-bytes.ts";
 import { findCommandByPrefix, indexOfCommand } from "../../catalog/journal/recent-commands.ts";
@@ -8,7 +9,6 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Grant } from "./grant.ts";
-import { idempotencyKeyReused } from "./run-change.ts";
 
 /** Identifies a request that a client may repeat at any node. */
 export interface RequestIdentity {
@@ -160,4 +160,9 @@ let lastDigest: { readonly text: string; readonly digest: Buffer } | undefined;
 function digestOf(text: string): Buffer {
   if (lastDigest?.text !== text) lastDigest = { text, digest: hash("sha256", text, "buffer") };
   return lastDigest.digest;
+}
+
+/** The error for a key that came with another request before. */
+export function idempotencyKeyReused(what: string): DepositoError {
+  return new DepositoError("precondition-failed", `Idempotency-Key: ${what}; make a new key for this one`);
 }

@@ -3,8 +3,9 @@
  * not open to a key looks like one without a file. Changes of a key that was removed meanwhile are refused by the log.
  */
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import type { Command } from "../../catalog/commands/command-types.ts";
 import { type FileName, isHidden } from "../../catalog/model/names.ts";
-import type { CatalogView, Command } from "../../catalog/model/types.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { DepositRequest, EditRequest } from "./file-requests.ts";
 import type { Grant } from "./grant.ts";

@@ -1,6 +1,7 @@
 /** Every change that a client requests is proposed here, so that the log checks its credentials and the audit log hears of it. */
-import { DepositoError } from "../../base/errors.ts";
-import type { Command, FileCommand, Outcome } from "../../catalog/model/types.ts";
+import { asExpectedError, DepositoError } from "../../base/errors.ts";
+import type { Command, FileCommand } from "../../catalog/commands/command-types.ts";
+import type { Outcome } from "../../catalog/model/types.ts";
 import type { ProposalRequest, ProposalResult, Replication } from "../../consensus/types.ts";
 import { type ChangeListener, changesOf } from "./audit-changes.ts";
 import type { BatchProposer } from "./batch-proposer.ts";
@@ -61,10 +62,4 @@ function reportChanges(onChange: ChangeListener | undefined, command: Command, r
   // The command may have reached the leader before its client left or its time ran out.
   if (!isCertain && result.code !== "no-quorum" && result.code !== "upload-aborted") return;
   for (const change of changesOf(command, isCertain ? result : undefined)) onChange(change, isCertain);
-}
-
-/** Makes a result of an expected failure. @throws any other error: a bug */
-export function asExpectedError(error: unknown): DepositoError {
-  if (error instanceof DepositoError) return error;
-  throw error;
 }

@@ -6,12 +6,13 @@
  *        └────────── read barrier, and once more ◄──┘
  */
 import { DepositoError, type ErrorCode, hasCode } from "../../base/errors.ts";
+import type { CommandOf, Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { indexOfCommand } from "../../catalog/journal/recent-commands.ts";
 import { withoutUnsupported } from "../../catalog/model/attributes.ts";
 import { type FileMetadata, matchesMetadata } from "../../catalog/model/file-metadata.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
-import type { CatalogView, CommandOf, Outcome, Preconditions } from "../../catalog/model/types.ts";
+import type { CatalogView, Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ProposalRequest, ProposalResult, Replication } from "../../consensus/types.ts";
 import type { RequestContext } from "../types.ts";
@@ -211,9 +212,4 @@ function matchesCommand(outcome: Outcome, command: ChangeCommand): boolean {
   if (outcome.type === "deposited")
     return outcome.record.blob.sha256 === command.sha256 && matchesMetadata(outcome.record, command);
   return outcome.type !== "bytes-needed" || command.blobId === undefined;
-}
-
-/** The error for a key that came with another request before. */
-export function idempotencyKeyReused(what: string): DepositoError {
-  return new DepositoError("precondition-failed", `Idempotency-Key: ${what}; make a new key for this one`);
 }

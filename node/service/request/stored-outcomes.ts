@@ -1,6 +1,7 @@
 import type { LogIndex } from "../../base/ids.ts";
+import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { readBatchResponse } from "../../catalog/journal/batch-responses.ts";
-import type { CatalogView, FileCommand, Outcome } from "../../catalog/model/types.ts";
+import type { CatalogView, Outcome } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 
 /** The outcomes of a batch that was decided at `index`, out of the answers that were kept; undefined for what was refused. */

@@ -9,9 +9,10 @@ import type { UploadPart } from "../../storage/uploads/upload-holder.ts";
 import type { UploadInfo, UploadResult } from "../../storage/uploads/upload-record.ts";
 import { ifSameBytes } from "../deposit/replay-deposit.ts";
 import type { ServiceOptions } from "../options.ts";
+import type { DepositRequest } from "../request/file-requests.ts";
 import type { Grant } from "../request/grant.ts";
 import { RequestIdempotency } from "../request/idempotency.ts";
-import type { DepositRequest, DepositResult } from "../types.ts";
+import type { DepositResult } from "../types.ts";
 import type { UploadLease } from "./upload-locks.ts";
 
 export interface DepositUploadOptions extends Pick<ServiceOptions, "clock" | "random"> {

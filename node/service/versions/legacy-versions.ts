@@ -1,9 +1,10 @@
 /** How versions are changed while the cluster has level 3, whose log knows no history, and while its rows are migrated. */
 
+import type { CommandOf, FileCommand } from "../../catalog/commands/command-types.ts";
 import { hasLegacyRows } from "../../catalog/folders/legacy-folders.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { CommandOf, FileCommand, FileRecord, WallMs } from "../../catalog/model/types.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { countPresent } from "../../catalog/placement/holders.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { migrateVersions } from "../../maintenance/leader/migration.ts";

@@ -1,10 +1,10 @@
 /** Removes the history of a name or of a folder for good. Current files stay, and so do locked versions. */
 import { DepositoError } from "../../base/errors.ts";
 import type { Version } from "../../base/ids.ts";
+import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { FileCommand } from "../../catalog/model/types.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type HistoryEntry, isS3Version } from "../../catalog/versions/history-entries.ts";
 import { readVersionAt } from "../../catalog/versions/read-history.ts";

@@ -7,6 +7,7 @@
  */
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { LogIndex } from "../../base/ids.ts";
+import type { FileCommand, Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { historyCompleteSince } from "../../catalog/folders/history-completeness.ts";
 import { allFolders, rulesOf, rulesOfClient } from "../../catalog/folders/read-folders.ts";
@@ -15,7 +16,7 @@ import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { type FileName, originalName } from "../../catalog/model/names.ts";
 import { fileTag } from "../../catalog/model/preconditions.ts";
 import { originOf } from "../../catalog/model/record-updates.ts";
-import type { FileCommand, FileRecord, Preconditions, WallMs } from "../../catalog/model/types.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { countPresent } from "../../catalog/placement/holders.ts";
 import { readClient, readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { FileRules } from "../../catalog/tables/rules.ts";

@@ -1,9 +1,10 @@
 import { invariant } from "../../base/invariant.ts";
 import { refuseLossyRevert, writeTargetOf } from "../../catalog/apply/make-current.ts";
+import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { FileRecord, Outcome, Preconditions } from "../../catalog/model/types.ts";
+import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { actorOf, type Grant } from "../request/grant.ts";
 import { redactQuotaError, requireWrite } from "../request/permissions.ts";

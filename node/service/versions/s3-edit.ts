@@ -1,9 +1,8 @@
 import { DepositoError } from "../../base/errors.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import type { FileAttributes } from "../../catalog/model/attributes.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import { recordTag } from "../../catalog/model/preconditions.ts";
-import type { FileRecord } from "../../catalog/model/types.ts";
+import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { requireWrite } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
 import type { RequestContext } from "../types.ts";

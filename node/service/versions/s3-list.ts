@@ -7,7 +7,7 @@ import type { CatalogView } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import { type EntryRef, type HistoryEntry, readMarkerPositions } from "../../catalog/versions/history-entries.ts";
 import { groupOf } from "../read/list.ts";
-import type { ListRequest } from "../types.ts";
+import type { ListRequest } from "../read/list-types.ts";
 import { compareEntries, HistoryReader, type HistorySource, isCurrent, refOf } from "./history-reader.ts";
 import { isListedByS3, predatesVersioning, type S3Entry } from "./s3-find.ts";
 

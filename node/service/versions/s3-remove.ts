@@ -1,9 +1,10 @@
 /** S3's deletion of versions and delete markers by their ids. */
 import { DepositoError } from "../../base/errors.ts";
+import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { FileCommand, Outcome } from "../../catalog/model/types.ts";
+import type { Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
 import { redactQuotaError, requireWrite } from "../request/permissions.ts";

@@ -1,6 +1,5 @@
 import { type BlobId, parseBlobId, type Version, version } from "../../base/ids.ts";
-import type { FileRecord } from "../../catalog/model/types.ts";
-import type { DeleteMarker } from "../../catalog/versions/history-entries.ts";
+import type { DeleteMarker, FileRecord } from "../../catalog/model/types.ts";
 
 /**
  * How S3 names the entries of a history:

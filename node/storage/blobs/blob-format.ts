@@ -1,9 +1,10 @@
 import { DepositoError } from "../../base/errors.ts";
 import { crc32 } from "../../base/hash/crc32.ts";
-import { type BlobId, type Sha256, staged } from "../../base/ids.ts";
+import { type BlobId, type Sha256, type Staged, staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { uuidSizeBytes, uuidText, writeUuid } from "../../catalog/codec/uuid-bytes.ts";
-import type { StoredBlob } from "../types.ts";
+import type { BlobInfo } from "../../catalog/model/types.ts";
+import { fileLength } from "./blob-file.ts";
 
 /**
  * One blob, in a file of its own or as one record of a segment (`segment-format.ts`). Numbers are big-endian.
@@ -335,4 +336,20 @@ export function writeUInt64(into: Buffer, value: number, at: number): void {
 /** The inverse of `writeUInt64`. */
 export function readUInt64(from: Buffer, at: number): number {
   return from.readUInt32BE(at) * 2 ** 32 + from.readUInt32BE(at + 4);
+}
+
+/** A blob on this node's disk. */
+export interface StoredBlob extends BlobInfo {
+  readonly staged: Staged;
+}
+
+/** What a reader reads: a file, or a record of a segment that is in memory. */
+export interface BlobContent {
+  readonly header: BlobHeader;
+  /** Bytes of the file or record, all of them or `blob-damaged`; read `into` that buffer, if they are not in memory. */
+  readonly bytes: (position: number, length: number, into?: Buffer) => Promise<Buffer> | Buffer;
+  /** Called once; no bytes are asked for afterwards. */
+  readonly close: () => void;
+  /** Told once of a read that failed. */
+  readonly onFailure: (error: DepositoError) => void;
 }

@@ -2,10 +2,10 @@ import { totalLength } from "../../base/chunks.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { crc32 } from "../../base/hash/crc32.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { BlobReader, StoredBlob } from "../types.ts";
+import type { BlobReader } from "../types.ts";
 import { type BlobFile, damagedError, fileLength, openBlobFile, readExactly } from "./blob-file.ts";
 import {
-  type BlobHeader,
+  type BlobContent,
   BlockChecksums,
   blockBytes,
   blockCount,
@@ -17,22 +17,12 @@ import {
   headerBytes,
   isLinked,
   type RecordLocation,
+  type StoredBlob,
   standaloneLocation,
   type VerifiedBlock,
 } from "./blob-format.ts";
 import { openLinkedContent } from "./linked-reader.ts";
 import { blocksPerChunk, type ReadBufferPool } from "./read-buffer-pool.ts";
-
-/** What a reader reads: a file, or a record of a segment that is in memory. */
-export interface BlobContent {
-  readonly header: BlobHeader;
-  /** Bytes of the file or record, all of them or `blob-damaged`; read `into` that buffer, if they are not in memory. */
-  readonly bytes: (position: number, length: number, into?: Buffer) => Promise<Buffer> | Buffer;
-  /** Called once; no bytes are asked for afterwards. */
-  readonly close: () => void;
-  /** Told once of a read that failed. */
-  readonly onFailure: (error: DepositoError) => void;
-}
 
 /** Bytes `[start, end)` of a blob. */
 interface Span {

@@ -4,7 +4,7 @@ import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type Throttle, unthrottled } from "../../base/flow/background-throttle.ts";
 import { Coalescer } from "../../base/flow/coalescer.ts";
 import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
-import { type BlobId, type Staged } from "../../base/ids.ts";
+import type { BlobId, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { type RandomSource, systemRandom } from "../../base/random-source.ts";
 import { defaultMinFreeBytes } from "../../base/settings.ts";
@@ -20,11 +20,11 @@ import type {
   CollectResult,
   LinkingWriter,
   SmallBlob,
-  StoredBlob,
   StoreResult,
 } from "../types.ts";
 import { BlobCounter } from "./blob-counter.ts";
 import type { BlobFile } from "./blob-file.ts";
+import type { StoredBlob } from "./blob-format.ts";
 import { type BlobMetrics, createBlobMetrics, recordFailedRead, registerUsageGauges } from "./blob-metrics.ts";
 import { isPlainFile, readHeader, readUnverified, VerifyingReader } from "./blob-reader.ts";
 import { inParallel } from "./in-parallel.ts";

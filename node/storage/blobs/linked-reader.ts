@@ -3,8 +3,7 @@ import { hasCode } from "../../base/errors.ts";
 import { listDirectory } from "../disk/directories.ts";
 import { readFailure } from "../disk/disk-errors.ts";
 import { type BlobFile, damagedError, openBlobFile, readExactly } from "./blob-file.ts";
-import { type BlobHeader, extentsOffset, headerBytes } from "./blob-format.ts";
-import type { BlobContent } from "./blob-reader.ts";
+import { type BlobContent, type BlobHeader, extentsOffset, headerBytes } from "./blob-format.ts";
 import { encodeExtents, extentName, extentsOfNames, findExtent, folderSuffix } from "./linked-format.ts";
 
 /** Presents a linked blob, whose own file is open as `fd`, as if header, bytes and CRCs lay in one file. */

@@ -2,7 +2,8 @@ import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { FailStop } from "../disk/fail-stop.ts";
-import type { BlobWriter, SmallBlob, StoredBlob } from "../types.ts";
+import type { BlobWriter, SmallBlob } from "../types.ts";
+import type { StoredBlob } from "./blob-format.ts";
 import type { WriteBufferPool } from "./write-buffer-pool.ts";
 
 export interface SpillingWriterOptions {

@@ -2,9 +2,9 @@ import { z } from "zod";
 import type { ErrorCode } from "../../base/errors.ts";
 import { idSchema } from "../../base/id-schema.ts";
 import { type ClientId, parseBlobId, parseClientId, parseSha256 } from "../../base/ids.ts";
-import type { FileAttributes } from "../../catalog/model/attributes.ts";
+import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import { parseFileName } from "../../catalog/model/names.ts";
-import type { Preconditions } from "../../catalog/model/types.ts";
+import type { FileAttributes } from "../../catalog/model/types.ts";
 
 const nonNegativeInt = z.int().min(0);
 const match = z.union([

@@ -3,10 +3,10 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import type { CommandId } from "../../../node/base/ids.ts";
+import type { Command, FileCommand } from "../../../node/catalog/commands/command-types.ts";
 import { decodeProposal, encodeProposal } from "../../../node/catalog/commands/proposal-codec.ts";
 import { readBatchResponse } from "../../../node/catalog/journal/batch-responses.ts";
 import { maxNameBytes, noncurrentName, parseFileName } from "../../../node/catalog/model/names.ts";
-import type { Command, FileCommand } from "../../../node/catalog/model/types.ts";
 import {
   ann,
   bob,

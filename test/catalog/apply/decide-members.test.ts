@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Incarnation, NodeId } from "../../../node/base/ids.ts";
-import type { Command, MemberInfo, Outcome } from "../../../node/catalog/model/types.ts";
+import type { Command } from "../../../node/catalog/commands/command-types.ts";
+import type { MemberInfo, Outcome } from "../../../node/catalog/model/types.ts";
 import { nodesInTransition } from "../../../node/catalog/placement/members.ts";
 import { readMember, readMembers } from "../../../node/catalog/tables/read-rows.ts";
 import { membersOf } from "../../../node/raft/configuration.ts";

@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BlobId } from "../../../node/base/ids.ts";
+import type { FileCommand } from "../../../node/catalog/commands/command-types.ts";
 import { accessTo, mayRead } from "../../../node/catalog/folders/public-access.ts";
 import { readFolder } from "../../../node/catalog/folders/read-folders.ts";
-import { parseFileName } from "../../../node/catalog/model/names.ts";
-import type { FileCommand } from "../../../node/catalog/model/types.ts";
-import type { PublicName } from "../../../node/catalog/tables/publications.ts";
+import { type PublicName, parseFileName } from "../../../node/catalog/model/names.ts";
 import { ann, count, deposit, edit, id, n1, n2, n3, refusal, remove, TestCatalog } from "../support/fixture.ts";
 import { byKey, copyOf, entriesOf, historyOf, put, removalOf, restore, setRules } from "../support/history-fixture.ts";
 import { checkCatalog } from "../support/invariant-checker.ts";

@@ -7,9 +7,9 @@ import { type ClientId, type CommandId, logIndex, type Sha256, staged } from "..
 import { encodeFields } from "../../../node/catalog/codec/fields.ts";
 import { uuidToBytes } from "../../../node/catalog/codec/uuid-bytes.ts";
 import { commandTypes } from "../../../node/catalog/commands/command-layouts.ts";
+import type { Proposal } from "../../../node/catalog/commands/command-types.ts";
 import { decodeProposal, encodeProposal, mayChangeMembers } from "../../../node/catalog/commands/proposal-codec.ts";
 import { maxContentTypeLength } from "../../../node/catalog/model/limits.ts";
-import type { Proposal } from "../../../node/catalog/model/types.ts";
 import { decodeMembers, encodeMembers } from "../../../node/catalog/tables/member-codec.ts";
 import {
   decodeBlob,

@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import fc from "fast-check";
 import { type CommandId, type LogIndex, logIndex } from "../../../node/base/ids.ts";
+import type { Command, FileCommand } from "../../../node/catalog/commands/command-types.ts";
 import { readBatchResponse } from "../../../node/catalog/journal/batch-responses.ts";
 import { CommandIndex } from "../../../node/catalog/journal/command-index.ts";
 import {
@@ -16,7 +17,6 @@ import { readStoredResponse } from "../../../node/catalog/journal/stored-respons
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { commandWindowEntries } from "../../../node/catalog/model/limits.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import type { Command, FileCommand } from "../../../node/catalog/model/types.ts";
 import type { Entry } from "../../../node/raft/types.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
 import { grantTo } from "../../support/grants.ts";

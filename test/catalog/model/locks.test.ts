@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BlobId } from "../../../node/base/ids.ts";
-import type { FileAttributes } from "../../../node/catalog/model/attributes.ts";
+import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { noncurrentPrefixOf, parseFileName } from "../../../node/catalog/model/names.ts";
-import type { Command, FileRecord } from "../../../node/catalog/model/types.ts";
+import type { FileAttributes, FileRecord } from "../../../node/catalog/model/types.ts";
 import { fileRange } from "../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
 import { ann, atLevel3, deposit, edit, id, n1, n2, refusal, remove, report, TestCatalog } from "../support/fixture.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { foundingWrites } from "../../../node/catalog/apply/apply.ts";
+import type { Match, Preconditions } from "../../../node/catalog/commands/command-types.ts";
 import { fileTag, s3Tag } from "../../../node/catalog/model/preconditions.ts";
-import { type Match, type Preconditions } from "../../../node/catalog/model/types.ts";
 import { releasedFounding } from "../../support/released-founding.ts";
 import {
   count,

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
-import type { Command } from "../../../node/catalog/model/types.ts";
+import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { readMember } from "../../../node/catalog/tables/read-rows.ts";
 import {
   ann,

@@ -16,30 +16,32 @@ import {
   version,
 } from "../../../node/base/ids.ts";
 import { fileCommandTypes, namesChangedBy } from "../../../node/catalog/commands/command-layouts.ts";
-import { type BucketSettings, ownerships, publicBlocks } from "../../../node/catalog/folders/folder.ts";
-import { type FileAttributes, retentionModes } from "../../../node/catalog/model/attributes.ts";
-import { type FileName, parseFileName } from "../../../node/catalog/model/names.ts";
-import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
 import type {
-  ClientRecord,
-  ClientSettings,
   Command,
   FileCommand,
-  FileRecord,
-  Holder,
   Match,
-  MemberRecord,
-  MemberState,
   Preconditions,
   Proposal,
   Reassignment,
-  ReplicaLane,
   ReplicaMove,
   ReplicaReport,
-  TaskRow,
+} from "../../../node/catalog/commands/command-types.ts";
+import { type BucketSettings, ownerships, publicBlocks } from "../../../node/catalog/folders/folder.ts";
+import { type FileName, type PublicName, parseFileName } from "../../../node/catalog/model/names.ts";
+import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
+import {
+  type ClientRecord,
+  type ClientSettings,
+  type FileAttributes,
+  type FileRecord,
+  type Holder,
+  type MemberRecord,
+  type MemberState,
+  type ReplicaLane,
+  retentionModes,
+  type TaskRow,
 } from "../../../node/catalog/model/types.ts";
 import { rights } from "../../../node/catalog/tables/access-keys.ts";
-import type { PublicName } from "../../../node/catalog/tables/publications.ts";
 import type { FolderRules, Rules, S3Versions } from "../../../node/catalog/tables/rules.ts";
 import { entryTypes } from "../../../node/catalog/versions/history-entries.ts";
 

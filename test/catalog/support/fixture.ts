@@ -22,6 +22,7 @@ import {
   foundingWrites,
 } from "../../../node/catalog/apply/apply.ts";
 import { decide, type SingleCommand } from "../../../node/catalog/apply/decide.ts";
+import type { Command, Preconditions } from "../../../node/catalog/commands/command-types.ts";
 import { encodeProposal } from "../../../node/catalog/commands/proposal-codec.ts";
 import { CommandIndex } from "../../../node/catalog/journal/command-index.ts";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
@@ -29,13 +30,11 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type {
   CatalogView,
   ClientRecord,
-  Command,
   FileRecord,
   Founding,
   Holder,
   MemberInfo,
   Outcome,
-  Preconditions,
   Replica,
   Write,
 } from "../../../node/catalog/model/types.ts";

@@ -1,9 +1,10 @@
 /** Builders and readers for the tests of level 4. */
 import assert from "node:assert/strict";
 import type { BlobId, ClientId } from "../../../node/base/ids.ts";
+import type { Command, CommandOf } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
-import type { Command, CommandOf, Outcome } from "../../../node/catalog/model/types.ts";
+import type { Outcome } from "../../../node/catalog/model/types.ts";
 import type { Right } from "../../../node/catalog/tables/access-keys.ts";
 import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
 import { type HistoryEntry, isS3Version } from "../../../node/catalog/versions/history-entries.ts";

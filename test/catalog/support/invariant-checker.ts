@@ -6,7 +6,7 @@ import { isMigrated } from "../../../node/catalog/apply/migrate.ts";
 import { uuidText } from "../../../node/catalog/codec/uuid-bytes.ts";
 import { bucketOf, decodeFolder, type Folder } from "../../../node/catalog/folders/folder.ts";
 import { readPrefixes } from "../../../node/catalog/folders/read-folders.ts";
-import { noncurrentName, originalName } from "../../../node/catalog/model/names.ts";
+import { noncurrentName, originalName, type PublicName } from "../../../node/catalog/model/names.ts";
 import type { ClientRecord, FileRecord, Holder, NodeTotals, Replica } from "../../../node/catalog/model/types.ts";
 import { placementMembers } from "../../../node/catalog/placement/members.ts";
 import { DigestAccumulator, digestHex } from "../../../node/catalog/tables/digest.ts";
@@ -19,7 +19,7 @@ import {
   recentCommandsRange,
   textAfterClient,
 } from "../../../node/catalog/tables/keys.ts";
-import { type PublicName, readPublications, readPublicName } from "../../../node/catalog/tables/publications.ts";
+import { readPublications, readPublicName } from "../../../node/catalog/tables/publications.ts";
 import { blobOfRow, clientOfRow, fileOfRow, readMembers, taskOfRow } from "../../../node/catalog/tables/read-rows.ts";
 import { decodeNullVersionRow } from "../../../node/catalog/tables/row-codec.ts";
 import { addFileTotals, addNodeTotals, noFileTotals, noTotals, totalsOf } from "../../../node/catalog/tables/totals.ts";

@@ -2,9 +2,14 @@
 import fc from "fast-check";
 import { type LogIndex, type NodeId, staged } from "../../../node/base/ids.ts";
 import { namesChangedBy } from "../../../node/catalog/commands/command-layouts.ts";
+import type {
+  Command,
+  FileCommand,
+  Preconditions,
+  ReplicaReport,
+} from "../../../node/catalog/commands/command-types.ts";
 import type { FileName } from "../../../node/catalog/model/names.ts";
 import { fileTag } from "../../../node/catalog/model/preconditions.ts";
-import type { Command, FileCommand, Preconditions, ReplicaReport } from "../../../node/catalog/model/types.ts";
 import { parsePublicName } from "../../../node/catalog/tables/publications.ts";
 import { readMember } from "../../../node/catalog/tables/read-rows.ts";
 import { nextPosition } from "../../support/report-positions.ts";

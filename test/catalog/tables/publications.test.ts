@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClientId } from "../../../node/base/ids.ts";
+import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { readFolder } from "../../../node/catalog/folders/read-folders.ts";
-import type { Command } from "../../../node/catalog/model/types.ts";
+import type { PublicName } from "../../../node/catalog/model/names.ts";
 import {
   type PublicationChange,
-  type PublicName,
   parsePublicName,
   readPublications,
   readPublicNameOwner,

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ReplicaCount } from "../../../node/base/ids.ts";
+import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { foldersIn, rulesIn } from "../../../node/catalog/folders/read-folders.ts";
 import { dueRuleAction } from "../../../node/catalog/folders/rule-actions.ts";
 import { recordTag } from "../../../node/catalog/model/preconditions.ts";
 import { ageStartOf } from "../../../node/catalog/model/record-updates.ts";
-import type { Command, FileRecord } from "../../../node/catalog/model/types.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import {
   type FolderRules,
   type RulesChange,

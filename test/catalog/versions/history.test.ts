@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import type { Command, FileCommand } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { modifiedAtOf, originOf } from "../../../node/catalog/model/record-updates.ts";
-import type { Command, FileCommand, FileRecord } from "../../../node/catalog/model/types.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { PointInTimeFinder } from "../../../node/catalog/versions/point-in-time.ts";
 import { followMoves } from "../../../node/catalog/versions/read-history.ts";
 import { isCurrent } from "../../../node/service/versions/history-reader.ts";

@@ -9,8 +9,9 @@ import {
   type Sha256,
   staged,
 } from "../../../node/base/ids.ts";
+import type { Copy } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import type { Copy, FileRecord, TaskRow } from "../../../node/catalog/model/types.ts";
+import type { FileRecord, TaskRow } from "../../../node/catalog/model/types.ts";
 import { taskRange } from "../../../node/catalog/tables/keys.ts";
 import { readFile, taskOfRow } from "../../../node/catalog/tables/read-rows.ts";
 import type { Replication } from "../../../node/consensus/types.ts";

@@ -15,8 +15,9 @@ import {
 } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { foundingWrites, readMeta } from "../../../node/catalog/apply/apply.ts";
+import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { encodeProposal } from "../../../node/catalog/commands/proposal-codec.ts";
-import type { Command, Founding, MemberInfo } from "../../../node/catalog/model/types.ts";
+import type { Founding, MemberInfo } from "../../../node/catalog/model/types.ts";
 import { createFounding } from "../../../node/consensus/membership/founding.ts";
 import type { Entry } from "../../../node/raft/types.ts";
 import { openDataDirectory } from "../../../node/storage/data-directory.ts";

@@ -6,7 +6,8 @@ import { type NodeId, newBlobId, type Sha256, staged } from "../../../node/base/
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { BlobHolder, type BlobHolderOptions } from "../../../node/maintenance/disk/blob-holder.ts";
 import type { PeerClient } from "../../../node/peers/types.ts";
-import type { BlobStore, StoredBlob } from "../../../node/storage/types.ts";
+import type { StoredBlob } from "../../../node/storage/blobs/blob-format.ts";
+import type { BlobStore } from "../../../node/storage/types.ts";
 import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
 import { type BlobHarness, blobHarness } from "../../storage/blobs/blob-harness.ts";
 import { blobOf, openFilesBelow, readBack, rejectsWith, type TestBlob } from "../../storage/blobs/builders.ts";

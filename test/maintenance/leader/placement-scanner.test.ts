@@ -4,7 +4,7 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import { unthrottled } from "../../../node/base/flow/background-throttle.ts";
 import { type BlobId, logIndex, type NodeId, type ReplicaCount, staged } from "../../../node/base/ids.ts";
 import type { Limits } from "../../../node/base/settings.ts";
-import type { Command } from "../../../node/catalog/model/types.ts";
+import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { RiskCounter } from "../../../node/maintenance/health/risk-counter.ts";
 import { reassignReplica } from "../../../node/maintenance/holder/reassign-replica.ts";
 import { PlacementScanner } from "../../../node/maintenance/leader/placement-scanner.ts";

@@ -14,9 +14,10 @@ import {
 } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { foundingWrites, restoredWrites } from "../../../node/catalog/apply/apply.ts";
+import type { ReplicaReport } from "../../../node/catalog/commands/command-types.ts";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import type { Founding, ReplicaReport } from "../../../node/catalog/model/types.ts";
+import type { Founding } from "../../../node/catalog/model/types.ts";
 import { metaWrite, readMeta } from "../../../node/catalog/tables/meta.ts";
 import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
 import type { Gossip } from "../../../node/consensus/types.ts";

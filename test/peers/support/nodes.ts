@@ -19,18 +19,13 @@ import {
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import type { Address, BlobInfo, MemberInfo } from "../../../node/catalog/model/types.ts";
 import { createPeerClient } from "../../../node/peers/peer-client.ts";
+import type { PeerDirectory } from "../../../node/peers/peer-directory.ts";
 import { createPeerPort, type PeerPortOptions } from "../../../node/peers/peer-port.ts";
 import type { PeerDeadlines } from "../../../node/peers/rpc/connection-pool.ts";
 import type { PeerServices } from "../../../node/peers/rpc/serve-calls.ts";
 import { type AcceptingPeerStreams, SocketPeerStreams } from "../../../node/peers/streams/peer-streams.ts";
 import type { PeerEncryption } from "../../../node/peers/transport/encryption.ts";
-import type {
-  PeerClient,
-  PeerDirectory,
-  PeerFrame,
-  PeerStreamEvents,
-  SnapshotSource,
-} from "../../../node/peers/types.ts";
+import type { PeerClient, PeerFrame, PeerStreamEvents, SnapshotSource } from "../../../node/peers/types.ts";
 import { ReadBufferPool } from "../../../node/storage/blobs/read-buffer-pool.ts";
 import type { LocalHolder, LostReplica } from "../../../node/storage/local-holder.ts";
 import type { UploadHolder } from "../../../node/storage/uploads/upload-holder.ts";

@@ -5,6 +5,7 @@ import { after } from "node:test";
 import { type Clock, systemClock } from "../../../node/base/clock.ts";
 import { type ErrorCode, hasCode } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
+import type { PeerDirectory } from "../../../node/peers/peer-directory.ts";
 import { encodeMessage } from "../../../node/peers/rpc/exchange.ts";
 import { SocketConnection } from "../../../node/peers/transport/connection.ts";
 import type { ClusterSecrets } from "../../../node/peers/transport/encryption.ts";
@@ -14,7 +15,6 @@ import {
   type HandshakeContext,
   createHandshakeContext as nodeHandshake,
 } from "../../../node/peers/transport/handshake.ts";
-import type { PeerDirectory } from "../../../node/peers/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { Group, type NodeChanges, nodeId, ok, secret, startNode, type TestNode } from "./nodes.ts";
 

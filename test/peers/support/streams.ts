@@ -1,10 +1,11 @@
 import type { Socket } from "node:net";
 import { logIndex, type NodeId, term } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import type { PeerDirectory } from "../../../node/peers/peer-directory.ts";
 import type { PeerStreamsOptions, StreamTiming } from "../../../node/peers/streams/outgoing-stream.ts";
 import { SocketPeerStreams } from "../../../node/peers/streams/peer-streams.ts";
 import { dial as dialNode, type Purpose } from "../../../node/peers/transport/handshake.ts";
-import type { PeerDirectory, PeerFrame } from "../../../node/peers/types.ts";
+import type { PeerFrame } from "../../../node/peers/types.ts";
 import { SteadyClock } from "../../support/steady-clock.ts";
 import { type Group, ok, RecordedEvents, secret, type TestNode } from "./nodes.ts";
 import { atEnd, handshakeOf, never } from "./pair.ts";

@@ -4,6 +4,7 @@ import { type AddressInfo, connect, Socket } from "node:net";
 import { test } from "node:test";
 import { hasCode } from "../../../node/base/errors.ts";
 import { type NodeId, newIncarnation, parseClusterId } from "../../../node/base/ids.ts";
+import type { PeerDirectory } from "../../../node/peers/peer-directory.ts";
 import { encodeStreamFrame } from "../../../node/peers/streams/stream-frames.ts";
 import { Encryption } from "../../../node/peers/transport/encryption.ts";
 import { encodeFrame } from "../../../node/peers/transport/frames.ts";
@@ -14,7 +15,6 @@ import {
   unreachableError,
 } from "../../../node/peers/transport/handshake.ts";
 import { PeerAuthenticator, proofBytes } from "../../../node/peers/transport/peer-authenticator.ts";
-import type { PeerDirectory } from "../../../node/peers/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { Group, nodeId, ok, secret } from "../support/nodes.ts";
 import { atEnd, failsWith, handshakeOf, never, rawServer, start } from "../support/pair.ts";

@@ -5,8 +5,8 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { recordTag } from "../../../node/catalog/model/preconditions.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
+import type { EditRequest } from "../../../node/service/request/file-requests.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
-import type { EditRequest } from "../../../node/service/types.ts";
 import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 
 const names = (from: string, to: string) => ({

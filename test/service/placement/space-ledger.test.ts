@@ -4,7 +4,7 @@ import type { NodeId } from "../../../node/base/ids.ts";
 import type { FileMetadata } from "../../../node/catalog/model/file-metadata.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { recordTag } from "../../../node/catalog/model/preconditions.ts";
-import type { EditRequest } from "../../../node/service/types.ts";
+import type { EditRequest } from "../../../node/service/request/file-requests.ts";
 import { DepotCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 
 const sizeBytes = 1000;

@@ -8,8 +8,8 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { fileKey } from "../../../node/catalog/tables/keys.ts";
 import { encodeFile } from "../../../node/catalog/tables/row-codec.ts";
 import { list } from "../../../node/service/read/list.ts";
+import type { ListPage } from "../../../node/service/read/list-types.ts";
 import { search } from "../../../node/service/read/search.ts";
-import type { ListPage } from "../../../node/service/types.ts";
 import { grantTo } from "../../support/grants.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
 

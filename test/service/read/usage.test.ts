@@ -6,8 +6,8 @@ import { newBlobId, newClientId, parseReplicaCount, type Sha256, version } from 
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { fileKey } from "../../../node/catalog/tables/keys.ts";
 import { encodeFile } from "../../../node/catalog/tables/row-codec.ts";
+import type { ListRequest } from "../../../node/service/read/list-types.ts";
 import { usage } from "../../../node/service/read/usage.ts";
-import type { ListRequest } from "../../../node/service/types.ts";
 import { grantTo } from "../../support/grants.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import type { Command } from "../../../node/catalog/model/types.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
 import { ann, deposit, ifMatch, n1, n2, refusal, TestCatalog } from "../../catalog/support/fixture.ts";
 import { grantTo } from "../../support/grants.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId, ReplicaCount } from "../../../node/base/ids.ts";
+import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import type { Command } from "../../../node/catalog/model/types.ts";
 import { LifecycleScanner } from "../../../node/maintenance/leader/lifecycle-scanner.ts";
 import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
 import { deposit, n1, remove } from "../../catalog/support/fixture.ts";

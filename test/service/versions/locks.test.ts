@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { FileAttributes } from "../../../node/catalog/model/attributes.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { FileAttributes } from "../../../node/catalog/model/types.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
 import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
 import { grantOf } from "../../support/grants.ts";

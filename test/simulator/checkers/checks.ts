@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { NodeId } from "../../../node/base/ids.ts";
+import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import type { CatalogMeta } from "../../../node/catalog/apply/apply.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { digestHex } from "../../../node/catalog/tables/digest.ts";
@@ -7,17 +7,36 @@ import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
 import type { ReplicationObserver } from "../../../node/consensus/options.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { ConsensusCore, Input } from "../../../node/raft/types.ts";
+import type { Coverage } from "../coverage.ts";
+import type { Plan } from "../plan.ts";
 import { must, Violation } from "../violation.ts";
-import type { World } from "../world.ts";
 import { ConsensusChecks } from "./consensus.ts";
 import { Landmarks } from "./landmarks.ts";
-import { type Destruction, LastCopies } from "./last-copies.ts";
+import { type CopyHolder, type Destruction, LastCopies } from "./last-copies.ts";
 import { PublicNames } from "./public-names.ts";
 import { ReplicaChecks } from "./replicas.ts";
 
+/** What the checks read from a node and its disk. */
+interface CheckedNode extends CopyHolder {
+  readonly level: number;
+  durableTermOf(index: number): number | undefined | "unknown";
+  durableVote(): { readonly term: number; readonly votedFor?: NodeId | undefined } | undefined | "unknown";
+  hasDurably(blobId: BlobId): boolean;
+  hasForgotten(blobId: BlobId): boolean;
+}
+
+/** What the checks need from the world. */
+interface CheckedWorld {
+  readonly plan: Plan;
+  readonly coverage: Coverage;
+  readonly nodes: readonly CheckedNode[];
+  node(id: NodeId): CheckedNode;
+  fail(violation: Violation): void;
+}
+
 /** All that is checked while the world runs. What a check throws ends the run, and never disturbs the node it looks at. */
 export class Checks {
-  readonly #world: World;
+  readonly #world: CheckedWorld;
   readonly consensus: ConsensusChecks;
   readonly replicas: ReplicaChecks;
   readonly copies: LastCopies;
@@ -29,7 +48,7 @@ export class Checks {
   readonly #digests = new Map<number, string>();
   readonly #metas = new Map<NodeId, CatalogMeta>();
 
-  constructor(world: World) {
+  constructor(world: CheckedWorld) {
     this.#world = world;
     this.consensus = new ConsensusChecks(world.coverage, {
       termOf: (id, index) => world.node(id).durableTermOf(index),

@@ -1,7 +1,8 @@
 import type { ClientId, NodeId } from "../../../node/base/ids.ts";
 import { foldersIn } from "../../../node/catalog/folders/read-folders.ts";
+import type { PublicName } from "../../../node/catalog/model/names.ts";
 import type { CatalogView } from "../../../node/catalog/model/types.ts";
-import { type PublicName, parsePublicName, readPublicNameOwner } from "../../../node/catalog/tables/publications.ts";
+import { parsePublicName, readPublicNameOwner } from "../../../node/catalog/tables/publications.ts";
 import { must } from "../violation.ts";
 
 /** What the clients of a world ask for: fewer than there are clients. */

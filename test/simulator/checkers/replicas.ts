@@ -1,7 +1,8 @@
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import { levelOfCommand } from "../../../node/catalog/commands/command-layouts.ts";
+import type { Command, Proposal } from "../../../node/catalog/commands/command-types.ts";
 import { decodeProposal } from "../../../node/catalog/commands/proposal-codec.ts";
-import type { CatalogView, Command, FileRecord, Outcome, Proposal } from "../../../node/catalog/model/types.ts";
+import type { CatalogView, FileRecord, Outcome } from "../../../node/catalog/model/types.ts";
 import { placementMembers, storingMembers } from "../../../node/catalog/placement/members.ts";
 import { readFile, readLevel, readMembers, readReplica } from "../../../node/catalog/tables/read-rows.ts";
 import { fileExtras } from "../../../node/catalog/tables/row-codec.ts";

@@ -7,19 +7,28 @@ import {
   type LevelDbSnapshot,
   type Row,
 } from "../../../node/storage/disk/storage-disk.ts";
+import type { DiskWork } from "./disk-latency.ts";
+import type { Machine } from "./machine.ts";
 import { type Rows, textOf } from "./rows.ts";
-import type { Session } from "./session.ts";
 import { type Batch, bytesOf, type SimulatedLevel } from "./simulated-level.ts";
+
+/** What a LevelDB needs from the session that opened it. */
+interface DiskSession {
+  readonly machine: Machine;
+  readonly isOff: boolean;
+  perform<T>(work: DiskWork, effect: () => T): Promise<T>;
+  change<T>(work: DiskWork, effect: () => T): Promise<T>;
+}
 
 const rowsPerGroup = 1000;
 
 /** Reads of rows that may be closed under the reader. */
 class RowsReader implements LevelDbReader {
-  readonly #session: Session;
+  readonly #session: DiskSession;
   readonly #rows: Rows;
   readonly #isClosed: () => boolean;
 
-  constructor(session: Session, rows: Rows, isClosed: () => boolean) {
+  constructor(session: DiskSession, rows: Rows, isClosed: () => boolean) {
     this.#session = session;
     this.#rows = rows;
     this.#isClosed = isClosed;
@@ -64,7 +73,7 @@ class RowsReader implements LevelDbReader {
 
 /** An open LevelDB of a simulated disk. Writes, syncs and the closing take effect one after the other. */
 export class SimulatedLevelHandle implements LevelDbHandle {
-  readonly #session: Session;
+  readonly #session: DiskSession;
   readonly #path: string;
   readonly #level: SimulatedLevel;
   readonly #rows: Rows;
@@ -72,7 +81,7 @@ export class SimulatedLevelHandle implements LevelDbHandle {
   #isClosed = false;
   #turn: Promise<unknown> = Promise.resolve();
 
-  constructor(session: Session, path: string, level: SimulatedLevel) {
+  constructor(session: DiskSession, path: string, level: SimulatedLevel) {
     this.#session = session;
     this.#path = path;
     this.#level = level;

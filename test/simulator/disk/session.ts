@@ -1,5 +1,3 @@
-import type { Clock, Random } from "../../../node/base/clock.ts";
-import type { Write } from "../../../node/catalog/model/types.ts";
 import {
   type DiskLock,
   type DiskSpace,
@@ -9,44 +7,15 @@ import {
   type StorageDisk,
   type WalTruncation,
 } from "../../../node/storage/disk/storage-disk.ts";
-import type { DiskContents } from "./disk-contents.ts";
-import type { DiskEvents } from "./disk-events.ts";
-import { type ArmedFaults, systemError } from "./disk-faults.ts";
-import { type DiskLatency, type DiskWork, drawLatency } from "./disk-latency.ts";
+import { systemError } from "./disk-faults.ts";
+import { type DiskWork, drawLatency } from "./disk-latency.ts";
 import { SimulatedLevelHandle } from "./level-handle.ts";
+import type { Machine } from "./machine.ts";
 import { SimulatedDirectory, type Thing } from "./simulated-directory.ts";
 import { pageBytes, SimulatedFile } from "./simulated-file.ts";
 import { SimulatedLevel } from "./simulated-level.ts";
 
 type Access = "read" | "write" | "update" | "synced";
-
-/** Told what a process does to its files. */
-export interface DiskWitness {
-  /** A file is about to go. */
-  removing(path: string): void;
-  removed(path: string): void;
-  /** A LevelDB is about to take a batch. */
-  writingRows(path: string, writes: readonly Write[]): void;
-}
-
-/** What a session, and the LevelDBs opened in it, share with the machine. */
-export interface Machine {
-  readonly clock: Pick<Clock, "after">;
-  readonly random: Random;
-  readonly platter: DiskContents;
-  readonly faults: ArmedFaults;
-  /** What cannot be read, by a part of its path, and what the system says of it. */
-  readonly refusals: Map<string, string>;
-  readonly events: DiskEvents;
-  readonly latency: DiskLatency;
-  /** Every latency is so many times as long. */
-  slowness: number;
-  /** Bytes of a file of a LevelDB's write-ahead log, before another one is begun. */
-  readonly walBytes: number;
-  readonly witness: DiskWitness;
-  /** Folders that are locked. */
-  readonly locked: Set<Thing>;
-}
 
 /**
  * The disk as one process sees it. Every call ends at a moment that the clock gives; once the session is off,

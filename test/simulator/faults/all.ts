@@ -24,7 +24,8 @@ import {
   misdirectWrite,
   slowDisk,
 } from "./disks.ts";
-import type { Fault, FaultName } from "./fault.ts";
+import type { Fault } from "./fault.ts";
+import type { FaultName } from "./fault-names.ts";
 import { addNode, drainNode, handOver, removeNode } from "./members.ts";
 import {
   keepAway,

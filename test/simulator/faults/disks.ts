@@ -1,6 +1,5 @@
 import type { SeededChance } from "../seeded-chance.ts";
 import { capacityBytes, type SimulatedNode } from "../simulated-node.ts";
-import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";
 
 export const fillDisk: Fault = {
@@ -130,21 +129,3 @@ export const emptyDirectory: Fault = {
     return () => node.start();
   },
 };
-
-/** Which nodes may lose what they hold: the same ones all along, and never a majority. */
-export class DamagedNodes {
-  readonly #candidates: readonly SimulatedNode[];
-
-  constructor({ nodes, plan }: Pick<World, "nodes" | "plan">, random: SeededChance) {
-    const voters = nodes.length - plan.storageNodes;
-    this.#candidates = random.shuffled(nodes).slice(0, Math.floor((voters - 1) / 2));
-  }
-
-  choose(random: SeededChance): SimulatedNode | undefined {
-    return this.#candidates.length === 0 ? undefined : random.pick(this.#candidates);
-  }
-
-  includes(node: SimulatedNode): boolean {
-    return this.#candidates.includes(node);
-  }
-}

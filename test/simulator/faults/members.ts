@@ -1,6 +1,6 @@
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
-import type { Service } from "../../../node/service/types.ts";
+import type { Service } from "../../../node/service/service.ts";
 import { callDoor } from "../client.ts";
 import type { SimulatedNode } from "../simulated-node.ts";
 import type { World } from "../world.ts";

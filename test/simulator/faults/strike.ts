@@ -1,7 +1,7 @@
 import { SeededChance } from "../seeded-chance.ts";
 import type { World } from "../world.ts";
 import { faultsByName } from "./all.ts";
-import type { FaultName } from "./fault.ts";
+import type { FaultName } from "./fault-names.ts";
 
 const mostAtOnce = 3;
 

@@ -1,4 +1,4 @@
-import type { Mutant } from "./mutants.ts";
+import type { Mutant } from "./mutant.ts";
 
 /** Bugs in the journal of recent commands. */
 export const journal: readonly Mutant[] = [

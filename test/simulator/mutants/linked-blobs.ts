@@ -1,4 +1,4 @@
-import type { Mutant } from "./mutants.ts";
+import type { Mutant } from "./mutant.ts";
 
 const ofJoiner = { others: ["joiner"], durationMs: 4000 } as const;
 

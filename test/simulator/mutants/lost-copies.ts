@@ -1,4 +1,4 @@
-import type { Mutant } from "./mutants.ts";
+import type { Mutant } from "./mutant.ts";
 
 /** A sealed segment goes by what the index says of it, without having been compared. */
 const segmentsGoByTheIndex = {

@@ -1,5 +1,6 @@
 import type { Catch } from "./hunt.ts";
-import { type Mutant, mutants } from "./mutants.ts";
+import type { Mutant } from "./mutant.ts";
+import { mutants } from "./mutants.ts";
 import { plant } from "./plant.ts";
 
 // Plays seeds with one bug planted until one of the checks that count finds it, and tells on stdout which; started by `hunt.ts`.

@@ -1,4 +1,4 @@
-import type { Mutant } from "./mutants.ts";
+import type { Mutant } from "./mutant.ts";
 
 const ofVersioner = { others: ["versioner"], durationMs: 4000, foundBy: ["HistoryStays"] } as const;
 const ofMigration = { ...ofVersioner, upgradesFrom: 3, durationMs: 8000 } as const;

@@ -1,10 +1,10 @@
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
+import type { PeerDirectory } from "../../../node/peers/peer-directory.ts";
 import { refusalFor } from "../../../node/peers/peer-port.ts";
 import type { DialTarget } from "../../../node/peers/transport/handshake.ts";
 import type { Caller } from "../../../node/peers/transport/peer-authenticator.ts";
 import { errorOfRefusal } from "../../../node/peers/transport/refusal.ts";
-import type { PeerDirectory } from "../../../node/peers/types.ts";
 import type { SimulatedProcess } from "../simulated-process.ts";
 import type { PeerPort, SimulatedHosts } from "./hosts.ts";
 

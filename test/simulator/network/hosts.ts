@@ -1,6 +1,7 @@
 import type { ApiOptions } from "../../../node/api/options.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { PeerPortOptions } from "../../../node/peers/peer-port.ts";
+import type { PeerConnection } from "../../../node/peers/transport/connection.ts";
 import type { PeerAuthenticator } from "../../../node/peers/transport/peer-authenticator.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { Coverage } from "../coverage.ts";
@@ -8,7 +9,6 @@ import type { SeededChance } from "../seeded-chance.ts";
 import type { SimulatedProcess } from "../simulated-process.ts";
 import type { Timeline } from "../timeline.ts";
 import type { Trace } from "../trace.ts";
-import type { SimulatedLine } from "./lines.ts";
 import type { Links, NetworkHabits } from "./links.ts";
 
 /** A process that answers peers. */
@@ -17,7 +17,7 @@ export interface PeerPort {
   readonly membership: PeerAuthenticator;
   readonly options: PeerPortOptions;
   /** What callers have open here. */
-  readonly lines: Set<SimulatedLine>;
+  readonly lines: Set<PeerConnection>;
 }
 
 /** A process that answers clients. */

@@ -4,8 +4,8 @@ import { after, before, describe, test } from "node:test";
 import fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
 import { type BlobId, newBlobId, type Sha256 } from "../../../node/base/ids.ts";
-import { BlockTable, checksumsOf } from "../../../node/storage/blobs/blob-format.ts";
-import type { BlobStore, StoredBlob } from "../../../node/storage/types.ts";
+import { BlockTable, checksumsOf, type StoredBlob } from "../../../node/storage/blobs/blob-format.ts";
+import type { BlobStore } from "../../../node/storage/types.ts";
 import { type CrashOptions, describeCrashes } from "./blob-store-crashes.ts";
 import { blobOf, readBack, rejectsWith, stream, type TestBlob } from "./builders.ts";
 

@@ -3,10 +3,10 @@ import { recordPrefix, sha256Keyword } from "../../../../client/tar/digests.ts";
 import type { TarEntry } from "../../../../client/tar/read.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import { parseSha256, type Sha256 } from "../../../base/ids.ts";
-import type { FileAttributes } from "../../../catalog/model/attributes.ts";
+import type { Preconditions } from "../../../catalog/commands/command-types.ts";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import { type FileName, parseFileName } from "../../../catalog/model/names.ts";
-import type { Preconditions } from "../../../catalog/model/types.ts";
+import type { FileAttributes } from "../../../catalog/model/types.ts";
 import { parsePreconditions } from "../../headers/entity-tags.ts";
 import { metadataFromStrings } from "../../headers/file-metadata.ts";
 

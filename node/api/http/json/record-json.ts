@@ -3,7 +3,7 @@ import { lockedUntil } from "../../../catalog/model/locks.ts";
 import { fileTag } from "../../../catalog/model/preconditions.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import type { FileHealth } from "../../../service/health/types.ts";
-import type { Service } from "../../../service/types.ts";
+import type { Service } from "../../../service/service.ts";
 import { metadataJson } from "../../headers/file-metadata.ts";
 import { isoTime } from "../../iso-time.ts";
 

@@ -5,7 +5,7 @@ import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { sleep } from "../../../base/flow/abort.ts";
 import { parseUploadId, type UploadId } from "../../../base/ids.ts";
 import type { Grant } from "../../../service/request/grant.ts";
-import type { Service } from "../../../service/types.ts";
+import type { Service } from "../../../service/service.ts";
 import type { PartChecksum, UploadState } from "../../../storage/uploads/upload-holder.ts";
 import type { AuditedFile } from "../../exchange.ts";
 import { parseUploadMetadata, uploadName } from "./upload-metadata.ts";

@@ -1,6 +1,6 @@
 import type { RunningChecksum } from "../../../base/hash/digests.ts";
-import { type Checksum, checksumAlgorithms, type FileAttributes } from "../../../catalog/model/attributes.ts";
 import { maxAttributeLength } from "../../../catalog/model/limits.ts";
+import { type Checksum, checksumAlgorithms, type FileAttributes } from "../../../catalog/model/types.ts";
 import { S3Error } from "../errors.ts";
 
 export { createChecksum, type RunningChecksum } from "../../../base/hash/digests.ts";

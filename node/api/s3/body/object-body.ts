@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { type DigestAlgorithm, type Digests, RunningDigests } from "../../../base/hash/digests.ts";
 import { parseSha256, type Sha256 } from "../../../base/ids.ts";
-import type { FileAttributes } from "../../../catalog/model/attributes.ts";
+import type { FileAttributes } from "../../../catalog/model/types.ts";
 import type { Body, DelegatedDigests } from "../../../service/request/file-requests.ts";
 import { type DeclaredDigest, declaredDigests } from "../../headers/repr-digest.ts";
 import { type SigningKey, unsignedPayload } from "../auth/signature-v4.ts";

@@ -1,5 +1,4 @@
-import type { Checksum } from "../../../catalog/model/attributes.ts";
-import type { FileRecord } from "../../../catalog/model/types.ts";
+import type { Checksum, FileRecord } from "../../../catalog/model/types.ts";
 import type { ChecksumAlgorithm } from "../body/checksums.ts";
 
 /** A polynomial over GF(2) in the bit order of a reflected CRC, as two words since `BigInt` is slow. A CRC of 32 bits uses `low`. */

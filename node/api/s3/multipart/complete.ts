@@ -3,10 +3,10 @@ import type { IncomingHttpHeaders } from "node:http";
 import { hasCode } from "../../../base/errors.ts";
 import type { BlobId } from "../../../base/ids.ts";
 import { copyTransient } from "../../../base/transient-buffers.ts";
-import type { Checksum, FileAttributes } from "../../../catalog/model/attributes.ts";
+import type { CompletedUpload } from "../../../catalog/commands/command-types.ts";
 import { pickMetadata } from "../../../catalog/model/file-metadata.ts";
 import { maxFileParts } from "../../../catalog/model/limits.ts";
-import type { CompletedUpload, FileRecord } from "../../../catalog/model/types.ts";
+import type { Checksum, FileAttributes, FileRecord } from "../../../catalog/model/types.ts";
 import { RequestIdempotency } from "../../../service/request/idempotency.ts";
 import { requireAddObject } from "../auth/rights.ts";
 import {

@@ -1,6 +1,7 @@
 import { encodeSecret } from "../../../base/encode-secret.ts";
 import { hasCode } from "../../../base/errors.ts";
 import type { RandomSource } from "../../../base/random-source.ts";
+import type { CompletedUpload, Preconditions } from "../../../catalog/commands/command-types.ts";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import {
   partName,
@@ -10,9 +11,11 @@ import {
   uploadsFolder,
 } from "../../../catalog/model/multipart-names.ts";
 import type { FileName } from "../../../catalog/model/names.ts";
-import type { CompletedUpload, FileRecord, Preconditions } from "../../../catalog/model/types.ts";
+import type { FileRecord } from "../../../catalog/model/types.ts";
+import type { DepositRequest } from "../../../service/request/file-requests.ts";
 import type { Grant } from "../../../service/request/grant.ts";
-import type { DepositRequest, RequestContext, Service } from "../../../service/types.ts";
+import type { Service } from "../../../service/service.ts";
+import type { RequestContext } from "../../../service/types.ts";
 import type { ChecksumAlgorithm } from "../body/checksums.ts";
 import { S3Error } from "../errors.ts";
 import { fileNameOf, prefixOf, requestContextOf, type S3Exchange, type S3Options } from "../exchange.ts";

@@ -1,9 +1,9 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { explicitMediaType } from "../../../base/media-type.ts";
 import type { S3Settings } from "../../../base/settings.ts";
-import type { Checksum, FileAttributes } from "../../../catalog/model/attributes.ts";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import { maxAttributeLength, maxContentTypeLength } from "../../../catalog/model/limits.ts";
+import type { Checksum, FileAttributes } from "../../../catalog/model/types.ts";
 import { storedHeaders } from "../../headers/file-headers.ts";
 import { decodeHeaderValue, metadataFromHeaders } from "../../headers/file-metadata.ts";
 import { checksumHeader } from "../body/checksums.ts";

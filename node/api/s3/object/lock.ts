@@ -1,8 +1,7 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { isTime } from "../../../../client/wire.ts";
-import type { FileAttributes, Retention } from "../../../catalog/model/attributes.ts";
 import type { FileName } from "../../../catalog/model/names.ts";
-import type { WallMs } from "../../../catalog/model/types.ts";
+import type { FileAttributes, Retention, WallMs } from "../../../catalog/model/types.ts";
 import type { Rules } from "../../../catalog/tables/rules.ts";
 import { S3Error } from "../errors.ts";
 import { prefixOf, type S3Exchange, type S3Options } from "../exchange.ts";

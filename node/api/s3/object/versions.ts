@@ -1,9 +1,8 @@
 import type { OutgoingHttpHeaders } from "node:http";
 import { hasCode } from "../../../base/errors.ts";
 import { type BlobId, newBlobId } from "../../../base/ids.ts";
-import type { FileAttributes } from "../../../catalog/model/attributes.ts";
 import { type FileName, originalName } from "../../../catalog/model/names.ts";
-import type { FileRecord } from "../../../catalog/model/types.ts";
+import type { FileAttributes, FileRecord } from "../../../catalog/model/types.ts";
 import type { Retrieval } from "../../../service/types.ts";
 import type { VersionEdit } from "../../../service/versions/s3-edit.ts";
 import { parseVersionId, type VersionId, versionIdOf } from "../../../service/versions/s3-version-id.ts";

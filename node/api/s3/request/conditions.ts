@@ -1,7 +1,8 @@
 import type { IncomingHttpHeaders } from "node:http";
+import type { Preconditions } from "../../../catalog/commands/command-types.ts";
 import { fileTag, recordTag } from "../../../catalog/model/preconditions.ts";
 import { modifiedAtOf } from "../../../catalog/model/record-updates.ts";
-import type { FileRecord, Preconditions } from "../../../catalog/model/types.ts";
+import type { FileRecord } from "../../../catalog/model/types.ts";
 import { evaluateReadConditions, floorToSecondMs, resolveUnmodifiedSince } from "../../headers/conditions.ts";
 import { parseIfMatch, parsePreconditions } from "../../headers/entity-tags.ts";
 import { preconditionFailedMessage, S3Error } from "../errors.ts";

@@ -1,7 +1,6 @@
-import { checksumAlgorithms } from "../../../catalog/model/attributes.ts";
 import { originalNameBytes } from "../../../catalog/model/names.ts";
 import { modifiedAtOf } from "../../../catalog/model/record-updates.ts";
-import type { FileRecord } from "../../../catalog/model/types.ts";
+import { checksumAlgorithms, type FileRecord } from "../../../catalog/model/types.ts";
 import { asListed, type ListedFile } from "../../../catalog/tables/listed-file.ts";
 import { DocumentWriter, type Escaping } from "../../document-writer.ts";
 import { floorToSecondMs } from "../../headers/conditions.ts";

@@ -1,6 +1,6 @@
 import { type LogIndex, version } from "../../../base/ids.ts";
 import { rulesOf } from "../../folders/read-folders.ts";
-import { type FileAttributes, maxDateMs, withAttributes } from "../../model/attributes.ts";
+import { maxDateMs, withAttributes } from "../../model/attributes.ts";
 import {
   mergeMetadata,
   pickMetadata,
@@ -12,7 +12,14 @@ import { hasFeature } from "../../model/level.ts";
 import { type CommandTime, expiryTime, isLocked, refuseShorterLock } from "../../model/locks.ts";
 import { refuse, refuseByFile } from "../../model/preconditions.ts";
 import { updateRecord } from "../../model/record-updates.ts";
-import type { ClientRecord, ClientTotals, ClusterState, FileRecord, Outcome } from "../../model/types.ts";
+import type {
+  ClientRecord,
+  ClientTotals,
+  ClusterState,
+  FileAttributes,
+  FileRecord,
+  Outcome,
+} from "../../model/types.ts";
 import { countPresent, isReadable } from "../../placement/holders.ts";
 import { cappedReplicaCount, recountHolders, refuseByCount } from "../../placement/replica-count.ts";
 import type { Draft } from "../../tables/draft.ts";

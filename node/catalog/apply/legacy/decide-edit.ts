@@ -1,4 +1,5 @@
 import { type LogIndex, version } from "../../../base/ids.ts";
+import type { Command } from "../../commands/command-types.ts";
 import { dueRuleAction } from "../../folders/rule-actions.ts";
 import { withAttributes } from "../../model/attributes.ts";
 import { mergeMetadata, type StoredMetadata } from "../../model/file-metadata.ts";
@@ -6,7 +7,7 @@ import { expiryTime, refuseByLock, refuseShorterLock } from "../../model/locks.t
 import { noncurrentName, originalName } from "../../model/names.ts";
 import { refuse, refuseByRecord, refuseMissingFile } from "../../model/preconditions.ts";
 import { updateRecord } from "../../model/record-updates.ts";
-import type { CatalogView, ClientRecord, Command, FileRecord, Outcome } from "../../model/types.ts";
+import type { CatalogView, ClientRecord, FileRecord, Outcome } from "../../model/types.ts";
 import { countPresent } from "../../placement/holders.ts";
 import { storingMembers } from "../../placement/members.ts";
 import { recountHolders, refuseByCount } from "../../placement/replica-count.ts";

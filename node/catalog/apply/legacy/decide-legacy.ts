@@ -3,7 +3,8 @@
  * logs. A cluster is decided by them until its level is raised.
  */
 import type { LogIndex } from "../../../base/ids.ts";
-import type { Command, Outcome } from "../../model/types.ts";
+import type { Command } from "../../commands/command-types.ts";
+import type { Outcome } from "../../model/types.ts";
 import type { Draft } from "../../tables/draft.ts";
 import { decideLegacyDeposit } from "./decide-deposit.ts";
 import { decideLegacyEdit } from "./decide-edit.ts";

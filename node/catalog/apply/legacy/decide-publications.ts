@@ -1,5 +1,6 @@
+import type { Command } from "../../commands/command-types.ts";
 import { refuse } from "../../model/preconditions.ts";
-import type { Command, Outcome } from "../../model/types.ts";
+import type { Outcome } from "../../model/types.ts";
 import type { Draft } from "../../tables/draft.ts";
 import { patchPublications, readPublications, readPublicNameOwner } from "../../tables/publications.ts";
 import { readClient } from "../../tables/read-rows.ts";

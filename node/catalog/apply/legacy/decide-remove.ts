@@ -1,8 +1,9 @@
+import type { Command } from "../../commands/command-types.ts";
 import { dueRuleAction } from "../../folders/rule-actions.ts";
 import { expiryTime, refuseByLock } from "../../model/locks.ts";
 import { refuse, refuseByFile, refuseMissingFile } from "../../model/preconditions.ts";
 import { ageStartOf } from "../../model/record-updates.ts";
-import type { ClientRecord, Command, FileRecord, Outcome } from "../../model/types.ts";
+import type { ClientRecord, FileRecord, Outcome } from "../../model/types.ts";
 import type { Draft } from "../../tables/draft.ts";
 import { readClient, readFile, readLevel } from "../../tables/read-rows.ts";
 import { readRules, rulesFor } from "../../tables/rules.ts";

@@ -1,12 +1,12 @@
 import type { BlobId, Staged } from "../../../base/ids.ts";
 import type { BlobInfo } from "../../../catalog/model/types.ts";
-import type { StoredBlob } from "../../types.ts";
 import {
   type BlobHeader,
   type Checksums,
   checksumsOf,
   fileBytes,
   headerBytes,
+  type StoredBlob,
   writeHeader,
   writeRecord,
 } from "../blob-format.ts";

@@ -7,20 +7,18 @@ import type { FailStop } from "../../disk/fail-stop.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
 import { type StorageDisk, systemErrorCode } from "../../disk/storage-disk.ts";
 import { type SegmentFooter, saltFromFooter } from "./segment-footer.ts";
-import { aligned, decodeSegmentHeader, encodeSegmentHeader, firstRecordAt } from "./segment-format.ts";
+import {
+  aligned,
+  decodeSegmentHeader,
+  encodeSegmentHeader,
+  firstRecordAt,
+  type SegmentBytes,
+} from "./segment-format.ts";
 
 export interface SegmentFilesOptions {
   readonly path: string;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
-}
-
-/** Bytes of a segment; the salt is undefined when the segment's header is damaged. */
-export interface SegmentBytes {
-  readonly bytes: Buffer;
-  readonly salt: Uint8Array | undefined;
-  /** Whether there are zeros in the place of what the disk did not show. */
-  readonly hasGaps?: boolean;
 }
 
 interface OpenedFile {

@@ -1,8 +1,7 @@
 import { crc32 } from "node:zlib";
 import { type Sha256, staged } from "../../../base/ids.ts";
 import { idBytes, readId, readUInt64, writeId, writeUInt64 } from "../blob-format.ts";
-import type { SegmentFiles } from "./segment-files.ts";
-import { aligned, blobRecordBytes, firstRecordAt } from "./segment-format.ts";
+import { aligned, blobRecordBytes, firstRecordAt, type SegmentBytes } from "./segment-format.ts";
 import { type ReadSegment, replaySegment, type SegmentEvent } from "./segment-replay.ts";
 
 /**
@@ -89,12 +88,18 @@ export class SegmentFooter {
   }
 }
 
+/** Read access to segment files, by segment number. */
+interface SegmentReader {
+  read(segment: number, offset: number, length: number): Promise<SegmentBytes | undefined>;
+  sizeOf(segment: number): Promise<number | undefined>;
+}
+
 /**
  * What a segment says, in the order in which it was written: from its end, or else from all its records.
  * @throws what the disk says of what it does not show
  */
 export async function* scanSegment(
-  files: Pick<SegmentFiles, "read" | "sizeOf">,
+  files: SegmentReader,
   segment: number,
   readSegment: ReadSegment = (offset, length) => files.read(segment, offset, length),
 ): AsyncGenerator<readonly SegmentEvent[], void, void> {
@@ -110,7 +115,7 @@ export async function* scanSegment(
 
 /** Whether a segment says at its end what is in it. @throws as `scanSegment` */
 export async function isSealed(
-  files: Pick<SegmentFiles, "sizeOf">,
+  files: Pick<SegmentReader, "sizeOf">,
   segment: number,
   readSegment: ReadSegment,
 ): Promise<boolean> {

@@ -118,3 +118,11 @@ function findRemovals(bytes: Buffer, { salt, offset }: RecordLocation): FoundRec
   if (bytes.length < lengthBytes) return { type: "cut-off", lengthBytes };
   return bytes.readUInt32BE(end) === crc32(bytes.subarray(0, end)) ? { type: "removals", lengthBytes } : undefined;
 }
+
+/** Bytes of a segment; the salt is undefined when the segment's header is damaged. */
+export interface SegmentBytes {
+  readonly bytes: Buffer;
+  readonly salt: Uint8Array | undefined;
+  /** Whether there are zeros in the place of what the disk did not show. */
+  readonly hasGaps?: boolean;
+}

@@ -16,8 +16,7 @@ import {
   type Row,
   type StorageDisk,
 } from "../../disk/storage-disk.ts";
-import type { StoredBlob } from "../../types.ts";
-import { idBytes, readId, readUInt64, writeId, writeUInt64 } from "../blob-format.ts";
+import { idBytes, readId, readUInt64, type StoredBlob, writeId, writeUInt64 } from "../blob-format.ts";
 import { IdBloomFilter } from "./id-bloom-filter.ts";
 import { SegmentSet } from "./segment-set.ts";
 

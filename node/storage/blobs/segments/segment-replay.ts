@@ -1,5 +1,11 @@
-import type { SegmentBytes } from "./segment-files.ts";
-import { type FoundRecord, findRecord, firstRecordAt, minRecordPrefixBytes, recordLocation } from "./segment-format.ts";
+import {
+  type FoundRecord,
+  findRecord,
+  firstRecordAt,
+  minRecordPrefixBytes,
+  recordLocation,
+  type SegmentBytes,
+} from "./segment-format.ts";
 import type { SegmentRow } from "./segment-index.ts";
 
 /** Bytes of one segment, from an offset on. */

@@ -8,15 +8,22 @@ import { readFailure } from "../../disk/disk-errors.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
 import type { Layout } from "../../disk/layout.ts";
 import type { StorageDisk } from "../../disk/storage-disk.ts";
-import type { CollectResult, SmallBlob, StoredBlob, StoreResult } from "../../types.ts";
-import { type Checksums, checksumsOf, fileBytes, headerBytes } from "../blob-format.ts";
+import type { CollectResult, SmallBlob, StoreResult } from "../../types.ts";
+import {
+  type BlobContent,
+  type Checksums,
+  checksumsOf,
+  fileBytes,
+  headerBytes,
+  type StoredBlob,
+} from "../blob-format.ts";
 import type { BlobMetrics } from "../blob-metrics.ts";
-import { type BlobContent, inMemoryContent, isFailedRead } from "../blob-reader.ts";
+import { inMemoryContent, isFailedRead } from "../blob-reader.ts";
 import type { AppendBatch } from "./append-batch.ts";
 import { SegmentAppender } from "./segment-appender.ts";
 import { SegmentCompactor } from "./segment-compactor.ts";
-import { type SegmentBytes, SegmentFiles } from "./segment-files.ts";
-import { blobRecordBytes, recordLocation } from "./segment-format.ts";
+import { SegmentFiles } from "./segment-files.ts";
+import { blobRecordBytes, recordLocation, type SegmentBytes } from "./segment-format.ts";
 import { SegmentIndex, type SegmentRow } from "./segment-index.ts";
 import { recoverSegments } from "./segment-recovery.ts";
 import type { SegmentTuning } from "./segment-tuning.ts";

@@ -7,7 +7,8 @@ import type { FailStop } from "../../disk/fail-stop.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
 import type { StorageDisk } from "../../disk/storage-disk.ts";
 import type { BlobFile } from "../blob-file.ts";
-import { type BlobContent, isPlainFile, openBlobContent } from "../blob-reader.ts";
+import type { BlobContent } from "../blob-format.ts";
+import { isPlainFile, openBlobContent } from "../blob-reader.ts";
 import { folderSuffix, sizeOfNames } from "../linked-format.ts";
 
 export interface LinkFoldersOptions {

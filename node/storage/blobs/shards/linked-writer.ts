@@ -6,9 +6,16 @@ import type { BlobInfo } from "../../../catalog/model/types.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
 import type { StorageDisk } from "../../disk/storage-disk.ts";
-import type { BlobReader, FileExtent, LinkingWriter, StoredBlob } from "../../types.ts";
+import type { BlobReader, FileExtent, LinkingWriter } from "../../types.ts";
 import { type BlobFile, damagedError } from "../blob-file.ts";
-import { BlockTable, type Checksums, encodeLinkedHeader, headerBytes, type VerifiedBlock } from "../blob-format.ts";
+import {
+  BlockTable,
+  type Checksums,
+  encodeLinkedHeader,
+  headerBytes,
+  type StoredBlob,
+  type VerifiedBlock,
+} from "../blob-format.ts";
 import type { BlobMetrics } from "../blob-metrics.ts";
 import { isPlainFile, openBlobContent, VerifyingReader } from "../blob-reader.ts";
 import { type Extent, encodeExtents, endMarkerName, extentName } from "../linked-format.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createChecksum } from "../../../../node/api/s3/body/checksums.ts";
-import { checksumAlgorithms } from "../../../../node/catalog/model/attributes.ts";
+import { checksumAlgorithms } from "../../../../node/catalog/model/types.ts";
 
 /** Of the digits 1 to 9: the check values of the CRC catalogue, and of the hash functions' standards. */
 const known = {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { type ChecksumAlgorithm, createChecksum } from "../../../../node/api/s3/body/checksums.ts";
-import { checksumAlgorithms } from "../../../../node/catalog/model/attributes.ts";
+import { checksumAlgorithms } from "../../../../node/catalog/model/types.ts";
 import { countHashedBytes } from "../../../support/hashed-bytes.ts";
 import { uploadIdOf } from "../support/responses.ts";
 import { startS3Server } from "../support/start-server.ts";

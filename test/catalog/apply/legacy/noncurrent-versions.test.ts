@@ -1,6 +1,7 @@
 /** The rules of level 3, by which a cluster is decided until its level is raised. Those of today are in `history.test.ts`. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Command } from "../../../../node/catalog/commands/command-types.ts";
 import {
   noncurrentName,
   noncurrentPrefixOf,
@@ -9,7 +10,7 @@ import {
   parseFileName,
 } from "../../../../node/catalog/model/names.ts";
 import { originOf } from "../../../../node/catalog/model/record-updates.ts";
-import type { Command, FileRecord } from "../../../../node/catalog/model/types.ts";
+import type { FileRecord } from "../../../../node/catalog/model/types.ts";
 import { fileRange } from "../../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../../node/catalog/tables/read-rows.ts";
 import { expiryRange } from "../../../../node/catalog/tables/version-keys.ts";

@@ -2,9 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BlobId } from "../../../../node/base/ids.ts";
+import type { Command } from "../../../../node/catalog/commands/command-types.ts";
 import { rulesOf } from "../../../../node/catalog/folders/read-folders.ts";
 import { type FileName, noncurrentPrefixOf, parseFileName } from "../../../../node/catalog/model/names.ts";
-import type { Command, FileRecord, Outcome } from "../../../../node/catalog/model/types.ts";
+import type { FileRecord, Outcome } from "../../../../node/catalog/model/types.ts";
 import { fileRange } from "../../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../../node/catalog/tables/read-rows.ts";
 import { foreverMs, type RulesChange, type S3Versions } from "../../../../node/catalog/tables/rules.ts";

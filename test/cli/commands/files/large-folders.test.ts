@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
-import type { ListRequest } from "../../../../node/service/types.ts";
+import type { ListRequest } from "../../../../node/service/read/list-types.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { startPerson } from "../../support/person.ts";
 

@@ -9,7 +9,7 @@ import type { Sha256 } from "../../../../base/ids.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { BatchContext, FileChange, ChangeResult as ServiceChangeResult } from "../../../../service/batch/types.ts";
-import type { Service } from "../../../../service/types.ts";
+import type { Service } from "../../../../service/service.ts";
 import { largeResponseBytes, type RequestQueue } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { maxConditionLength, parsePreconditions } from "../../../headers/entity-tags.ts";

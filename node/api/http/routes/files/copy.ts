@@ -3,7 +3,8 @@ import { copyRequest, type DepositAnswerJson, depositResponse } from "../../../.
 import { DepositoError } from "../../../../base/errors.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
 import { fileTag } from "../../../../catalog/model/preconditions.ts";
-import type { DepositResult, RequestContext, Service } from "../../../../service/types.ts";
+import type { Service } from "../../../../service/service.ts";
+import type { DepositResult, RequestContext } from "../../../../service/types.ts";
 import { type Exchange, fileNameOf } from "../../../exchange.ts";
 import { matchesTag, parsePreconditions } from "../../../headers/entity-tags.ts";
 import { isMetadataHeader, metadataFromJson } from "../../../headers/file-metadata.ts";

@@ -8,8 +8,8 @@ import {
 } from "../../../../../client/publish-wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
-import type { FileName } from "../../../../catalog/model/names.ts";
-import { type Publication, type PublicName, parsePublicName } from "../../../../catalog/tables/publications.ts";
+import type { FileName, PublicName } from "../../../../catalog/model/names.ts";
+import { type Publication, parsePublicName } from "../../../../catalog/tables/publications.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { forbidden } from "../../../../service/request/permissions.ts";
 import type { RequestContext } from "../../../../service/types.ts";

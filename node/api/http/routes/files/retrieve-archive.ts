@@ -2,7 +2,7 @@ import { create as contentDisposition } from "content-disposition";
 import { archiveOutQuery, selectionQuery, selectionRequest } from "../../../../../client/batch-wire.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
-import type { Service } from "../../../../service/types.ts";
+import type { Service } from "../../../../service/service.ts";
 import type { RequestQueue } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
 import type { HttpMetrics } from "../../../observability/http-metrics.ts";

@@ -1,6 +1,6 @@
 import type { WallMs } from "../../../../catalog/model/types.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
-import type { Service } from "../../../../service/types.ts";
+import type { Service } from "../../../../service/service.ts";
 import { S3Error } from "../../errors.ts";
 import { allFilesBucket, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { clientUploads, readUploads, removeUpload } from "../../multipart/upload-store.ts";

@@ -1,4 +1,4 @@
-import type { VersioningChange } from "../../../../service/folders/buckets.ts";
+import type { VersioningChange } from "../../../../service/folders/options.ts";
 import { requireChangeBucket } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
 import { allFilesBucket, prefixOf, type S3Exchange, type S3Options } from "../../exchange.ts";

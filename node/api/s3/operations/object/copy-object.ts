@@ -1,11 +1,10 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { BlobId } from "../../../../base/ids.ts";
 import { freeTransient } from "../../../../base/transient-buffers.ts";
-import type { Checksum } from "../../../../catalog/model/attributes.ts";
 import type { FileMetadata } from "../../../../catalog/model/file-metadata.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
-import type { FileRecord } from "../../../../catalog/model/types.ts";
+import type { Checksum, FileRecord } from "../../../../catalog/model/types.ts";
 import type { Retrieval } from "../../../../service/types.ts";
 import { clearedAttributes, copiedAttributes, copyDepositFields, readSource } from "../../../transfer/copy-source.ts";
 import { checksumElements, createChecksum, fullObjectChecksum, parseAlgorithm } from "../../body/checksums.ts";

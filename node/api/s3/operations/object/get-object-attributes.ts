@@ -1,5 +1,5 @@
-import type { FileAttributes } from "../../../../catalog/model/attributes.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
+import type { FileAttributes } from "../../../../catalog/model/types.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
 import { checksumElement, checksumElements, partChecksum } from "../../body/checksums.ts";
 import { S3Error } from "../../errors.ts";

@@ -1,7 +1,6 @@
 import type { OutgoingHttpHeader, OutgoingHttpHeaders } from "node:http";
-import type { Checksum } from "../../../../catalog/model/attributes.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
-import type { FileRecord } from "../../../../catalog/model/types.ts";
+import type { Checksum, FileRecord } from "../../../../catalog/model/types.ts";
 import type { Retrieval } from "../../../../service/types.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { linkSecurityPolicyOf } from "../../../headers/browser-display.ts";

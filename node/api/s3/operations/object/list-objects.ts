@@ -1,6 +1,6 @@
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
-import type { ListPage } from "../../../../service/types.ts";
+import type { ListPage } from "../../../../service/read/list-types.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
 import { isoTime } from "../../../iso-time.ts";
 import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";

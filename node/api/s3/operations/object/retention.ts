@@ -1,4 +1,4 @@
-import type { Retention } from "../../../../catalog/model/attributes.ts";
+import type { Retention } from "../../../../catalog/model/types.ts";
 import { versionIdOf } from "../../../../service/versions/s3-version-id.ts";
 import { requireChangeObject } from "../../auth/rights.ts";
 import { noSuchVersion, S3Error } from "../../errors.ts";

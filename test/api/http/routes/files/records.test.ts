@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Socket } from "node:net";
 import { describe, test } from "node:test";
 import { editPlan, fileRecord, recordPage } from "../../../../../client/wire.ts";
-import type { Service } from "../../../../../node/service/types.ts";
+import type { Service } from "../../../../../node/service/service.ts";
 import { minFreeBytes } from "../../../../support/depot-cluster.ts";
 import { ManualClock } from "../../../../support/manual-clock.ts";
 import { assertProblem } from "../../../support/problem-assertions.ts";

@@ -1,0 +1,20 @@
+import type { Plan } from "../plan.ts";
+import type { SeededChance } from "../seeded-chance.ts";
+
+/** Which nodes may lose what they hold: the same ones all along, and never a majority. */
+export class DamagedNodes<Node> {
+  readonly #candidates: readonly Node[];
+
+  constructor({ nodes, plan }: { readonly nodes: readonly Node[]; readonly plan: Plan }, random: SeededChance) {
+    const voters = nodes.length - plan.storageNodes;
+    this.#candidates = random.shuffled(nodes).slice(0, Math.floor((voters - 1) / 2));
+  }
+
+  choose(random: SeededChance): Node | undefined {
+    return this.#candidates.length === 0 ? undefined : random.pick(this.#candidates);
+  }
+
+  includes(node: Node): boolean {
+    return this.#candidates.includes(node);
+  }
+}
