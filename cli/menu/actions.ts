@@ -5,11 +5,11 @@ import { retrieveFile } from "../download/retrieve-file.ts";
 import { hashFile } from "../fs/local-files.ts";
 import { localPath } from "../fs/local-path.ts";
 import { sizeText } from "../output/format.ts";
+import { homeFolder } from "../profile/app-folders.ts";
 import { presentReplicas, replicasText, waitForReplicas } from "../remote/replica-status.ts";
 import type { Session } from "../session.ts";
 import { depositFile } from "../upload/deposit-file.ts";
 import { withRecords } from "../upload/remote-records.ts";
-import { parseTypedPath } from "./parse-path.ts";
 
 // The actions of a client in the menu. Each asks for what it needs, and prints the result.
 
@@ -95,4 +95,11 @@ async function promptReplicaCount(session: Session, current?: number): Promise<n
       (/^\d+$/.test(typed) && Number(typed) >= 1 && Number(typed) <= maxReplicas) || menu.integerRange(1, maxReplicas),
   });
   return Number(text);
+}
+
+/** A path as it was typed or dropped on a terminal: with `~`, in quotes, or with backslashes as a shell wants them. */
+export function parseTypedPath(text: string): string {
+  const [, , quoted] = /^(['"])(.*)\1$/.exec(text.trim()) ?? [];
+  const path = (quoted ?? text.trim()).replace(/^~(?=$|\/)/, homeFolder());
+  return quoted !== undefined || existsSync(path) ? path : path.replaceAll(/\\(.)/g, "$1");
 }

@@ -1,6 +1,10 @@
-import { posix } from "node:path";
+import { existsSync } from "node:fs";
+import { basename, dirname, join, posix, resolve } from "node:path";
+import { realPathOf } from "../download/download-target.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { IsExcluded } from "../fs/walk-folder.ts";
+import { homeFolder } from "../profile/app-folders.ts";
+import type { SyncRoots } from "./sync-roots.ts";
 
 /** The folder that is synced, as far as patterns depend on it. */
 export interface PatternRoot {
@@ -86,4 +90,28 @@ function withContents(glob: string): readonly string[] {
 function matchesNothingError(pattern: string, { name }: PatternRoot): CommandError {
   const hint = "name something inside the folder, such as cache/, ./notes or '*.tmp'";
   return new CommandError("usage", `--exclude ${pattern} can match nothing in ${name}`, hint);
+}
+
+/**
+ * Recognizes the synced folder at the beginning of a pattern: by its prefix in the cluster, or by any path that leads to it here.
+ * What the folder holds plays no part, so that a pattern means the same in every run and in both directions.
+ */
+export function patternRoot({ folder, prefix }: SyncRoots): PatternRoot {
+  return {
+    name: folder,
+    isNamedBy: (path) => {
+      // A shell leaves `~` alone in quotes and after `--exclude=`.
+      const local = path.startsWith("~/") ? join(homeFolder(), path.slice(2)) : path;
+      return path === prefix || path === `/${prefix}` || canonical(local) === canonical(folder);
+    },
+  };
+}
+
+/** The path with its links resolved as far as it exists: a target may still have to be created. */
+function canonical(path: string): string {
+  const real = existsSync(path) ? realPathOf(path) : undefined;
+  if (real !== undefined) return real;
+  const absolute = resolve(path);
+  const parent = dirname(absolute);
+  return parent === absolute ? absolute : join(canonical(parent), basename(absolute));
 }

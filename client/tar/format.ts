@@ -52,3 +52,8 @@ export function isFolder({ name, sizeBytes }: Pick<TarHeader, "name" | "sizeByte
 export function paddingOf(sizeBytes: number): number {
   return (blockBytes - (sizeBytes % blockBytes)) % blockBytes;
 }
+
+/** This is no tar archive, or it ends in the middle. */
+export class TarError extends Error {
+  override readonly name = "TarError";
+}

@@ -1,6 +1,6 @@
 import { sha256Of } from "../base/sha256.ts";
 import { recordPrefix, recordsSha256Keyword } from "./digests.ts";
-import { TarError } from "./error.ts";
+import { TarError } from "./format.ts";
 import { type TarText, textOf } from "./read-header.ts";
 
 // Global records are copied for each entry, so these limits bound the work that 512 bytes of an archive can cause.

@@ -1,6 +1,5 @@
 import { detectFormat, signatureBytes } from "./detect-format.ts";
-import { TarError } from "./error.ts";
-import { blockBytes, checksumOf, fields, paddingOf, type TarHeader } from "./format.ts";
+import { blockBytes, checksumOf, fields, paddingOf, TarError, type TarHeader } from "./format.ts";
 import { PaxRecords } from "./pax-records.ts";
 import { kindOf, nameIn, numberOf, readNumber, untilNul } from "./read-header.ts";
 

@@ -1,4 +1,3 @@
-import type { Brand } from "./brand.ts";
 import { invariant } from "./invariant.ts";
 import { type RandomSource, systemRandom } from "./random-source.ts";
 
@@ -82,3 +81,8 @@ export function newUploadId(node: NodeId, random?: RandomSource): UploadId {
 function newUuid<Id extends string>(random: RandomSource = systemRandom): Id {
   return random.uuid() as Id;
 }
+
+declare const brand: unique symbol;
+
+/** A value of type `T` that only its own parser can make, so that two kinds of `T` are never interchanged. */
+export type Brand<T, Name extends string> = T & { readonly [brand]: Name };

@@ -33,8 +33,7 @@ import { withDamageGuard } from "./catalog-damage-guard.ts";
 import { clusterClock, withLaterTimestamps } from "./cluster-clock.ts";
 import { FileWatch } from "./file-watch.ts";
 import { type AppliedBatch, Applier } from "./log/applier.ts";
-import { CatalogComparison } from "./log/catalog-comparison.ts";
-import { type Checkpoint, Checkpoints } from "./log/checkpoints.ts";
+import { CatalogComparison, type Checkpoint, Checkpoints } from "./log/checkpoints.ts";
 import { ConsensusDriver } from "./log/driver.ts";
 import { appliedByOthers, LogRetention, logDemandsOf } from "./log/log-retention.ts";
 import { LeadershipHandover } from "./membership/leadership-handover.ts";
@@ -45,8 +44,7 @@ import { lostChangesError, type StartCounter } from "./membership/start-counter.
 import { createReplicationMetrics, type ReplicationMetrics } from "./metrics.ts";
 import type { ReplicatedCatalogOptions } from "./options.ts";
 import { PendingRequests } from "./requests/pending-requests.ts";
-import { CatalogFetch } from "./snapshot/catalog-fetch.ts";
-import { rankSnapshotSources } from "./snapshot/rank-snapshot-sources.ts";
+import { CatalogFetch, rankSnapshotSources } from "./snapshot/catalog-fetch.ts";
 import { SnapshotServer } from "./snapshot/snapshot-server.ts";
 import type { ProposalRequest, ProposalResult, Replication } from "./types.ts";
 

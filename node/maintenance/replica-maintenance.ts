@@ -4,9 +4,8 @@ import type { CatalogSnapshot, ScrubProgress } from "../storage/types.ts";
 import { GarbageCollector } from "./holder/garbage-collector.ts";
 import { LocalProver } from "./holder/local-prover.ts";
 import { Reconciler } from "./holder/reconciler.ts";
-import { replaceUnreadableReplica } from "./holder/replace-unreadable.ts";
 import { ReplicaProofs } from "./holder/replica-proofs.ts";
-import { Scrub } from "./holder/scrub.ts";
+import { replaceUnreadableReplica, Scrub } from "./holder/scrub.ts";
 import { createUnreachableNodeRemoval } from "./holder/unreachable-node-removal.ts";
 import type { MaintenanceOptions } from "./options.ts";
 

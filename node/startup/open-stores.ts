@@ -2,7 +2,7 @@ import { invariant } from "../base/invariant.ts";
 import { catalogReachesLog } from "../consensus/log/start-state.ts";
 import { blankHello } from "../consensus/membership/founding.ts";
 import type { MemberDirectory } from "../consensus/membership/member-directory.ts";
-import { RemovalWatch } from "../consensus/membership/removal-watch.ts";
+import { RemovalWatch } from "../consensus/membership/roster-watch.ts";
 import { installIfNewer } from "../consensus/snapshot/catalog-fetch.ts";
 import { InitialCatalogPull, lastCommittedCommand } from "../consensus/snapshot/initial-catalog-pull.ts";
 import type { PeerClient } from "../peers/types.ts";

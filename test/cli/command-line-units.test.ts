@@ -5,7 +5,7 @@ import os from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { findLocalFiles } from "../../cli/fs/local-files.ts";
-import { parseTypedPath } from "../../cli/menu/parse-path.ts";
+import { parseTypedPath } from "../../cli/menu/actions.ts";
 import { parseEntityTag } from "../../cli/options/common-options.ts";
 import { durationText, parseSize, sizeText, truncateStart } from "../../cli/output/format.ts";
 import { ProgressTracker } from "../../cli/output/progress.ts";

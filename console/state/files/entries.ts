@@ -1,5 +1,4 @@
 import type { FileRecordJson, RecordPage } from "../../../client/index.ts";
-import { naturalKey } from "./natural-key.ts";
 
 /** Where the replicas of a file are, and how it is. Files of which the same is true share one. */
 export interface FileHealth extends Pick<FileRecordJson, "replicas" | "state" | "remedy"> {
@@ -116,3 +115,19 @@ function compare(one: string, other: string): number {
   if (one === other) return 0;
   return one < other ? -1 : 1;
 }
+
+/**
+ * A text in whose place names are compared, code unit by code unit, so that they stand as people read them: `day-2` before `day-10`, capitals and
+ * accents beside their letters. Comparing a hundred thousand names by the rules of a language would take seconds.
+ */
+function naturalKey(name: string): string {
+  const plain = asciiOnly.test(name) ? name : name.normalize("NFD").replaceAll(accents, "");
+  // A number stands where its first digit would; of two numbers the longer one is the greater.
+  return plain
+    .toLowerCase()
+    .replaceAll(numbers, (_, digits: string) => `0${String.fromCharCode(digits.length)}${digits}`);
+}
+
+const asciiOnly = /^[\0-\x7f]*$/;
+const accents = /[\u0300-\u036f]/g;
+const numbers = /0*(\d+)/g;

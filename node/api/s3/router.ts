@@ -12,8 +12,14 @@ import { createBucket } from "./operations/bucket/create-bucket.ts";
 import { deleteLifecycle, getLifecycle, putLifecycle } from "./operations/bucket/lifecycle.ts";
 import { getBucketLock, putBucketLock } from "./operations/bucket/lock.ts";
 import { deleteBucketPolicy, getBucketPolicy, getPolicyStatus, putBucketPolicy } from "./operations/bucket/policy.ts";
-import { fixedSettings, ownershipControls, publicAccessBlock } from "./operations/bucket/simple-settings.ts";
-import { deleteMissingSetting, getDefaultSetting, getMissingSetting } from "./operations/bucket/stubs.ts";
+import {
+  deleteMissingSetting,
+  fixedSettings,
+  getDefaultSetting,
+  getMissingSetting,
+  ownershipControls,
+  publicAccessBlock,
+} from "./operations/bucket/simple-settings.ts";
 import { getVersioning, putVersioning } from "./operations/bucket/versioning.ts";
 import { deleteWebsite, getWebsite, putWebsite } from "./operations/bucket/website.ts";
 import { copyObject } from "./operations/object/copy-object.ts";

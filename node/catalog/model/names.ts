@@ -1,6 +1,5 @@
-import type { Brand } from "../../base/brand.ts";
 import { DepositoError } from "../../base/errors.ts";
-import type { Version } from "../../base/ids.ts";
+import type { Brand, Version } from "../../base/ids.ts";
 import type { ByteSlice } from "../codec/row-cursor.ts";
 
 /** A file's name: 1 to 1088 bytes of UTF-8, `/` allowed inside and at its end; see `parseFileName`. */

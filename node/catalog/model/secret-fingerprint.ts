@@ -1,5 +1,4 @@
-import type { Brand } from "../../base/brand.ts";
-import type { Sha256 } from "../../base/ids.ts";
+import type { Brand, Sha256 } from "../../base/ids.ts";
 import { HexBytes } from "../codec/field-writer.ts";
 import { malformed } from "../codec/fields.ts";
 

@@ -16,7 +16,7 @@ import {
   type VersionEnd,
   type WallMs,
 } from "../model/types.ts";
-import { fileNameOffset } from "./key-space.ts";
+import { asBuffer, fileNameOffset } from "./key-space.ts";
 import { fileKey, parseFileKeyName } from "./keys.ts";
 import type { Row } from "./read-rows.ts";
 import { decodeFile, encodeFile, fileExtras } from "./row-codec.ts";
@@ -43,9 +43,6 @@ export function asListed(record: FileRecord): ListedFile {
   const row = { key: asBuffer(fileKey(clientId, name)), value: asBuffer(encodeFile(record)) };
   return new ListedFile(clientId, row, name);
 }
-
-const asBuffer = (bytes: Uint8Array): Buffer =>
-  Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
 const readModifiedAt = (cursor: RowCursor): WallMs | undefined =>
   fileExtras.find("modifiedAt", cursor) ? cursor.integer() : undefined;

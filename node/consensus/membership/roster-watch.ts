@@ -1,6 +1,6 @@
 import { type Clock, repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
-import type { Incarnation, NodeId } from "../../base/ids.ts";
+import type { ClusterId, Incarnation, LogIndex, NodeId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { Address, MemberInfo } from "../../catalog/model/types.ts";
 import type { Hello, Roster } from "../../peers/calls/hello.ts";
@@ -112,5 +112,39 @@ export class RosterWatch {
       throw removedError(self.id, roster.clusterName);
     this.#newerRoster = roster;
     logger.info({ applied: roster.applied, members: roster.members.map(({ id }) => id) }, "heard of a newer roster");
+  }
+}
+
+interface RemovalWatchOptions extends Pick<RosterWatchOptions, "self" | "addresses" | "hello" | "clock" | "logger"> {
+  readonly clusterId: ClusterId;
+  readonly clusterName: string;
+  /** The last entry at which this node is known to have been a member. */
+  readonly lastMemberIndex: LogIndex;
+}
+
+/** Finds out whether a node without a usable catalog was removed from the group. */
+export class RemovalWatch implements Disposable {
+  readonly #removed = new AbortController();
+  readonly #rosters: RosterWatch;
+
+  constructor({ clusterId, clusterName, lastMemberIndex, ...options }: RemovalWatchOptions) {
+    const localRoster = { clusterId, clusterName, applied: lastMemberIndex, members: [] };
+    this.#rosters = new RosterWatch({
+      ...options,
+      localRoster: () => localRoster,
+      membersByLog: (roster) => roster.members,
+      hasLeader: () => false,
+      onFatal: (error) => this.#removed.abort(error),
+    });
+    this.#rosters.start();
+  }
+
+  /** Aborts with `not-a-member` once it is known that this node was removed. */
+  get signal(): AbortSignal {
+    return this.#removed.signal;
+  }
+
+  [Symbol.dispose](): void {
+    this.#rosters.stop();
   }
 }

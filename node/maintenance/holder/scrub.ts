@@ -9,7 +9,7 @@
  * read at the start of one is never older than that before the next one has read it again, wherever it stands.
  */
 
-import { hasCode } from "../../base/errors.ts";
+import { DepositoError, hasCode } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import { type Throttle, unthrottled } from "../../base/flow/background-throttle.ts";
 import { ByteThrottle } from "../../base/flow/byte-throttle.ts";
@@ -17,10 +17,11 @@ import { PeriodicTask } from "../../base/flow/periodic-task.ts";
 import type { BlobId } from "../../base/ids.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { blobRange } from "../../catalog/tables/keys.ts";
-import { blobOfRow, type Row, readBlob } from "../../catalog/tables/read-rows.ts";
+import { blobOfRow, type Row, readBlob, readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import type { LostReplica } from "../../storage/local-holder.ts";
 import type { CatalogSnapshot, ScrubProgress, ScrubProgressStore } from "../../storage/types.ts";
 import type { MaintenanceOptions } from "../options.ts";
+import { sourcesOf } from "../read-sources.ts";
 import { checkReplica, type ReplicaCondition } from "../replica-check.ts";
 import { idFraction } from "../scrub-progress.ts";
 import { checkCatalog } from "./catalog-check.ts";
@@ -214,4 +215,27 @@ export class Scrub {
 
 function firstRound(roundStartedAt: number): ScrubProgress {
   return { roundStartedAt, cursor: undefined, previousRoundStartedAt: undefined };
+}
+
+/**
+ * Puts another holder's copy in the place of a replica that this node's disk does not show. Nothing is known of its bytes, so no loss
+ * is reported, and it stays until the copy is verified and synced. Whether it was renewed.
+ */
+export async function replaceUnreadableReplica(
+  options: Pick<MaintenanceOptions, "self" | "gossip" | "replication" | "holder" | "logger">,
+  blobId: BlobId,
+): Promise<boolean> {
+  const { self, replication, holder, logger } = options;
+  const record = readFileByBlob(replication.catalog, blobId);
+  if (record === undefined) return false;
+  for (const node of sourcesOf(options, record).filter((source) => source !== self)) {
+    try {
+      await holder.pull(node, record.blob);
+      return true;
+    } catch (error) {
+      if (!(error instanceof DepositoError)) throw error;
+      logger.info({ blob: blobId, holder: node, err: error }, "a replica could not be renewed from there");
+    }
+  }
+  return false;
 }

@@ -4,6 +4,8 @@
  *
  *   status-update   f64 wallMs │ f64 door.atMs │ f64 freeBytes        the rest is as in the connection's last status
  */
+
+import { isNonNegativeInteger } from "../calls/arguments.ts";
 import type { NodeStatus } from "./node-status.ts";
 
 export interface StatusUpdate {
@@ -51,8 +53,4 @@ export function decodeStatusUpdate(bytes: Buffer): StatusUpdate | undefined {
   const isValid =
     isNonNegativeInteger(wallMs) && isNonNegativeInteger(Math.floor(trafficAtMs)) && isNonNegativeInteger(freeBytes);
   return isValid ? { wallMs, trafficAtMs, freeBytes } : undefined;
-}
-
-function isNonNegativeInteger(value: number): boolean {
-  return Number.isSafeInteger(value) && value >= 0;
 }

@@ -6,13 +6,14 @@ import type { ClientId } from "../../base/ids.ts";
 import type { BatchEffect } from "../../catalog/journal/batch-responses.ts";
 import { matchesMetadata } from "../../catalog/model/file-metadata.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
+import type { FileName } from "../../catalog/model/names.ts";
 import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { fileToCopy } from "../modify/move-copy.ts";
+import type { PreviousAttempt } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
 import type { RequestContext } from "../types.ts";
-import { namesOf, storedEffects } from "./stored-effects.ts";
 import type { BatchContext, BatchOperations, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
 import { changeOne, depositOne, type FileOperations, settleEach, unbatchedOperations } from "./unbatched.ts";
 
@@ -142,4 +143,45 @@ function requireUnchanged(
   const record = readFile(catalog, clientId, name);
   if (record !== undefined && isSame(record)) return record;
   throw new DepositoError("precondition-failed", "this request has changed the file before, and another one has since");
+}
+
+/** The files that the change is of. */
+export function namesOf(change: FileChange): readonly FileName[] {
+  return change.type === "edit" && change.newName !== undefined ? [change.name, change.newName] : [change.name];
+}
+
+/**
+ * What came of each change when the request was carried out before, by what came of its files. Changes of one file follow each other: of
+ * those that were not made, only the ones behind the last that was are still to be decided.
+ */
+function storedEffects(
+  changes: readonly FileChange[],
+  effects: PreviousAttempt["effects"] = new Map(),
+): ReadonlyMap<FileChange, BatchEffect | "refused"> {
+  const known = new Map<FileChange, BatchEffect | "refused">();
+  const remaining = new Map<FileName, readonly BatchEffect[]>();
+  const removed = new Set<FileName>();
+  for (const change of changes) {
+    const { type, name } = change;
+    const all = remaining.get(name) ?? effects.get(name) ?? [];
+    const at = all.findIndex((effect) => matchesEffect(change, effect));
+    // Who removes a file twice has nothing more to remove, whoever has made it since.
+    const effect = type === "remove" && removed.has(name) ? "done" : all[at];
+    if (at >= 0) remaining.set(name, all.slice(at + 1));
+    if (effect !== undefined) known.set(change, effect);
+    if (effect === "done") removed.add(name);
+    else for (const each of namesOf(change)) removed.delete(each);
+  }
+  const changed = new Set<FileName>();
+  for (const change of known.size === 0 ? [] : changes.toReversed()) {
+    const names = namesOf(change);
+    if (known.has(change)) for (const name of names) changed.add(name);
+    else if (names.some((name) => changed.has(name))) known.set(change, "refused");
+  }
+  return known;
+}
+
+function matchesEffect({ type }: FileChange, effect: BatchEffect): boolean {
+  if (type === "remove") return effect === "done";
+  return (type === "edit") === (effect === "edited") && effect !== "done";
 }

@@ -1,10 +1,11 @@
 import { DepositoError } from "../../base/errors.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { foldersIn } from "../../catalog/folders/read-folders.ts";
+import { list } from "../read/list.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting } from "../request/propose-once.ts";
-import { isBucketEmpty } from "./is-bucket-empty.ts";
+import { listS3Versions, type S3VersionsCursor, type S3VersionsPage } from "../versions/s3-list.ts";
 import { deleteMarkedBucket, isLegacyLevel, tryLegacyWrite } from "./legacy-buckets.ts";
 import type { DeleteBucketContext, FolderOptions } from "./options.ts";
 
@@ -51,4 +52,22 @@ function requireRights({ replication }: FolderOptions, grant: Grant, bucket: str
   const folders = foldersIn(replication.catalog, grant.clientId, bucket);
   if (folders.some(({ rules, publication }) => rules !== undefined || publication !== undefined))
     requireFullAccess(grant, "delete a bucket that has rules or is published");
+}
+
+/** Whether S3 lists no object, version or delete marker in the bucket. The undo history and an empty marker file do not count. */
+async function isBucketEmpty(
+  { replication: { catalog }, ticks }: FolderOptions,
+  grant: Grant,
+  bucket: string,
+): Promise<boolean> {
+  const scope = { grant, prefix: bucket, delimiter: undefined };
+  const { records } = await list(catalog, ticks, { ...scope, after: undefined, limit: 2 });
+  if (records.some(({ name, blob }) => name !== bucket || blob.sizeBytes > 0)) return false;
+  let after: S3VersionsCursor | undefined = { name: bucket };
+  while (after !== undefined) {
+    const page: S3VersionsPage = await listS3Versions({ catalog, ticks }, { ...scope, after, limit: 1 });
+    if (page.items.length > 0) return false;
+    after = page.next;
+  }
+  return true;
 }

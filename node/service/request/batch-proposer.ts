@@ -1,14 +1,15 @@
 import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
-import type { CommandId } from "../../base/ids.ts";
+import type { CommandId, LogIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { checkedCommandBytes } from "../../catalog/commands/proposal-codec.ts";
+import { readBatchResponse } from "../../catalog/journal/batch-responses.ts";
 import { indexOfCommand } from "../../catalog/journal/recent-commands.ts";
-import type { Outcome } from "../../catalog/model/types.ts";
+import type { CatalogView, Outcome } from "../../catalog/model/types.ts";
+import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { ProposalRequest, ProposalResult, Replication } from "../../consensus/types.ts";
 import type { SharedProposer } from "../types.ts";
 import type { BatchIdempotency } from "./batch-idempotency.ts";
-import { storedOutcomes } from "./stored-outcomes.ts";
 
 /** A command of one file, as its request orders it. */
 type FileProposal = FileCommand & Pick<ProposalRequest, "requester">;
@@ -144,4 +145,27 @@ function endOfBatch(queued: readonly QueuedProposal[], from: number): number {
     if (end > from && bytes > maxBytes) break;
   }
   return end;
+}
+
+/** The outcomes of a batch that was decided at `index`, out of the answers that were kept; undefined for what was refused. */
+function storedOutcomes(
+  catalog: CatalogView,
+  index: LogIndex,
+  commands: readonly FileCommand[],
+): readonly (Outcome | undefined)[] {
+  const responses = readBatchResponse(catalog, index);
+  return commands.map((command) => {
+    const effect = responses?.get(command.name);
+    if (effect === undefined) return undefined;
+    if (command.type === "remove" || command.type === "remove-entry") return { type: "done" };
+    const name = command.type === "edit" ? (command.newName ?? command.name) : command.name;
+    const record = readFile(catalog, command.clientId, name);
+    const isSame = command.type !== "deposit" || record?.blob.sha256 === command.sha256;
+    if (record === undefined || !isSame) {
+      const detail = "this request has changed the file, and another one has since";
+      return { type: "refused", code: "precondition-failed", detail };
+    }
+    if (effect === "edited" || effect === "done") return { type: "edited", record };
+    return { type: "deposited", how: effect, record };
+  });
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { publicMetrics } from "../../../node/api/http/public-metrics.ts";
+import { publicMetrics } from "../../../node/api/http/routes/system/metrics.ts";
 
 test("Metrics for everyone: bytes are rounded down, gauges to two digits, and nothing else changes", () => {
   const exact = `# HELP deposito_blob_bytes Plain bytes

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { hasCode } from "../../../node/base/errors.ts";
 import { logIndex } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
-import { RemovalWatch } from "../../../node/consensus/membership/removal-watch.ts";
+import { RemovalWatch } from "../../../node/consensus/membership/roster-watch.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { groupOf, member } from "../support/node-disk.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId } from "../../../node/base/ids.ts";
-import { rankSnapshotSources } from "../../../node/consensus/snapshot/rank-snapshot-sources.ts";
+import { rankSnapshotSources } from "../../../node/consensus/snapshot/catalog-fetch.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
 const members = ["n1", "n2", "n3", "n4", "n5"] as NodeId[];

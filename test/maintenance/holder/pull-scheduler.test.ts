@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ByteThrottle } from "../../../node/base/flow/byte-throttle.ts";
 import { type PullPriority, pullLanes } from "../../../node/maintenance/holder/pull-priority-queue.ts";
-import { PullRateLimiter } from "../../../node/maintenance/holder/pull-rate-limiter.ts";
-import { maxPullWeight, PullScheduler } from "../../../node/maintenance/holder/pull-scheduler.ts";
+import { maxPullWeight, PullRateLimiter, PullScheduler } from "../../../node/maintenance/holder/pull-scheduler.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
 const mebibyte = 1024 * 1024;

@@ -1,5 +1,8 @@
+import type { RefusedFile } from "../../../../client/batch-wire.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import type { ItemResult } from "../../../service/batch/types.ts";
+import { problemDocument } from "../problems/problem-document.ts";
+import { problemOf } from "../problems/problems.ts";
 
 /** What was refused before the depot was asked. */
 export interface Refused {
@@ -24,4 +27,16 @@ export async function runValidItems<Item extends object, Value>(
   const isValid = (item: Item | Refused): item is Item => !("refusal" in item);
   const results = (await run(items.filter(isValid))).values();
   return items.flatMap((item) => (isValid(item) ? (results.next().value ?? []) : item));
+}
+
+/** A file among others that was refused. @throws {Error} what is no refusal */
+export function refusedFile(name: string, error: unknown, requestId: string): RefusedFile {
+  return { name, outcome: "refused", problem: problemFromError(error, requestId) };
+}
+
+/** @throws {Error} what is no refusal */
+export function problemFromError(error: unknown, requestId: string): RefusedFile["problem"] {
+  const known = error instanceof DepositoError ? problemOf(error.code) : undefined;
+  if (known === undefined || known.code === "internal-error") throw error;
+  return problemDocument(known.code, (error as DepositoError).message, requestId);
 }

@@ -1,4 +1,4 @@
-import { TarError } from "../../../../client/tar/error.ts";
+import { TarError } from "../../../../client/tar/format.ts";
 import type { TarReader } from "../../../../client/tar/read.ts";
 import { DepositoError } from "../../../base/errors.ts";
 

@@ -21,8 +21,7 @@ import {
 import { badDigest, declaredAlgorithm } from "../body/object-body.ts";
 import { type S3Code, S3Error, toS3Error } from "../errors.ts";
 import { fileNameOf, refineIfMatchError, type S3Exchange, type S3Options } from "../exchange.ts";
-import { etagOf } from "../object/info.ts";
-import { objectUrl } from "../object/url.ts";
+import { etagOf, objectUrl } from "../object/info.ts";
 import { createVersion, setVersionIdHeader } from "../object/versions.ts";
 import { writeConditions } from "../request/conditions.ts";
 import { sendXmlWithKeepAlive } from "../response/send.ts";

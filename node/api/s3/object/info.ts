@@ -1,3 +1,4 @@
+import type { Request } from "express";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import { s3Tag } from "../../../catalog/model/preconditions.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
@@ -18,4 +19,9 @@ export function ownerOf({ clientId }: Pick<FileRecord, "clientId">): {
   readonly DisplayName: string;
 } {
   return { ID: clientId, DisplayName: clientId };
+}
+
+/** Where an object is, as the client or the proxy before this node knows it; `path` is percent-encoded. Programs hand it on as a link. */
+export function objectUrl({ protocol, headers }: Pick<Request, "protocol" | "headers">, path: string): string {
+  return `${protocol}://${headers.host}${path}`;
 }

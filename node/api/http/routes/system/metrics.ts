@@ -1,11 +1,11 @@
 import { z } from "zod";
+import { approximateBytes } from "../../../../base/approximate-bytes.ts";
 import { clientAddressOf } from "../../../admission/attempt-limit.ts";
 import { RequestQueue } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { send } from "../../../response.ts";
 import type { Authenticator } from "../../authenticator.ts";
-import { publicMetrics } from "../../public-metrics.ts";
 import type { Route } from "../../route.ts";
 
 /** Enough for all scrapers; further requests wait, and take no memory. */
@@ -46,4 +46,20 @@ async function isOperator({ request, response }: Exchange, authenticator: Pick<A
     response.removeHeader("WWW-Authenticate");
     return false;
   }
+}
+
+/** A sample of a number of bytes: its name, its labels, its value. */
+const bytesSample = /^(deposito_(?!node_takes_)\w*_bytes(_total)?(?:\{.*\})?) (\d+)$/gm;
+/** Fine enough for the rate of a busy node, and too coarse for the size of a file. */
+const counterStep = 10_000_000;
+
+/**
+ * The metrics as everyone may read them. Bytes are rounded down, because exact numbers would tell the size of a client's
+ * deposit; their order of magnitude is enough for graphs and alerts.
+ */
+export function publicMetrics(exact: string): string {
+  return exact.replaceAll(bytesSample, (_, series: string, isCounter: string | undefined, value: string) => {
+    const bytes = Number(value);
+    return `${series} ${isCounter === undefined ? approximateBytes(bytes) : bytes - (bytes % counterStep)}`;
+  });
 }
