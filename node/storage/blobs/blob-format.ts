@@ -4,7 +4,6 @@ import { type BlobId, type Sha256, type Staged, staged } from "../../base/ids.ts
 import { invariant } from "../../base/invariant.ts";
 import { uuidSizeBytes, uuidText, writeUuid } from "../../catalog/codec/uuid-bytes.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
-import { fileLength } from "./blob-file.ts";
 
 /**
  * One blob, in a file of its own or as one record of a segment (`segment-format.ts`). Numbers are big-endian.
