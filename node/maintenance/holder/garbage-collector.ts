@@ -105,11 +105,11 @@ export class GarbageCollector {
     this.#dueMs = startedMs + collectEveryMs;
     const { lastStaged } = holder;
     if (isFinishingRemoval) this.#agedUpTo = lastStaged;
-    const lowestLeft = await this.#sweep(signal);
+    const lowestLeft = await this.#collectOrphans(signal);
     const upTo = isFinishingRemoval ? this.#agedUpTo : this.#safeFence();
     if (lowestLeft !== undefined && lowestLeft <= upTo) {
       await this.#advanceFence(upTo);
-      await this.#sweep(signal);
+      await this.#collectOrphans(signal);
     }
     this.#agedUpTo = lastStaged;
     const nowMs = clock.monotonicMs();
@@ -145,7 +145,7 @@ export class GarbageCollector {
   }
 
   /** Goes once round the whole disk; the lowest number of what may still be named by a command, if there is any. */
-  async #sweep(signal: AbortSignal): Promise<Staged | undefined> {
+  async #collectOrphans(signal: AbortSignal): Promise<Staged | undefined> {
     const { self, replication, holder, reportGone, urgentThrottle, scrubRecord } = this.#options;
     const throttle = this.#isFinishingRemoval() ? urgentThrottle : this.#options.throttle;
     let lowestLeft: Staged | undefined;

@@ -9,7 +9,7 @@ import { type PullPriority, pullLanes } from "./pull-priority-queue.ts";
 /** What garbage collection tells of itself at `/metrics`. */
 export function createGcMetrics(metrics: Metrics | undefined) {
   const { counter } = meterOf(metrics);
-  const sweeps = counter(
+  const gcPasses = counter(
     "deposito_sweep_looks_total",
     "Times that all blobs on this node's disk were compared with the catalog",
   );
@@ -19,7 +19,7 @@ export function createGcMetrics(metrics: Metrics | undefined) {
     "Plain bytes of the blobs removed because no record can name them",
   );
   return {
-    swept: () => sweeps.inc(),
+    swept: () => gcPasses.inc(),
     collected(result: CollectResult): void {
       files.inc(result.files);
       bytes.inc(result.bytes);
