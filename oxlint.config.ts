@@ -22,7 +22,7 @@ const also: Partial<Record<Layer, readonly Restriction[]>> = {
   raft: [
     { regex: "^[^.]", message: "raft is pure: no packages and no node: modules." },
     {
-      group: ["../base/*", "!../base/ids.ts", "!../base/invariant.ts"],
+      group: ["**/base/**", "!**/base/ids.ts", "!**/base/invariant.ts"],
       message: "raft imports from base only ids.ts and invariant.ts.",
     },
   ],
@@ -36,7 +36,11 @@ const also: Partial<Record<Layer, readonly Restriction[]>> = {
 
 /** Both protocols stand on what the door decides for every request, and neither knows the other. */
 const protocols = [
-  { files: ["node/api/*.ts", "node/api/headers/**"], regex: "^\\.{1,2}/(http|s3)/", of: "what both protocols share" },
+  {
+    files: ["node/api/*.ts", "node/api/{admission,headers,observability,server,transfer}/**"],
+    regex: "^(\\.\\.?/)+(http|s3)/",
+    of: "what both protocols share",
+  },
   { files: ["node/api/http/**"], regex: "^(\\.\\./)+s3/", of: "the HTTP API" },
   { files: ["node/api/s3/**"], regex: "^(\\.\\./)+http/", of: "S3" },
 ];
@@ -62,7 +66,7 @@ function restrictionsOf(layer: Layer): Restriction[] {
       message: `${layer} imports only from the layers below it: ${layers.slice(0, layers.indexOf(layer)).join(", ")}.`,
     },
     {
-      regex: "^(\\.\\./)+(node|main|config|listen|group|node-context|network|environment)\\.ts$",
+      regex: "^(\\.\\./)+((node|main)\\.ts$|(startup|process|config)/)",
       message: "The composition root imports the layers, never the other way round.",
     },
     ...foreign.map(([name, owners]) => ({

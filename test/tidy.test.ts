@@ -32,11 +32,11 @@ function readSources(folder: string): SourceFile[] {
 
 /** `path:line: text` for each line of the chosen files that matches. */
 function findings(pattern: RegExp, isChosen: (path: string) => boolean): string[] {
-  return sources
-    .filter(({ path }) => isChosen(path))
-    .flatMap(({ path, lines }) =>
-      lines.flatMap((line, at) => (pattern.test(line) ? [`${path}:${at + 1}: ${line.trim()}`] : [])),
-    );
+  const chosen = sources.filter(({ path }) => isChosen(path));
+  assert.ok(chosen.length > 0, "the rule applies to no file");
+  return chosen.flatMap(({ path, lines }) =>
+    lines.flatMap((line, at) => (pattern.test(line) ? [`${path}:${at + 1}: ${line.trim()}`] : [])),
+  );
 }
 
 test("Tidy: the source is found", () => {
@@ -44,6 +44,16 @@ test("Tidy: the source is found", () => {
     sources.some(({ path }) => path.startsWith("node/raft/")),
     "node/raft/ was not read",
   );
+});
+
+test("Tidy: no folder of the product holds more than 30 files", () => {
+  const files = ["node", "cli", "client", "console"]
+    .flatMap((folder) => readdirSync(join(root, folder), { recursive: true, withFileTypes: true }))
+    .filter((entry) => entry.isFile());
+  const crowded = [...Map.groupBy(files, ({ parentPath }) => relative(root, parentPath))]
+    .filter(([, entries]) => entries.length > 30)
+    .map(([folder, entries]) => `${folder}: ${entries.length} files`);
+  assert.deepEqual(crowded, []);
 });
 
 test("Tidy: no line of a node's log names a node twice", () => {
@@ -92,7 +102,10 @@ test("Tidy: the pure parts never wait", () => {
 test("Tidy: elsewhere in node/ they come from base/ or the composition root", () => {
   const clockless = /\b(Math\.random|Date\.now)\b/;
   assert.deepEqual(
-    findings(clockless, (path) => path.startsWith("node/") && !/^node\/(base\/(clock|chance)|main)\.ts$/.test(path)),
+    findings(
+      clockless,
+      (path) => path.startsWith("node/") && !/^node\/(base\/(clock|random-source)|main)\.ts$/.test(path),
+    ),
     [],
   );
 });
@@ -129,19 +142,19 @@ test("Tidy: only node/storage/system/ touches files, node/config/settings-file.t
       files,
       (path) =>
         path.startsWith("node/") &&
-        !/^node\/(storage\/system\/|(settings-file|console-page|base\/version)\.ts$)/.test(path),
+        !/^node\/(storage\/system\/|(config\/settings-file|startup\/console-page|base\/version)\.ts$)/.test(path),
     ),
     [],
   );
 });
 
-test("Tidy: only `varyBy` adds to `Vary`, since `beginReply` replaces a field that was set in another way", () => {
+test("Tidy: only `varyBy` adds to `Vary`, since `startResponse` replaces a field that was set in another way", () => {
   const other = /["'`]vary["'`]|\bvary\??:|\.vary( \S*=|\()/i;
   const isComment = /:\d+: (\/\/|\/?\*)/;
   // The tus library writes its own head, so what `varyBy` has gathered is handed to it.
-  const isHandedOn = /^node\/door\/http\/uploads\/tus\.ts:.*\("Vary", vary\);$/;
+  const isHandedOn = /^node\/api\/http\/uploads\/tus\.ts:.*\("Vary", vary\);$/;
   assert.deepEqual(
-    findings(other, (path) => path.startsWith("node/") && !/^node\/door\/(reply|exchange)\.ts$/.test(path)).filter(
+    findings(other, (path) => path.startsWith("node/") && !/^node\/api\/(response|exchange)\.ts$/.test(path)).filter(
       (line) => !isComment.test(line) && !isHandedOn.test(line),
     ),
     [],
@@ -149,7 +162,7 @@ test("Tidy: only `varyBy` adds to `Vary`, since `beginReply` replaces a field th
 });
 
 test("Tidy: a class that implements a record with getters guards against being spread", () => {
-  const records = /^(?:export )?class (\w+) implements \w*(?:Record|Facts|Row|Terms|Json)\b.*?^\}/gms;
+  const records = /^(?:export )?class (\w+) implements \w*(?:Record|Info|Row|Metadata|Json)\b.*?^\}/gms;
   const classes = sources.flatMap(({ lines }) => [...lines.join("\n").matchAll(records)]);
   assert.ok(classes.some(([, name]) => name === "ListedFile"));
   const unguarded = classes.filter(([text]) => /^ {2}get /m.test(text) && !text.includes("guardAgainstSpread(this)"));
@@ -161,7 +174,7 @@ test("Tidy: a class that implements a record with getters guards against being s
 
 test("Tidy: the depot proposes through `propose.ts`, which feeds the audit log, unless the change is no client's", () => {
   const others =
-    /^node\/depot\/(propose|many\/batch-orders|order-once|clients|client-terms|members|key-uses|seal-anew|signers)\.ts$/;
+    /^node\/service\/(request\/(propose|propose-once|batch-proposer)|access\/(authentication|client-admin|key-use-recorder|reseal-secrets|signers)|cluster\/members)\.ts$/;
   assert.deepEqual(
     findings(/\.propose(?:All)?\(/, (path) => path.startsWith("node/service/") && !others.test(path)),
     [],
