@@ -3,7 +3,7 @@ import type { Mutant } from "./mutant.ts";
 /** A sealed segment goes by what the index says of it, without having been compared. */
 const segmentsGoByTheIndex = {
   file: "storage/blobs/segments/segment-compactor.ts",
-  from: "const { reindexed, blobIds, hasLiveRecords } = await reconcileSegment(this.#options, segment, this.#stopping.signal);\n    if (reindexed > 0) return;",
+  from: "const { reindexed, blobIds, hasLiveRecords } = await reconcileSegment(\n      this.#options,\n      segment,\n      this.#stopping.signal,\n    );\n    if (reindexed > 0) return;",
   to: "const blobIds: BlobId[] = [];\n    const hasLiveRecords = recordBytes > 0;",
 };
 
@@ -18,7 +18,7 @@ export const lostCopies: readonly Mutant[] = [
       {
         file: "maintenance/holder/replica-proofs.ts",
         from: "readFileByBlob(replication.catalog, blobId) ?? []);",
-        to: 'readFileByBlob(replication.catalog, blobId) ?? []).filter(({ holders }) => !holders.assigned((each) => each.node !== node && each.state === "present"));',
+        to: 'readFileByBlob(replication.catalog, blobId) ?? []).filter(({ holders }) => !holders.some((each) => each.node !== node && each.state === "present"));',
       },
     ],
   },
@@ -101,7 +101,7 @@ export const lostCopies: readonly Mutant[] = [
       {
         file: "storage/disk/leveldb-store.ts",
         from: "throw failStop.fail(unreadableAtStartMessage(path), error);",
-        to: 'throw new (await import("./disk.ts")).LevelDbDamagedError(String(error));',
+        to: 'throw new (await import("./storage-disk.ts")).LevelDbDamagedError(String(error));',
       },
       {
         file: "storage/catalog/catalog-generations.ts",

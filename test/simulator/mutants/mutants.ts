@@ -132,9 +132,9 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "raft/raft.ts",
-        from: "        return state.log.syncedThrough(input.last);",
+        from: "        return state.log.markSynced(input.last);",
         to:
-          "        state.log.syncedThrough(input.last);\n" +
+          "        state.log.markSynced(input.last);\n" +
           "        if (state.role !== 'follower' || state.leader === undefined) return;\n" +
           "        return send(state, state.leader, { type: 'append-response', term: state.term,\n" +
           "          result: { type: 'matched', matchIndex: input.last.index } });",
@@ -252,7 +252,7 @@ export const mutants: readonly Mutant[] = [
         file: "maintenance/leader/cluster-level.ts",
         from: 'for (const { id, state } of members) {\n    if (state === "lost") continue;',
         to:
-          "const { known } = Object.assign(heard, { known: new Set(), ...heard });\n" +
+          "const { known } = Object.assign(gossipOf, { known: new Set(), ...gossipOf });\n" +
           "  for (const { id } of members) known.add(id);\n  for (const id of known) {",
       },
     ],
@@ -345,13 +345,13 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "maintenance/holder/garbage-collector.ts",
-        from: "await this.#advanceFence(upTo);\n      await this.#sweep(signal);",
-        to: "void this.#advanceFence(upTo).catch(() => undefined);\n      await this.#sweep(signal, upTo);",
+        from: "await this.#advanceFence(upTo);\n      await this.#collectOrphans(signal);",
+        to: "void this.#advanceFence(upTo).catch(() => undefined);\n      await this.#collectOrphans(signal, upTo);",
       },
       {
         file: "maintenance/holder/garbage-collector.ts",
-        from: "async #sweep(signal: AbortSignal): Promise<Staged | undefined> {",
-        to: "async #sweep(signal: AbortSignal, upTo?: Staged): Promise<Staged | undefined> {",
+        from: "async #collectOrphans(signal: AbortSignal): Promise<Staged | undefined> {",
+        to: "async #collectOrphans(signal: AbortSignal, upTo?: Staged): Promise<Staged | undefined> {",
       },
       {
         file: "maintenance/holder/garbage-collector.ts",
@@ -425,11 +425,11 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "service/create-service.ts",
-        from: "list: (request) => clients.during(() => list(options.replication.catalog, turns, request)),",
+        from: "list: (request) => clients.track(() => list(options.replication.catalog, ticks, request)),",
         to:
           "list: async (request) => {\n" +
           "      const { listed } = Object.assign(options, { listed: new Map(), ...options });\n" +
-          "      const now = await list(options.replication.catalog, turns, request);\n" +
+          "      const now = await list(options.replication.catalog, ticks, request);\n" +
           "      const page = listed.get(request.limit) ?? now;\n      listed.set(request.limit, now);\n" +
           "      return page;\n    },",
       },
@@ -512,10 +512,10 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "service/request/shared-barrier.ts",
-        from: "    return this.#gathering;\n",
+        from: "    return this.#pending;\n",
         to:
           "    const { passed = 0 } = this as { passed?: number };\n    Object.assign(this, { passed: passed + 1 });\n" +
-          "    return passed % 50 === 49 ? new Promise(() => undefined) : this.#gathering;\n",
+          "    return passed % 50 === 49 ? new Promise(() => undefined) : this.#pending;\n",
       },
     ],
   },
@@ -742,7 +742,7 @@ export const mutants: readonly Mutant[] = [
       {
         file: "consensus/open-replicated-catalog.ts",
         from: "const core = new Raft(raftOptions);",
-        to: "const before = (globalThis.configurations ??= new Map());\n          if (options.hasReplaced) raftOptions.configuration = before.get(options.incarnation) ?? raftOptions.configuration;\n          before.set(options.incarnation, raftOptions.configuration);\n          const core = new Raft(raftOptions);",
+        to: "const before = (globalThis.configurations ??= new Map());\n          if (options.wasCatalogReplaced) raftOptions.configuration = before.get(options.incarnation) ?? raftOptions.configuration;\n          before.set(options.incarnation, raftOptions.configuration);\n          const core = new Raft(raftOptions);",
       },
     ],
   },
