@@ -28,98 +28,100 @@ const { values } = readOptions(usage, {
 });
 const count = Number(values.files ?? 10_000);
 /** The pause after a step, so that its rest does not count for the next one. */
-const restMs = 2000;
-const clientsAtOnce = 64;
+const pauseMs = 2000;
+const concurrency = 64;
 
-const work = mkdtempSync(join(tmpdir(), "deposito-folders-"));
+const workDir = mkdtempSync(join(tmpdir(), "deposito-folders-"));
 const started: Processes[] = [];
 process.on("exit", () => {
   for (const processes of started) processes.kill();
-  rmSync(work, { recursive: true, force: true, maxRetries: 20 }); // a killed process may write for a moment
+  rmSync(workDir, { recursive: true, force: true, maxRetries: 20 }); // a killed process may write for a moment
 });
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
 
 type Step = "in" | "out" | "unchanged" | "moved" | "deleted" | "purged";
-type Way = Partial<Record<Step, () => void | Promise<void>>>;
+type Method = Partial<Record<Step, () => void | Promise<void>>>;
 const steps: readonly Step[] = ["in", "out", "unchanged", "moved", "deleted", "purged"];
 
-const source = join(work, "folder");
+const source = join(workDir, "folder");
 const names = makeSmallFiles(source, count);
 const [head, rule] = [["", ...steps.flatMap((step) => [step, "processor time"])], ["---"]];
 print([head, head.map(() => rule[0] ?? "")]);
-for (const [name, { pids }, way] of await ways()) {
+for (const [name, { pids }, method] of await methods()) {
   const cells = [name];
   for (const step of steps) {
-    const act = way[step];
-    const figures = act === undefined ? ["", ""] : await measured(pids, act);
-    process.stderr.write(`${name}, ${step}: ${figures.join(", ")}\n`);
-    cells.push(...figures);
+    const action = method[step];
+    const results = action === undefined ? ["", ""] : await measure(pids, action);
+    process.stderr.write(`${name}, ${step}: ${results.join(", ")}\n`);
+    cells.push(...results);
   }
   print([cells]);
 }
 process.exit();
 
 /** Files a second, and the processor time of all nodes for each. */
-async function measured(pids: readonly number[], act: () => void | Promise<void>): Promise<[string, string]> {
-  const spent = () => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
-  await delay(restMs);
-  const [before, beganMs] = [spent(), performance.now()];
-  await act();
-  const seconds = (performance.now() - beganMs) / 1000;
-  return [`${Math.round(count / seconds)}/s`, `${((1000 * (spent() - before)) / count).toFixed(2)} ms`];
+async function measure(pids: readonly number[], action: () => void | Promise<void>): Promise<[string, string]> {
+  const cpuSeconds = () => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
+  await delay(pauseMs);
+  const [before, startMs] = [cpuSeconds(), performance.now()];
+  await action();
+  const seconds = (performance.now() - startMs) / 1000;
+  return [`${Math.round(count / seconds)}/s`, `${((1000 * (cpuSeconds() - before)) / count).toFixed(2)} ms`];
 }
 
-async function ways(): Promise<readonly (readonly [string, Processes, Way])[]> {
-  const own = newProcesses();
-  const { api, s3, clientId, secret } = await startNodes(join(import.meta.dirname, ".."), own);
+async function methods(): Promise<readonly (readonly [string, Processes, Method])[]> {
+  const depositoProcesses = newProcesses();
+  const { api, s3, clientId, secret } = await startNodes(join(import.meta.dirname, ".."), depositoProcesses);
   const environment = {
     DEPOSITO_ENDPOINTS: api.join(","),
     DEPOSITO_CLIENT_ID: clientId,
     DEPOSITO_CLIENT_SECRET: secret,
   };
   const main = bundled("main");
-  const deposito = (...args: readonly string[]) => run(process.execPath, [main, ...args, "--quiet"], environment, work);
+  const deposito = (...args: readonly string[]) =>
+    run(process.execPath, [main, ...args, "--quiet"], environment, workDir);
   if (values.undo === true) deposito("rule", "set", "/", "--versions", `${keepVersionsDays}d`);
-  const commands: Way = {
+  const commands: Method = {
     in: () => deposito("put", "folder"),
-    out: () => deposito("get", "folder/", "--output", join(work, "back")),
+    out: () => deposito("get", "folder/", "--output", join(workDir, "back")),
     unchanged: () => deposito("put", "folder"),
     moved: () => deposito("mv", "folder/", "moved/"),
     deleted: () => deposito("rm", "-rf", "moved/"),
     purged: () => deposito("rm", "-rf", "--forever", "moved/"),
   };
-  if (values.commands === true) return [["deposito", own, commands]];
-  const all: (readonly [string, Processes, Way])[] = [
-    ["deposito", own, commands],
-    ["single requests", own, singly(new DepositoClient({ endpoints: api, clientId, secret }))],
+  if (values.commands === true) return [["deposito", depositoProcesses, commands]];
+  const methodList: (readonly [string, Processes, Method])[] = [
+    ["deposito", depositoProcesses, commands],
+    ["single requests", depositoProcesses, bySingleRequests(new DepositoClient({ endpoints: api, clientId, secret }))],
   ];
-  if (isInstalled("rclone")) all.push(["rclone by S3", own, byRclone(s3[0] ?? "", clientId, secret)]);
+  if (isInstalled("rclone"))
+    methodList.push(["rclone by S3", depositoProcesses, byRclone(s3[0] ?? "", clientId, secret)]);
   if (isInstalled("weed")) {
     const processes = newProcesses();
     const { urls } = await startSeaweedfs(processes);
-    const copy = () => run("weed", ["filer.copy", "-c", "16", source, `${urls[0]}/`], {}, work);
-    all.push(["weed filer.copy", processes, { in: copy }]);
+    const copy = () => run("weed", ["filer.copy", "-c", "16", source, `${urls[0]}/`], {}, workDir);
+    methodList.push(["weed filer.copy", processes, { in: copy }]);
   }
-  return all;
+  return methodList;
 }
 
-function singly(client: DepositoClient): Way {
-  const each = async (act: (name: string) => Promise<unknown>) => {
-    const waiting = names.values();
+function bySingleRequests(client: DepositoClient): Method {
+  const forEachFile = async (action: (name: string) => Promise<unknown>) => {
+    const queue = names.values();
     const worker = async () => {
-      for (const name of waiting) await act(name);
+      for (const name of queue) await action(name);
     };
-    await Promise.all(Array.from({ length: clientsAtOnce }, worker));
+    await Promise.all(Array.from({ length: concurrency }, worker));
   };
   return {
-    in: () => each((name) => client.put(`single/${name}`, readFileSync(join(source, name)))),
-    out: () => each(async (name) => (await client.get(`single/${name}`)).bytes()),
-    unchanged: () => each((name) => client.put(`single/${name}`, readFileSync(join(source, name)))),
-    deleted: () => each((name) => client.remove(`single/${name}`)),
+    in: () => forEachFile((name) => client.put(`single/${name}`, readFileSync(join(source, name)))),
+    out: () => forEachFile(async (name) => (await client.get(`single/${name}`)).bytes()),
+    unchanged: () => forEachFile((name) => client.put(`single/${name}`, readFileSync(join(source, name)))),
+    deleted: () => forEachFile((name) => client.remove(`single/${name}`)),
   };
 }
 
-function byRclone(endpoint: string, clientId: string, secret: string): Way {
+function byRclone(endpoint: string, clientId: string, secret: string): Method {
   const environment = {
     AWS_CA_BUNDLE: "", // rclone cannot read one
     RCLONE_CONFIG_DEPOT_TYPE: "s3",
@@ -129,17 +131,17 @@ function byRclone(endpoint: string, clientId: string, secret: string): Way {
     RCLONE_CONFIG_DEPOT_SECRET_ACCESS_KEY: secret,
   };
   const rclone = (...args: readonly string[]) =>
-    run("rclone", [...args, "--transfers", "32", "--checkers", "32"], environment, work);
+    run("rclone", [...args, "--transfers", "32", "--checkers", "32"], environment, workDir);
   return {
     in: () => rclone("copy", source, "depot:rclone"),
-    out: () => rclone("copy", "depot:rclone", join(work, "rclone")),
+    out: () => rclone("copy", "depot:rclone", join(workDir, "rclone")),
     unchanged: () => rclone("copy", source, "depot:rclone"),
     deleted: () => rclone("delete", "depot:rclone"),
   };
 }
 
 function newProcesses(): Processes {
-  const processes = new Processes(join(work, `${started.length}`));
+  const processes = new Processes(join(workDir, `${started.length}`));
   started.push(processes);
   return processes;
 }

@@ -14,27 +14,27 @@ export interface Owner {
 }
 
 /** The ports of the node. */
-export interface Doors {
+export interface Ports {
   readonly api: number;
   readonly s3: number;
 }
 
 /** One kind of request. */
-export interface Kind {
+export interface RequestKind {
   readonly name: string;
-  readonly door: keyof Doors;
+  readonly protocol: keyof Ports;
   /** The request line and header fields of the owner's n-th request. */
-  readonly head: (owner: Owner, doors: Doors, number: number) => string;
+  readonly head: (owner: Owner, ports: Ports, number: number) => string;
   /** The part of the body that is sent. */
   readonly body: Uint8Array;
   /** Whether the client then stops, connected, instead of waiting for the answer. */
-  readonly stops: boolean;
+  readonly stalls: boolean;
 }
 
-const nothing = new Uint8Array();
+const emptyBody = new Uint8Array();
 const bytes = (sizeBytes: number): Uint8Array => Buffer.alloc(sizeBytes, "deposito ");
 
-interface RequestContext {
+interface HttpRequest {
   readonly method: string;
   readonly path: (number: number) => string;
   readonly headers?: (number: number) => Readonly<Record<string, string | number>>;
@@ -46,26 +46,26 @@ function headOf(method: string, path: string, fields: Readonly<Record<string, st
 }
 
 /** Of a request to the API. */
-function native({ method, path, headers }: RequestContext): Pick<Kind, "door" | "head"> {
+function httpRequest({ method, path, headers }: HttpRequest): Pick<RequestKind, "protocol" | "head"> {
   return {
-    door: "api",
-    head: ({ credentials }, _doors, number) =>
+    protocol: "api",
+    head: ({ credentials }, _ports, number) =>
       headOf(method, path(number), { host: "n1", authorization: basicAuth(credentials), ...headers?.(number) }),
   };
 }
 
 /** Of a request as programs send it that speak S3. */
-function signed(
+function s3Request(
   method: string,
   url: (number: number, owner: Owner) => string,
-  sent: { readonly headers?: Readonly<Record<string, string>>; readonly body?: Uint8Array } = {},
-): Pick<Kind, "door" | "head"> {
+  options: { readonly headers?: Readonly<Record<string, string>>; readonly body?: Uint8Array } = {},
+): Pick<RequestKind, "protocol" | "head"> {
   return {
-    door: "s3",
+    protocol: "s3",
     head: (owner, { s3: port }, number) => {
       const path = url(number, owner);
-      const asked = { method, url: path, ...sent, ...owner.credentials, port, nowMs: Date.now() };
-      return headOf(method, path, signRequest(asked));
+      const unsignedRequest = { method, url: path, ...options, ...owner.credentials, port, nowMs: Date.now() };
+      return headOf(method, path, signRequest(unsignedRequest));
     },
   };
 }
@@ -78,7 +78,7 @@ const tus = (number: number, sizeBytes: number) => ({
 });
 
 const put = (folder: string, sizeBytes: number) =>
-  native({
+  httpRequest({
     method: "PUT",
     path: (number) => `/v1/files/${folder}/${number}`,
     headers: () => ({ "content-length": sizeBytes }),
@@ -101,39 +101,39 @@ const deletions = Buffer.from(
   `<Delete>${Array.from({ length: 10 }, (_, at) => `<Object><Key>gone/${at}</Key><Size>${"1 ".repeat(200_000)}</Size></Object>`).join("")}</Delete>`,
 );
 
-export const kinds: readonly Kind[] = [
+export const requestKinds: readonly RequestKind[] = [
   {
     name: "lists of 1,000 records",
-    ...native({ method: "GET", path: () => "/v1/records?limit=1000" }),
-    body: nothing,
-    stops: false,
+    ...httpRequest({ method: "GET", path: () => "/v1/records?limit=1000" }),
+    body: emptyBody,
+    stalls: false,
   },
-  { name: "deposits of 60 KiB", ...put("small", 60 * 1024), body: bytes(60 * 1024), stops: false },
-  { name: "deposits of 1 MiB", ...put("large", mib), body: bytes(mib), stops: false },
-  { name: "deposits that stop in the middle", ...put("stopped", 4 * mib), body: bytes(700 * 1024), stops: true },
+  { name: "deposits of 60 KiB", ...put("small", 60 * 1024), body: bytes(60 * 1024), stalls: false },
+  { name: "deposits of 1 MiB", ...put("large", mib), body: bytes(mib), stalls: false },
+  { name: "deposits that stop in the middle", ...put("stopped", 4 * mib), body: bytes(700 * 1024), stalls: true },
   {
     name: "uploads in parts of 1 MiB",
-    ...native({
+    ...httpRequest({
       method: "POST",
       path: () => "/v1/uploads",
       headers: (number) => ({ ...tus(number, mib), "content-length": mib }),
     }),
     body: bytes(mib),
-    stops: false,
+    stalls: false,
   },
   {
     name: "parts that stop in the middle",
-    ...native({
+    ...httpRequest({
       method: "POST",
       path: () => "/v1/uploads",
       headers: (number) => ({ ...tus(number, 4 * mib), "content-length": 4 * mib }),
     }),
     body: bytes(700 * 1024),
-    stops: true,
+    stalls: true,
   },
   {
     name: "retrievals of 1 MiB",
-    ...native({
+    ...httpRequest({
       method: "GET",
       path: () => `/v1/files/${readName}`,
       headers: (number) => {
@@ -141,49 +141,49 @@ export const kinds: readonly Kind[] = [
         return { range: `bytes=${start}-${start + mib - 1}` };
       },
     }),
-    body: nothing,
-    stops: false,
+    body: emptyBody,
+    stalls: false,
   },
   {
     name: "readers that stop",
-    ...native({ method: "GET", path: () => `/v1/files/${readName}` }),
-    body: nothing,
-    stops: true,
+    ...httpRequest({ method: "GET", path: () => `/v1/files/${readName}` }),
+    body: emptyBody,
+    stalls: true,
   },
   {
     name: "event streams that are not read",
-    ...native({ method: "GET", path: () => "/v1/cluster/events" }),
-    body: nothing,
-    stops: true,
+    ...httpRequest({ method: "GET", path: () => "/v1/cluster/events" }),
+    body: emptyBody,
+    stalls: true,
   },
   {
     name: "S3: objects of 1 MiB in chunks",
-    ...signed("PUT", (number) => `/${bucket}/chunked/${number}`, { headers: chunked }),
+    ...s3Request("PUT", (number) => `/${bucket}/chunked/${number}`, { headers: chunked }),
     body: chunks,
-    stops: false,
+    stalls: false,
   },
   {
     name: "S3: parts of 1 MiB",
-    ...signed("PUT", (number, { uploadId }) => `/${bucket}/parts?partNumber=${number + 1}&uploadId=${uploadId}`, {
+    ...s3Request("PUT", (number, { uploadId }) => `/${bucket}/parts?partNumber=${number + 1}&uploadId=${uploadId}`, {
       headers: unsigned(mib),
     }),
     body: bytes(mib),
-    stops: false,
+    stalls: false,
   },
   {
     name: "S3: deletions by 4 MiB of XML",
-    ...signed("POST", () => `/${bucket}?delete=`, { headers: unsigned(deletions.length) }),
+    ...s3Request("POST", () => `/${bucket}?delete=`, { headers: unsigned(deletions.length) }),
     body: deletions,
-    stops: false,
+    stalls: false,
   },
 ];
 
 /** Begins an upload in parts, as programs do that speak S3. @throws when it is refused */
-export async function beginUpload(credentials: Credentials, port: number): Promise<string> {
+export async function createUpload(credentials: Credentials, port: number): Promise<string> {
   const url = `/${bucket}/parts?uploads=`;
   const headers = signRequest({ method: "POST", url, ...credentials, port, nowMs: Date.now() });
-  const answer = await request(`http://127.0.0.1:${port}${url}`, { method: "POST", headers });
-  const text = await answer.body.text();
+  const response = await request(`http://127.0.0.1:${port}${url}`, { method: "POST", headers });
+  const text = await response.body.text();
   const uploadId = /<UploadId>(.+)<\/UploadId>/.exec(text)?.[1];
   if (uploadId === undefined) throw new Error(`no upload was begun: ${text}`);
   return uploadId;

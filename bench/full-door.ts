@@ -15,8 +15,16 @@ import { Cluster } from "../test/support/cluster.ts";
 import type { ClusterMember } from "../test/support/cluster-member.ts";
 import { fillMembers, newOwner } from "../test/support/filled-nodes.ts";
 import { freePorts } from "../test/support/free-ports.ts";
-import type { FullDoorJob } from "./full-door-child.ts";
-import { beginUpload, type Doors, type Kind, kinds, type Owner, readBytes, readName } from "./full-door-kinds.ts";
+import type { OverloadJob } from "./full-door-child.ts";
+import {
+  createUpload,
+  type Owner,
+  type Ports,
+  type RequestKind,
+  readBytes,
+  readName,
+  requestKinds,
+} from "./full-door-kinds.ts";
 
 const { values } = parseArgs({
   options: {
@@ -28,22 +36,22 @@ const { values } = parseArgs({
 });
 const ownerCount = 8;
 /** With eight owners, each gets so many of 2,000 places. */
-const each = 222;
-const mostOwnMiB = 512;
-const mostSilentMs = 10_000;
-const heldMs = 8000;
-const patienceMs = 1000 * Number(values.seconds);
+const requestsPerOwner = 222;
+const maxAnonMiB = 512;
+const maxProbeMs = 10_000;
+const holdMs = 8000;
+const timeoutMs = 1000 * Number(values.seconds);
 const probeEveryMs = 250;
 
-const wanted = kinds.filter(({ name }) => name.includes(values.only));
-for (const phase of values.mixed ? [wanted] : wanted.map((kind) => [kind])) await playAnew(phase);
+const selected = requestKinds.filter(({ name }) => name.includes(values.only));
+for (const phase of values.mixed ? [selected] : selected.map((kind) => [kind])) await runOnFreshCluster(phase);
 
 /** On nodes that have just been started: memory that was needed once is seldom given back. */
-async function playAnew(phase: readonly Kind[]): Promise<void> {
+async function runOnFreshCluster(phase: readonly RequestKind[]): Promise<void> {
   const s3Ports = await freePorts(Number(values.nodes));
   const cluster = await Cluster.create({
     nodes: s3Ports.length,
-    shape: (nodes) => nodes.map((node, at) => ({ ...node, s3: { host: "127.0.0.1", port: s3Ports[at] ?? 0 } })),
+    mapNodes: (nodes) => nodes.map((node, at) => ({ ...node, s3: { host: "127.0.0.1", port: s3Ports[at] ?? 0 } })),
     config: { raft: {}, limits: {}, repair: {} },
     environment: { DEPOSITO_LOG_LEVEL: "error" },
   });
@@ -51,72 +59,78 @@ async function playAnew(phase: readonly Kind[]): Promise<void> {
     const lister = newOwner();
     await fillMembers(cluster.members, { owner: lister, files: 1000, replicas: 1 });
     await cluster.start();
-    const doors = { api: Number(new URL(cluster.node(0).api).port), s3: s3Ports[0] ?? 0 };
+    const ports = { api: Number(new URL(cluster.node(0).api).port), s3: s3Ports[0] ?? 0 };
     const others = await Promise.all(Array.from({ length: ownerCount - 1 }, () => cluster.registerClient()));
     const owners: Owner[] = [];
     for (const credentials of [lister, ...others.map((client) => client.credentials)]) {
       // Half of them read what this node has, and half what another one has.
       const holder = cluster.node(owners.length % 2 === 0 ? 0 : s3Ports.length - 1).id;
       await cluster.clientOf(credentials).deposit(holder, readName, Buffer.alloc(readBytes), { replicas: 1 });
-      owners.push({ credentials, uploadId: await beginUpload(credentials, doors.s3) });
+      owners.push({ credentials, uploadId: await createUpload(credentials, ports.s3) });
     }
-    await play(cluster, phase, owners, doors);
+    await runPhase(cluster, phase, owners, ports);
   } finally {
     await cluster.close();
   }
 }
 
-async function play(cluster: Cluster, phase: readonly Kind[], owners: readonly Owner[], doors: Doors): Promise<void> {
+async function runPhase(
+  cluster: Cluster,
+  phase: readonly RequestKind[],
+  owners: readonly Owner[],
+  ports: Ports,
+): Promise<void> {
   const requests = owners.flatMap((owner, at) =>
-    Array.from({ length: each }, (_, number) => {
+    Array.from({ length: requestsPerOwner }, (_, number) => {
       const body = number % phase.length;
-      const { door, head, stops } = phase[body] as Kind;
-      return { port: doors[door], from: `127.0.0.${at + 1}`, head: head(owner, doors, number), body, stops };
+      const { protocol, head, stalls } = phase[body] as RequestKind;
+      return { port: ports[protocol], from: `127.0.0.${at + 1}`, head: head(owner, ports, number), body, stalls };
     }),
   );
-  const workerData: FullDoorJob = { requests, bodies: phase.map(({ body }) => body), heldMs, patienceMs };
-  const beganMs = performance.now();
-  const ended = new Promise<Record<string, number>>((resolve, reject) => {
+  const workerData: OverloadJob = { requests, bodies: phase.map(({ body }) => body), holdMs, timeoutMs };
+  const startMs = performance.now();
+  const finished = new Promise<Record<string, number>>((resolve, reject) => {
     new Worker(new URL("full-door-child.ts", import.meta.url), { workerData })
       .on("message", resolve)
       .on("error", reject);
   });
-  let isOver = false;
-  const ends = ended.finally(() => (isOver = true));
-  ends.catch(() => undefined); // met below
-  const mostMiB = new Map<string, number>();
+  let isDone = false;
+  const outcomes = finished.finally(() => (isDone = true));
+  outcomes.catch(() => undefined); // met below
+  const peakMiB = new Map<string, number>();
   const probes: Promise<number>[] = [];
-  while (!isOver) {
-    for (const member of cluster.members) mostMiB.set(member.id, Math.max(mostMiB.get(member.id) ?? 0, ownMiB(member)));
-    probes.push(msUntilLive(cluster.node(0)));
+  while (!isDone) {
+    for (const member of cluster.members)
+      peakMiB.set(member.id, Math.max(peakMiB.get(member.id) ?? 0, anonMiB(member)));
+    probes.push(probeLivenessMs(cluster.node(0)));
     await new Promise((resolve) => setTimeout(resolve, probeEveryMs));
   }
-  const silentMs = Math.max(...(await Promise.all(probes)));
-  const seconds = ((performance.now() - beganMs) / 1000).toFixed(1);
-  const memory = [...mostMiB].map(([id, most]) => `${id} ${most.toFixed(0)}`).join(", ");
-  const answers = Object.entries(await ends).map(([end, times]) => `${times} × ${end}`);
+  const slowestProbeMs = Math.max(...(await Promise.all(probes)));
+  const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
+  const memory = [...peakMiB].map(([id, peak]) => `${id} ${peak.toFixed(0)}`).join(", ");
+  const outcomeTexts = Object.entries(await outcomes).map(([outcome, times]) => `${times} × ${outcome}`);
   const name = phase.length === 1 ? phase[0]?.name : `${phase.length} kinds at once`;
   process.stdout.write(
-    `${name?.padEnd(34)} ${seconds.padStart(6)} s   MiB: ${memory}   /livez after ${silentMs.toFixed(0)} ms at most   ${answers.join(", ")}\n`,
+    `${name?.padEnd(34)} ${seconds.padStart(6)} s   MiB: ${memory}   /livez after ${slowestProbeMs.toFixed(0)} ms at most   ${outcomeTexts.join(", ")}\n`,
   );
-  if (Math.max(...mostMiB.values()) > mostOwnMiB || silentMs > mostSilentMs) process.exitCode = 1;
+  if (Math.max(...peakMiB.values()) > maxAnonMiB || slowestProbeMs > maxProbeMs) process.exitCode = 1;
 }
 
 /** Without what is mapped from files: that is LevelDB's tables, which the system takes back at will. */
-function ownMiB({ pid }: ClusterMember): number {
+function anonMiB({ pid }: ClusterMember): number {
   const kib = /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, "latin1"))?.[1];
   return Number(kib) / 1024;
 }
 
 /** Over a connection of its own, as a supervisor asks. */
-function msUntilLive({ api }: ClusterMember): Promise<number> {
-  const beganMs = performance.now();
+function probeLivenessMs({ api }: ClusterMember): Promise<number> {
+  const startMs = performance.now();
   return new Promise((resolve, reject) => {
     const socket = connect({ port: Number(new URL(api).port), host: "127.0.0.1" });
     socket.write("GET /livez HTTP/1.1\r\nHost: n1\r\nConnection: close\r\n\r\n");
     socket.on("error", reject);
     socket.once("data", () => {
-      resolve(performance.now() - beganMs);
+      resolve(performance.now() - startMs);
       socket.destroy();
     });
   });

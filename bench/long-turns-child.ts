@@ -4,28 +4,28 @@ import { join } from "node:path";
 import { isMainThread } from "node:worker_threads";
 
 /** The longest time between two runs of a timer. */
-export interface Turn {
+export interface EventLoopDelay {
   /** Processor time of the event loop's thread. */
-  readonly workedMs: number;
+  readonly cpuMs: number;
   /** By the clock, which also counts waiting for a core. */
-  readonly lastedMs: number;
+  readonly wallMs: number;
 }
 
-const everyMs = 5;
-const none: Turn = { workedMs: 0, lastedMs: 0 };
+const intervalMs = 5;
+const none: EventLoopDelay = { cpuMs: 0, wallMs: 0 };
 
-function now(): Turn {
+function now(): EventLoopDelay {
   const { user, system } = process.threadCpuUsage();
-  return { workedMs: (user + system) / 1000, lastedMs: performance.now() };
+  return { cpuMs: (user + system) / 1000, wallMs: performance.now() };
 }
 
 if (isMainThread) {
   let [longest, before] = [none, now()];
   setInterval(() => {
     const after = now();
-    const longer = (what: keyof Turn) => Math.max(longest[what], after[what] - before[what]);
-    [longest, before] = [{ workedMs: longer("workedMs"), lastedMs: longer("lastedMs") }, after];
-  }, everyMs).unref();
+    const longer = (field: keyof EventLoopDelay) => Math.max(longest[field], after[field] - before[field]);
+    [longest, before] = [{ cpuMs: longer("cpuMs"), wallMs: longer("wallMs") }, after];
+  }, intervalMs).unref();
   process.on("SIGUSR2", () => {
     writeFileSync(join(process.env["DEPOSITO_BENCH_TURNS"] ?? "", `${process.pid}.json`), JSON.stringify(longest));
     longest = none;

@@ -8,19 +8,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient } from "../client/index.ts";
-import { readOptions, wholeNumber } from "../scripts/options.ts";
-import type { Turn } from "./long-turns-child.ts";
+import { integerOption, readOptions } from "../scripts/options.ts";
+import type { EventLoopDelay } from "./long-turns-child.ts";
 import { startNodes, systemOf } from "./systems/deposito.ts";
 import { Processes } from "./systems/processes.ts";
 import { storeSmallFiles, workloads } from "./workloads.ts";
 
 const usage = "node bench/long-turns.ts [--files COUNT]\n";
 const { values } = readOptions(usage, { options: { files: { type: "string" } } });
-const count = wholeNumber(usage, "files", values.files, { from: 1 }) ?? 200_000;
+const count = integerOption(usage, "files", values.files, { from: 1 }) ?? 200_000;
 const seconds = 5;
 /** Nodes delete the replicas of removed files, and give their segments back, within this time. */
-const cleansUpMs = 30_000;
-const answersWithinMs = 1000;
+const cleanupMs = 30_000;
+const reportWaitMs = 1000;
 
 const folder = mkdtempSync(join(tmpdir(), "deposito-turns-"));
 const processes = new Processes(join(folder, "nodes"));
@@ -37,7 +37,7 @@ const nodes = await startNodes(checkout, processes);
 delete process.env["NODE_OPTIONS"]; // the timer is for nodes, not for commands
 const system = await systemOf("deposito", checkout, nodes, processes);
 await storeSmallFiles(system);
-await longestTurn(); // that of the start
+await readMaxDelay(); // that of the start
 
 process.stdout.write("| | processor time | by the clock |\n| --- | --- | --- |\n");
 for (const { title, prepare } of workloads) {
@@ -49,11 +49,11 @@ for (const { title, prepare } of workloads) {
 }
 const client = new DepositoClient({ endpoints: nodes.api, clientId: nodes.clientId, secret: nodes.secret });
 await measure(`${count} files are deposited`, () =>
-  succeed(client.putMany(files().map(({ name }) => ({ name, source: randomBytes(1024) })))),
+  assertAllSucceed(client.putMany(files().map(({ name }) => ({ name, source: randomBytes(1024) })))),
 );
 await measure("they are deleted", async () => {
-  await succeed(client.removeMany(files()));
-  await delay(cleansUpMs);
+  await assertAllSucceed(client.removeMany(files()));
+  await delay(cleanupMs);
 });
 process.exit();
 
@@ -62,26 +62,28 @@ function* files(): Generator<{ readonly name: string }> {
 }
 
 /** @throws the first failure */
-async function succeed(results: AsyncIterable<{ readonly name: string; readonly error?: unknown }>): Promise<void> {
+async function assertAllSucceed(
+  results: AsyncIterable<{ readonly name: string; readonly error?: unknown }>,
+): Promise<void> {
   for await (const { name, error } of results) if (error !== undefined) throw new Error(name, { cause: error });
 }
 
 async function measure(title: string, work: () => Promise<unknown>): Promise<void> {
   await work();
-  const { workedMs, lastedMs } = await longestTurn();
-  process.stdout.write(`| ${title} | ${Math.round(workedMs)} ms | ${Math.round(lastedMs)} ms |\n`);
+  const { cpuMs, wallMs } = await readMaxDelay();
+  process.stdout.write(`| ${title} | ${Math.round(cpuMs)} ms | ${Math.round(wallMs)} ms |\n`);
 }
 
 /** Of all nodes, since they were last asked. */
-async function longestTurn(): Promise<Turn> {
+async function readMaxDelay(): Promise<EventLoopDelay> {
   for (const pid of processes.pids) process.kill(pid, "SIGUSR2");
-  await delay(answersWithinMs);
-  const turns = processes.pids.map((pid) => {
+  await delay(reportWaitMs);
+  const delays = processes.pids.map((pid) => {
     const path = join(folder, `${pid}.json`);
-    const turn = JSON.parse(readFileSync(path, "utf8")) as Turn;
+    const nodeDelay = JSON.parse(readFileSync(path, "utf8")) as EventLoopDelay;
     rmSync(path);
-    return turn;
+    return nodeDelay;
   });
-  const longest = (what: keyof Turn) => Math.max(...turns.map((turn) => turn[what]));
-  return { workedMs: longest("workedMs"), lastedMs: longest("lastedMs") };
+  const longest = (field: keyof EventLoopDelay) => Math.max(...delays.map((nodeDelay) => nodeDelay[field]));
+  return { cpuMs: longest("cpuMs"), wallMs: longest("wallMs") };
 }

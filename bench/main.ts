@@ -7,8 +7,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { readOptions, refuse, wholeNumber } from "../scripts/options.ts";
-import { type Shape, startDeposito, threeReplicas } from "./systems/deposito.ts";
+import { exitWithUsage, integerOption, readOptions } from "../scripts/options.ts";
+import { type ClusterShape, startDeposito, threeReplicas } from "./systems/deposito.ts";
 import { startEtcd } from "./systems/etcd.ts";
 import { ensureMinioAddress, startMinio } from "./systems/minio.ts";
 import { Processes } from "./systems/processes.ts";
@@ -46,23 +46,23 @@ const { values } = readOptions(usage, {
     quick: { type: "boolean" },
   },
 });
-const roundCount = wholeNumber(usage, "rounds", values.rounds, { from: 1 }) ?? (values.quick === true ? 1 : 5);
+const roundCount = integerOption(usage, "rounds", values.rounds, { from: 1 }) ?? (values.quick === true ? 1 : 5);
 const seconds = values.quick === true ? 1 : 2;
 /** The pause after a load, so that its rest does not count for the next one. */
-const restMs = 400;
+const pauseMs = 400;
 /** Systems finish their start within this time. */
 const settleMs = 2500 * seconds;
 const idleTitle = "idle, for a second";
-const noFigures: Round = { perSecond: NaN, p50Ms: NaN, p99Ms: NaN, cpuMs: NaN, peakBytes: NaN, failures: [] };
+const emptyRound: Round = { perSecond: NaN, p50Ms: NaN, p99Ms: NaN, cpuMs: NaN, peakBytes: NaN, failures: [] };
 const here = join(import.meta.dirname, "..");
 const only = new RegExp(values.only ?? "");
 
-const chosen = comparisons().filter(
+const selected = comparisons().filter(
   ({ title, peer }) =>
-    new RegExp(values.beside ?? "").test(title) && (only.test(idleTitle) || workloadsBeside(peer).length > 0),
+    new RegExp(values.beside ?? "").test(title) && (only.test(idleTitle) || workloadsFor(peer).length > 0),
 );
-if (chosen.length === 0) refuse(usage, "Nothing to measure: no workload of an installed system matches.");
-if (chosen.some(({ peer }) => peer === "MinIO")) ensureMinioAddress();
+if (selected.length === 0) exitWithUsage(usage, "Nothing to measure: no workload of an installed system matches.");
+if (selected.some(({ peer }) => peer === "MinIO")) ensureMinioAddress();
 
 const folder = mkdtempSync(join(tmpdir(), "deposito-bench-"));
 const started: Processes[] = [];
@@ -72,8 +72,8 @@ process.on("exit", () => {
 });
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
 
-for (const comparison of chosen) {
-  say(comparison.title);
+for (const comparison of selected) {
+  log(comparison.title);
   process.stdout.write(`### ${comparison.title}\n\n${tableOf(await compare(comparison))}\n\n`);
   for (const processes of started) processes.kill();
 }
@@ -81,20 +81,25 @@ process.exit();
 
 function comparisons(): readonly Comparison[] {
   const { against, s3 } = values;
-  const own =
-    (shape: Shape, name = "deposito", checkout = here): Start =>
+  const depositoStart =
+    (shape: ClusterShape, name = "deposito", checkout = here): Start =>
     (processes) =>
       startDeposito(name, checkout, shape, processes);
   const shape = { ...threeReplicas, throughS3: s3 === true };
   if (against !== undefined)
-    return [{ title: "Another checkout", starts: [own(shape), own(shape, against, resolve(against))] }];
-  if (s3 === true) return [{ title: "The HTTP API and S3", starts: [own(threeReplicas), own(shape, "through S3")] }];
+    return [
+      { title: "Another checkout", starts: [depositoStart(shape), depositoStart(shape, against, resolve(against))] },
+    ];
+  if (s3 === true)
+    return [
+      { title: "The HTTP API and S3", starts: [depositoStart(threeReplicas), depositoStart(shape, "through S3")] },
+    ];
 
   const isInstalled = (command: string) => spawnSync(command, ["--version"]).error === undefined;
   const minio = (title: string, nodeCount: number, replicas: number): Comparison => ({
     title,
     peer: "MinIO",
-    starts: [own({ nodeCount, replicas, throughS3: true }), (processes) => startMinio(nodeCount, processes)],
+    starts: [depositoStart({ nodeCount, replicas, throughS3: true }), (processes) => startMinio(nodeCount, processes)],
   });
   const others = [
     { name: "SeaweedFS", command: "weed", start: startSeaweedfs },
@@ -103,13 +108,13 @@ function comparisons(): readonly Comparison[] {
   const threeCopies: Comparison = {
     title: [...others.map(({ name }) => name), "three copies"].join(", "),
     ...(others.length > 0 ? { peer: "SeaweedFS" } : {}),
-    starts: [own(shape), ...others.map(({ start }) => start)],
+    starts: [depositoStart(shape), ...others.map(({ start }) => start)],
   };
   if (!isInstalled("minio")) return [threeCopies];
   return [minio("MinIO, one node", 1, 1), minio("MinIO, three nodes", 3, 2), threeCopies];
 }
 
-function workloadsBeside(peer: Peer | undefined): typeof workloads {
+function workloadsFor(peer: Peer | undefined): typeof workloads {
   return workloads.filter(({ title, peers }) => only.test(title) && (peer === undefined || peers.includes(peer)));
 }
 
@@ -117,7 +122,7 @@ async function compare({ peer, starts }: Comparison): Promise<readonly Result[]>
   const systems = await Promise.all(starts.map((start) => prepare(start)));
   const idle = only.test(idleTitle) ? await Promise.all(systems.map((system) => measureIdle(system))) : [];
   const byWorkload: (Result & { system: System; rounds: Round[]; measurement: Measurement })[][] = [];
-  for (const workload of workloadsBeside(peer)) {
+  for (const workload of workloadsFor(peer)) {
     const results = [];
     for (const system of systems) {
       const measurement = await workload.prepare(system, folder);
@@ -126,15 +131,15 @@ async function compare({ peer, starts }: Comparison): Promise<readonly Result[]>
     byWorkload.push(results);
   }
   for (let round = 1; round <= roundCount; round++) {
-    say(`round ${round} of ${roundCount}`);
+    log(`round ${round} of ${roundCount}`);
     // The order alternates: what a system does after its load slows the next one.
     for (const results of byWorkload)
       for (const { system, rounds, measurement } of round % 2 === 1 ? results : results.toReversed())
         rounds.push(await measure(system, measurement));
   }
   const results = byWorkload.flat();
-  const own = results.filter(({ system }) => system === systems[0]);
-  if (own.some(({ rounds }) => rounds.some(({ failures }) => failures.length > 0))) process.exitCode = 1;
+  const ownResults = results.filter(({ system }) => system === systems[0]);
+  if (ownResults.some(({ rounds }) => rounds.some(({ failures }) => failures.length > 0))) process.exitCode = 1;
   const peaks = byWorkload.length > 1 ? systems.map((system) => peakOf(system, results)) : [];
   return [...results, ...idle, ...peaks];
 }
@@ -144,7 +149,7 @@ async function prepare(start: Start): Promise<System> {
   started.push(processes);
   const system = await start(processes);
   await storeSmallFiles(system);
-  say(`${system.name} is up, and has files`);
+  log(`${system.name} is up, and has files`);
   return system;
 }
 
@@ -152,21 +157,21 @@ async function measureIdle(system: System): Promise<Result> {
   const rounds: Round[] = [];
   await delay(settleMs);
   while (rounds.length < roundCount) {
-    const end = measureIdleUsage(system.pids);
+    const stopMeasuring = measureIdleUsage(system.pids);
     await delay(1000 * seconds);
-    const { cpuMs, peakBytes } = end();
-    rounds.push({ ...noFigures, cpuMs: cpuMs / seconds, peakBytes });
+    const { cpuMs, peakBytes } = stopMeasuring();
+    rounds.push({ ...emptyRound, cpuMs: cpuMs / seconds, peakBytes });
   }
   return { title: idleTitle, system, rounds };
 }
 
 async function measure(system: System, measurement: Measurement): Promise<Round> {
-  await delay(restMs);
-  const end = measureUsage(system.pids);
+  await delay(pauseMs);
+  const stopMeasuring = measureUsage(system.pids);
   const outcomes = await measurement(seconds);
-  const { cpuMs, peakBytes } = end();
+  const { cpuMs, peakBytes } = stopMeasuring();
   return {
-    ...noFigures,
+    ...emptyRound,
     ...outcomes[0],
     cpuMs: cpuMs / sum(outcomes.map(({ requests }) => requests)),
     peakBytes,
@@ -175,14 +180,14 @@ async function measure(system: System, measurement: Measurement): Promise<Round>
 }
 
 function peakOf(system: System, results: readonly Result[]): Result {
-  const own = results.filter((result) => result.system === system);
+  const ownResults = results.filter((result) => result.system === system);
   const rounds = Array.from({ length: roundCount }, (_, at) => ({
-    ...noFigures,
-    peakBytes: Math.max(...own.map((result) => result.rounds[at]?.peakBytes ?? 0)),
+    ...emptyRound,
+    peakBytes: Math.max(...ownResults.map((result) => result.rounds[at]?.peakBytes ?? 0)),
   }));
   return { title: "the highest of all workloads", system, rounds };
 }
 
-function say(text: string): void {
+function log(text: string): void {
   process.stderr.write(`${text}\n`);
 }

@@ -11,9 +11,9 @@ export interface Latencies {
 export interface PacedClientsOptions {
   readonly client: ApiClient;
   /** The nodes to ask, in turn. */
-  readonly doors: readonly string[];
+  readonly coordinators: readonly string[];
   readonly readers: number;
-  readonly depositors: number;
+  readonly writers: number;
   /** Between an answer and the next request of the same client. */
   readonly pauseMs: number;
   readonly depositBytes: number;
@@ -30,18 +30,18 @@ export class PacedClients {
 
   constructor(options: PacedClientsOptions) {
     this.#options = options;
-    const { readers, depositors, client, anyFile, depositBytes } = options;
-    const read = (door: string) => client.retrieve(door, anyFile());
-    const deposit = (door: string, name: string) =>
-      client.deposit(door, name, randomBytes(depositBytes), { replicas: 2 });
+    const { readers, writers, client, anyFile, depositBytes } = options;
+    const read = (coordinator: string) => client.retrieve(coordinator, anyFile());
+    const deposit = (coordinator: string, name: string) =>
+      client.deposit(coordinator, name, randomBytes(depositBytes), { replicas: 2 });
     this.#running = [
       ...Array.from({ length: readers }, (_, at) => this.#run("read", at, 200, read)),
-      ...Array.from({ length: depositors }, (_, at) => this.#run("deposit", at, 201, deposit)),
+      ...Array.from({ length: writers }, (_, at) => this.#run("deposit", at, 201, deposit)),
     ];
   }
 
   /** What they had to wait since the last call. */
-  taken(): Readonly<Record<"read" | "deposit", Latencies>> {
+  takeLatencies(): Readonly<Record<"read" | "deposit", Latencies>> {
     const { read, deposit } = this.#latenciesMs;
     return { read: summary(read.splice(0)), deposit: summary(deposit.splice(0)) };
   }
@@ -53,17 +53,20 @@ export class PacedClients {
   }
 
   async #run(
-    what: "read" | "deposit",
-    place: number,
+    operation: "read" | "deposit",
+    clientIndex: number,
     expected: number,
-    once: (door: string, name: string) => Promise<{ readonly status: number }>,
+    send: (coordinator: string, name: string) => Promise<{ readonly status: number }>,
   ): Promise<void> {
-    const { doors, pauseMs } = this.#options;
-    for (let turn = place; !this.#stopped; turn++) {
-      const beganMs = performance.now();
-      const { status } = await once(doors[turn % doors.length] ?? "n1", `paced/${place}/${turn}`);
-      if (status !== expected) throw new Error(`a ${what} was answered ${status}`);
-      this.#latenciesMs[what].push(performance.now() - beganMs);
+    const { coordinators, pauseMs } = this.#options;
+    for (let sequence = clientIndex; !this.#stopped; sequence++) {
+      const startMs = performance.now();
+      const { status } = await send(
+        coordinators[sequence % coordinators.length] ?? "n1",
+        `paced/${clientIndex}/${sequence}`,
+      );
+      if (status !== expected) throw new Error(`a ${operation} was answered ${status}`);
+      this.#latenciesMs[operation].push(performance.now() - startMs);
       await delay(pauseMs);
     }
   }
@@ -71,6 +74,6 @@ export class PacedClients {
 
 function summary(latenciesMs: number[]): Latencies {
   latenciesMs.sort((one, other) => one - other);
-  const at = (share: number) => latenciesMs[Math.floor(latenciesMs.length * share)] ?? Number.NaN;
+  const at = (quantile: number) => latenciesMs[Math.floor(latenciesMs.length * quantile)] ?? Number.NaN;
   return { requests: latenciesMs.length, p50Ms: at(0.5), p99Ms: at(0.99) };
 }

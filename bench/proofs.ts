@@ -22,9 +22,9 @@ const { values } = parseArgs({
     kib: { type: "string", default: "4" },
   },
 });
-const places = Array.from({ length: Number(values.files) }, (_, at) => at);
-const requestsAtOnce = 8;
-const longestMs = 30 * 60_000;
+const fileIndexes = Array.from({ length: Number(values.files) }, (_, at) => at);
+const concurrency = 8;
+const timeoutMs = 30 * 60_000;
 
 const cluster = await Cluster.create({ nodes: 4, environment: { DEPOSITO_LOG_LEVEL: "warn" } });
 try {
@@ -32,9 +32,12 @@ try {
   await cluster.waitConnected();
   const client = await cluster.registerClient();
   const bytes = randomBytes(Number(values.kib) * 1024);
-  await inParallel(places, requestsAtOnce, async (at) => {
+  await inParallel(fileIndexes, concurrency, async (at) => {
     bytes.writeUInt32LE(at, 0);
-    expect(201, (await client.deposit(doorOf(at), `file/${at}`, Buffer.from(bytes), { replicas: 3 })).status);
+    expectStatus(
+      201,
+      (await client.deposit(coordinatorOf(at), `file/${at}`, Buffer.from(bytes), { replicas: 3 })).status,
+    );
   });
   await measure(client);
 } finally {
@@ -44,52 +47,52 @@ try {
 async function measure(client: ApiClient): Promise<void> {
   const clients = new PacedClients({
     client,
-    doors: cluster.members.map(({ id }) => id),
+    coordinators: cluster.members.map(({ id }) => id),
     readers: 4,
-    depositors: 2,
+    writers: 2,
     pauseMs: 20,
     depositBytes: 16 * 1024,
-    anyFile: () => `file/${Math.floor(Math.random() * places.length)}`,
+    anyFile: () => `file/${Math.floor(Math.random() * fileIndexes.length)}`,
   });
-  const during = async (what: string, work: () => Promise<void>) => {
-    clients.taken();
-    const [beganMs, cpuBefore] = [performance.now(), cpuSeconds()];
+  const measurePhase = async (title: string, work: () => Promise<void>) => {
+    clients.takeLatencies();
+    const [startMs, cpuBefore] = [performance.now(), cpuSeconds()];
     await work();
-    const seconds = (performance.now() - beganMs) / 1000;
-    const { read, deposit } = clients.taken();
+    const seconds = (performance.now() - startMs) / 1000;
+    const { read, deposit } = clients.takeLatencies();
     process.stdout.write(
-      `${what.padEnd(16)} ${seconds.toFixed(1).padStart(6)} s, ${(cpuSeconds() - cpuBefore).toFixed(1)} s of processors; ` +
+      `${title.padEnd(16)} ${seconds.toFixed(1).padStart(6)} s, ${(cpuSeconds() - cpuBefore).toFixed(1)} s of processors; ` +
         `read p50 ${read.p50Ms.toFixed(1)} p99 ${read.p99Ms.toFixed(1)} ms; deposit p50 ${deposit.p50Ms.toFixed(1)} p99 ${deposit.p99Ms.toFixed(1)} ms\n`,
     );
   };
-  await during("clients alone", () => delay(Number(values.seconds) * 1000));
-  await during("counts lowered", async () => {
-    await inParallel(places, requestsAtOnce, async (at) =>
-      expect(200, (await client.edit(doorOf(at), `file/${at}`, { replicas: 2 })).status),
+  await measurePhase("clients alone", () => delay(Number(values.seconds) * 1000));
+  await measurePhase("counts lowered", async () => {
+    await inParallel(fileIndexes, concurrency, async (at) =>
+      expectStatus(200, (await client.edit(coordinatorOf(at), `file/${at}`, { replicas: 2 })).status),
     );
-    await settled(() => true);
+    await waitSettled(() => true);
   });
-  await during("a node drained", async () => {
-    await cluster.operate("n1", "POST", "/v1/cluster/nodes/n4/drain");
-    await settled((of) => (of("n4")?.present ?? 1) === 0);
+  await measurePhase("a node drained", async () => {
+    await cluster.adminRequest("n1", "POST", "/v1/cluster/nodes/n4/drain");
+    await waitSettled((countsOf) => (countsOf("n4")?.present ?? 1) === 0);
   });
   await clients.stop();
 }
 
-type Rows = { readonly present: number; readonly missing: number; readonly doomed: number };
+type ReplicaCounts = { readonly present: number; readonly missing: number; readonly doomed: number };
 
 /** Nothing is to be made or deleted any more, but for what clients do beside. */
-async function settled(isDone: (of: (id: string) => Rows | undefined) => boolean): Promise<void> {
+async function waitSettled(isDone: (countsOf: (id: string) => ReplicaCounts | undefined) => boolean): Promise<void> {
   const leader = await cluster.waitForLeader();
-  const areThere = async () => {
+  const checkSettled = async () => {
     const nodes = (await cluster.statusOf(leader))?.nodes;
-    const open = nodes?.reduce((sum, { replicas }) => sum + replicas.missing + replicas.doomed, 0) ?? 1;
-    return (open < 10 && isDone((id) => nodes?.find((node) => node.id === id)?.replicas)) || undefined;
+    const pending = nodes?.reduce((sum, { replicas }) => sum + replicas.missing + replicas.doomed, 0) ?? 1;
+    return (pending < 10 && isDone((id) => nodes?.find((node) => node.id === id)?.replicas)) || undefined;
   };
-  await cluster.eventually("replicas are where they belong", areThere, undefined, longestMs);
+  await cluster.eventually("replicas are where they belong", checkSettled, undefined, timeoutMs);
 }
 
-function doorOf(at: number): string {
+function coordinatorOf(at: number): string {
   return `n${1 + (at % 4)}`;
 }
 
@@ -97,6 +100,6 @@ function cpuSeconds(): number {
   return cluster.members.reduce((sum, { pid }) => sum + (pid === undefined ? 0 : cpuSecondsOf(pid)), 0);
 }
 
-function expect(wanted: number, status: number): void {
-  if (status !== wanted) throw new Error(`answered ${status}`);
+function expectStatus(expected: number, status: number): void {
+  if (status !== expected) throw new Error(`answered ${status}`);
 }

@@ -3,7 +3,7 @@ import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 const perFolder = 100;
-const [leastBytes, mostBytes] = [1024, 20 * 1024];
+const [minBytes, maxBytes] = [1024, 20 * 1024];
 
 /** Fills a folder with files of 1 to 20 KiB. @returns their paths in it. */
 export function makeSmallFiles(folder: string, count: number): readonly string[] {
@@ -11,7 +11,7 @@ export function makeSmallFiles(folder: string, count: number): readonly string[]
   return Array.from({ length: count }, (_, at) => {
     const name = `${Math.floor(at / perFolder)}/${at}.bin`;
     if (at % perFolder === 0) mkdirSync(join(folder, name, ".."), { recursive: true });
-    const sizeBytes = leastBytes + Math.floor(Math.random() * (mostBytes - leastBytes));
+    const sizeBytes = minBytes + Math.floor(Math.random() * (maxBytes - minBytes));
     writeFileSync(join(folder, name), randomBytes(sizeBytes));
     utimesSync(join(folder, name), longAgo, longAgo);
     return name;

@@ -18,7 +18,7 @@ export interface Result {
   readonly rounds: readonly Round[];
 }
 
-type Figure = Exclude<keyof Round, "failures">;
+type Metric = Exclude<keyof Round, "failures">;
 
 const head =
   "| | system | a second | ratio | p50 | ratio | p99 | processor time | ratio | peak memory | ratio | failed |";
@@ -27,23 +27,25 @@ const head =
 export function tableOf(results: readonly Result[]): string {
   const lines = results.map(({ title, system, rounds }) => {
     const first = results.find((each) => each.title === title)?.rounds ?? [];
-    const figure = (what: Figure, unit = "", scale = 1) =>
-      cell(median(rounds.map((round) => round[what] / scale)), (value) => `${digits(value)}${unit}`);
-    const ratio = (what: Figure) =>
+    const metricCell = (metric: Metric, unit = "", scale = 1) =>
+      cell(median(rounds.map((round) => round[metric] / scale)), (value) => `${digits(value)}${unit}`);
+    const ratio = (metric: Metric) =>
       first === rounds
         ? ""
-        : cell(median(rounds.map((round, at) => (first[at]?.[what] ?? 0) / round[what])), (value) => value.toFixed(2));
+        : cell(median(rounds.map((round, at) => (first[at]?.[metric] ?? 0) / round[metric])), (value) =>
+            value.toFixed(2),
+          );
     return [
       first === rounds ? title : "",
       system.name,
-      figure("perSecond"),
+      metricCell("perSecond"),
       ratio("perSecond"),
-      figure("p50Ms", " ms"),
+      metricCell("p50Ms", " ms"),
       ratio("p50Ms"),
-      figure("p99Ms", " ms"),
-      figure("cpuMs", " ms"),
+      metricCell("p99Ms", " ms"),
+      metricCell("cpuMs", " ms"),
       ratio("cpuMs"),
-      figure("peakBytes", " MiB", 2 ** 20),
+      metricCell("peakBytes", " MiB", 2 ** 20),
       ratio("peakBytes"),
       failuresOf(rounds),
     ];

@@ -18,11 +18,11 @@ export function measureUsage(pids: readonly number[]): () => Usage {
 
 /** The same for idle processes, for which hundredths of a second are too coarse. It misses threads that exit meanwhile. */
 export function measureIdleUsage(pids: readonly number[]): () => Usage {
-  const end = measureUsage(pids);
+  const stopMeasuring = measureUsage(pids);
   const before = cpuMsByThread(pids);
   return () => {
     const spent = [...cpuMsByThread(pids)].map(([thread, cpuMs]) => cpuMs - (before.get(thread) ?? 0));
-    return { ...end(), cpuMs: sum(spent) };
+    return { ...stopMeasuring(), cpuMs: sum(spent) };
   };
 }
 

@@ -42,7 +42,7 @@ const depositSmall: Operation = async (system) => {
 const replace =
   (sizeBytes: number, files: number): Operation =>
   async (system) =>
-    sizeBytes > system.mostBytes
+    sizeBytes > system.maxBytes
       ? undefined
       : counted((at) => system.deposit(nameOf(`replaced/${sizeBytes}`, at % files), contentOf(sizeBytes, at)));
 
@@ -50,7 +50,7 @@ const retrieveSmall: Operation = async (system) =>
   counted((at) => system.retrieve(nameOf("small", (at * stride) % smallFiles)));
 
 const retrieveLarge: Operation = async (system) => {
-  if (largeBytes > system.mostBytes) return undefined;
+  if (largeBytes > system.maxBytes) return undefined;
   await store(system, "large", largeBytes, largeFiles);
   return counted((at) => system.retrieve(nameOf("large", at % largeFiles)));
 };
@@ -128,7 +128,7 @@ async function store(system: System, folder: string, sizeBytes: number, files: n
     const numbers = missing;
     const request = (at: number) =>
       system.deposit(nameOf(folder, numbers[at] ?? 0), contentOf(sizeBytes, numbers[at] ?? 0));
-    const load = { urls: system.urls, clients: 4, seconds: Infinity, mostRequests: numbers.length, request };
+    const load = { urls: system.urls, clients: 4, seconds: Infinity, maxRequests: numbers.length, request };
     const { failures } = await run(load);
     if (failures.length > 0 && attempt === storeAttempts)
       throw new Error(`${system.name} does not store files: ${failures[0]?.reason}`);

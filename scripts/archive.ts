@@ -15,13 +15,13 @@ type Architecture = keyof typeof processors;
 export const architectures = Object.keys(processors) as readonly Architecture[];
 
 /** Finds its folder through links, and without a PATH. */
-const starter = `#!/bin/sh
+const launcher = `#!/bin/sh
 here=$(command -p dirname "$(command -p readlink -f "$0")")
 exec "$here/node/bin/node" "$here/dist/node/main.js" "$@"
 `;
 
 /** Makes the archive of an npm package, and answers its path. The same package gives the same bytes. */
-export function makeArchive(root: string, packed: string, architecture: Architecture, into: string): string {
+export function makeArchive(root: string, packed: string, architecture: Architecture, outDir: string): string {
   const name = `${basename(packed, ".tgz")}-linux-${architecture}`;
   const stage = mkdtempSync(join(tmpdir(), "deposito-archive-"));
   try {
@@ -31,10 +31,17 @@ export function makeArchive(root: string, packed: string, architecture: Architec
     addPackages(root, folder, processors[architecture]);
     const node = pack(`node-linux-${processors[architecture]}@${nodeVersion}`, stage);
     run(join(folder, "node"), "tar", "-xzf", node, "--strip-components=1", "package/bin/node", "package/LICENSE");
-    writeFileSync(join(folder, "deposito"), starter, { mode: 0o755 });
-    const archive = join(into, `${name}.tar.gz`);
-    const equal = ["--sort=name", "--mtime=@0", "--owner=0", "--group=0", "--numeric-owner", "--mode=u=rwX,go=rX"];
-    run(stage, "tar", "--create", "--file", archive, "--use-compress-program=gzip -n", ...equal, name);
+    writeFileSync(join(folder, "deposito"), launcher, { mode: 0o755 });
+    const archive = join(outDir, `${name}.tar.gz`);
+    const reproducibleFlags = [
+      "--sort=name",
+      "--mtime=@0",
+      "--owner=0",
+      "--group=0",
+      "--numeric-owner",
+      "--mode=u=rwX,go=rX",
+    ];
+    run(stage, "tar", "--create", "--file", archive, "--use-compress-program=gzip -n", ...reproducibleFlags, name);
     return archive;
   } finally {
     rmSync(stage, { recursive: true });
@@ -61,11 +68,11 @@ function addPackages(root: string, folder: string, processor: string): void {
 
 /** Answers whether anything is left of the folder. */
 function keepOnly(folder: string, isNeeded: (file: string) => boolean): boolean {
-  let isLeft = false;
+  let hasFiles = false;
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);
-    if (entry.isDirectory() ? keepOnly(path, isNeeded) : entry.isFile() && isNeeded(path)) isLeft = true;
+    if (entry.isDirectory() ? keepOnly(path, isNeeded) : entry.isFile() && isNeeded(path)) hasFiles = true;
     else rmSync(path, { recursive: true });
   }
-  return isLeft;
+  return hasFiles;
 }

@@ -10,7 +10,7 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const folder = join(root, "console");
 const page = join(folder, "page");
 /** The file in the page with the digest of its sources. */
-const stamp = "made-of";
+const stampName = "made-of";
 
 /** Adds hashes to the page's scripts, because the security policy allows only these. */
 const withIntegrity: Plugin = {
@@ -47,17 +47,17 @@ export const viteConfig: InlineConfig = {
 /** Builds the page unless it is there and made of the sources as they are; answers whether it had to. */
 export async function buildConsole(): Promise<boolean> {
   const sources = digestOfSources();
-  const madeOf = join(page, stamp);
-  if (existsSync(madeOf) && readFileSync(madeOf, "utf8") === sources) return false;
-  const fresh = `${page}.${process.pid}`;
+  const stampPath = join(page, stampName);
+  if (existsSync(stampPath) && readFileSync(stampPath, "utf8") === sources) return false;
+  const tempDir = `${page}.${process.pid}`;
   try {
-    await build({ ...viteConfig, build: { ...viteConfig.build, outDir: fresh, emptyOutDir: true } });
-    writeFileSync(join(fresh, stamp), sources);
+    await build({ ...viteConfig, build: { ...viteConfig.build, outDir: tempDir, emptyOutDir: true } });
+    writeFileSync(join(tempDir, stampName), sources);
     // As a whole: a node that reads it meanwhile finds the old one, none, or the new one.
     rmSync(page, { recursive: true, force: true });
-    renameSync(fresh, page);
+    renameSync(tempDir, page);
   } finally {
-    rmSync(fresh, { recursive: true, force: true });
+    rmSync(tempDir, { recursive: true, force: true });
   }
   return true;
 }

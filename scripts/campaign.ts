@@ -1,6 +1,6 @@
 import { runCampaign } from "../test/campaign/campaign.ts";
 import { measureFailover } from "../test/campaign/failover.ts";
-import { readOptions, wholeNumber } from "./options.ts";
+import { integerOption, readOptions } from "./options.ts";
 
 const usage = `npm run campaign [-- --minutes M] [--nodes 3|5] [--seed S]
 npm run campaign -- --failover N
@@ -23,23 +23,23 @@ const { values } = readOptions(usage, {
 });
 
 const number = (option: "minutes" | "nodes" | "seed" | "failover", from = 1) =>
-  wholeNumber(usage, option, values[option], { from });
+  integerOption(usage, option, values[option], { from });
 // Of fewer nodes none may be damaged.
 const [minutes = 10, nodes, failovers] = [number("minutes"), number("nodes", 3), number("failover")];
 const seed = number("seed", 0) ?? Date.now() % 1_000_000;
 
-const stopping = new AbortController();
-for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => stopping.abort());
-const stop = stopping.signal;
+const controller = new AbortController();
+for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => controller.abort());
+const stop = controller.signal;
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
 async function main(): Promise<boolean> {
-  if (failovers !== undefined) return await measureFailover(failovers, stop, say);
-  say(`seed ${seed}`);
-  return await runCampaign({ minutes, sizes: nodes === undefined ? [3, 5] : [nodes], seed, stop, say });
+  if (failovers !== undefined) return await measureFailover(failovers, stop, print);
+  print(`seed ${seed}`);
+  return await runCampaign({ minutes, sizes: nodes === undefined ? [3, 5] : [nodes], seed, stop, print });
 }
 
 process.exitCode = (await main()) ? 0 : 1;

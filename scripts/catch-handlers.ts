@@ -22,14 +22,14 @@ export function catchHandlers(source: string): CatchHandler[] {
   return [...code.matchAll(/\bcatch (?:\([^)]*\) )?\{|\.catch\(|(?<=,\s+)(?=\(\w+: unknown\) =>)/g)].flatMap(
     (found) => {
       const end = found.index + found[0].length;
-      const offset = found[0].endsWith("{") ? end : functionHandedOver(code, end);
+      const offset = found[0].endsWith("{") ? end : handlerBodyOffset(code, end);
       return offset === undefined ? [] : [{ line: source.slice(0, found.index).split("\n").length, offset }];
     },
   );
 }
 
 /** Where the body begins of the function that is the argument at `at`; undefined if that is not in this file. */
-function functionHandedOver(code: string, at: number): number | undefined {
+function handlerBodyOffset(code: string, at: number): number | undefined {
   const arrow = /^\s*(?:async )?\([^)]*\)(?:: [^=]+)? =>\s*\{?/.exec(code.slice(at));
   if (arrow !== null) return at + arrow[0].length;
   const name = /^\w+(?=\))/.exec(code.slice(at))?.[0];

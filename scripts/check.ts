@@ -1,6 +1,6 @@
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
-import { readOptions, refuse } from "./options.ts";
+import { exitWithUsage, readOptions } from "./options.ts";
 
 const usage = `npm run check [-- --since REV]: types, lint, layers, format, dead code, tidiness
 
@@ -21,7 +21,7 @@ const checks: readonly Check[] = [
   { name: "types of the library, for Node 20 and browsers", command: typesOf("client/tsconfig.json") },
   { name: "types of the console", command: typesOf("console/tsconfig.json") },
   { name: "types of the console's tests", command: typesOf("test/console/tsconfig.json") },
-  ...(changed?.length === 0 ? [] : ofFiles(changed ?? [])),
+  ...(changed?.length === 0 ? [] : fileChecks(changed ?? [])),
   ...(changed === undefined ? [{ name: "dead code (knip)", command: ["knip", "--no-progress"] } as const] : []),
   { name: "tidiness (test/tidy.test.ts)", command: ["node", "--test", "--test-reporter=dot", "test/tidy.test.ts"] },
 ];
@@ -44,12 +44,12 @@ process.exitCode = failed.length === 0 ? 0 : 1;
 
 /** Only what changed since the last time is looked at again. */
 function typesOf(project: string): Check["command"] {
-  const known = `node_modules/.cache/types/${project.replaceAll("/", "-")}.tsbuildinfo`;
-  return ["tsc", "-p", project, "--incremental", "--tsBuildInfoFile", known];
+  const buildInfoFile = `node_modules/.cache/types/${project.replaceAll("/", "-")}.tsbuildinfo`;
+  return ["tsc", "-p", project, "--incremental", "--tsBuildInfoFile", buildInfoFile];
 }
 
 /** Of all files, if none is named. */
-function ofFiles(files: readonly string[]): readonly Check[] {
+function fileChecks(files: readonly string[]): readonly Check[] {
   return [
     { name: "lint, promises and layers (oxlint)", command: ["oxlint", "--type-aware", "--deny-warnings", ...files] },
     { name: "format (biome)", command: ["biome", "check", "--diagnostic-level=warn", ...files] },
@@ -59,7 +59,7 @@ function ofFiles(files: readonly string[]): readonly Check[] {
 function filesSince(revision: string): readonly string[] {
   const git = (...args: readonly string[]) => {
     const { status, stdout, stderr } = spawnSync("git", args, { cwd: root, encoding: "utf8" });
-    return status === 0 ? stdout.split("\n") : refuse(usage, stderr);
+    return status === 0 ? stdout.split("\n") : exitWithUsage(usage, stderr);
   };
   const files = [
     ...git("diff", "--name-only", "--diff-filter=d", "--merge-base", revision),

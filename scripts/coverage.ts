@@ -5,7 +5,7 @@ import { run } from "node:test";
 import { dot } from "node:test/reporters";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { type CatchHandler, type CountedRange, catchHandlers, countAt } from "./catch-handlers.ts";
-import { readOptions, refuse } from "./options.ts";
+import { exitWithUsage, readOptions } from "./options.ts";
 
 // Runs the tests of the inner layers and reports their coverage, including the processes that they start: lines and branches
 // by layer, and each error handler that no test executed.
@@ -17,9 +17,9 @@ const usage = `npm run coverage [-- [--missed] LAYER …]
 `;
 const layers = ["raft", "catalog", "storage", "peers", "consensus"];
 /** Tests of what stands on the layers, where a layer has parts for that alone. */
-const testsBeside = ["test/backup/*.test.ts"];
-const leastPercent = 95;
-const fileLimitMs = 300_000; // whatever is counted takes longer
+const extraTests = ["test/backup/*.test.ts"];
+const minPercent = 95;
+const fileTimeoutMs = 300_000; // whatever is counted takes longer
 const root = fileURLToPath(new URL("..", import.meta.url));
 
 const { values, positionals } = readOptions(usage, {
@@ -47,19 +47,19 @@ interface FileCoverage {
 type RawCounts = ReadonlyMap<string, readonly (readonly CountedRange[])[]>;
 
 /** Runs the tests; what V8 counted in each process lies in `rawFolder` afterwards. */
-async function runTests(chosen: readonly string[], rawFolder: string) {
+async function runTests(selected: readonly string[], rawFolder: string) {
   process.env["NODE_V8_COVERAGE"] = rawFolder;
   // What is counted in functions that were not compiled anew is less exact.
   process.env["NODE_DISABLE_COMPILE_CACHE"] = "1";
-  const patterns = chosen.map((layer) => `test/${layer}/**/*.test.ts`);
-  if (chosen === layers) patterns.push(...testsBeside);
+  const patterns = selected.map((layer) => `test/${layer}/**/*.test.ts`);
+  if (selected === layers) patterns.push(...extraTests);
   const stream = run({
     files: globSync(patterns, { cwd: root }).sort(),
     cwd: root,
     concurrency: 2,
-    timeout: fileLimitMs,
+    timeout: fileTimeoutMs,
     coverage: true,
-    coverageIncludeGlobs: chosen.map((layer) => `node/${layer}/**/*.ts`),
+    coverageIncludeGlobs: selected.map((layer) => `node/${layer}/**/*.ts`),
   });
   let passed = false;
   let files: readonly FileCoverage[] = [];
@@ -80,20 +80,20 @@ function readRawCounts(rawFolder: string): RawCounts {
       readonly result: readonly { readonly url: string; readonly functions: readonly { ranges: CountedRange[] }[] }[];
     };
     for (const { url, functions } of result) {
-      const ofFile = counts.get(url) ?? [];
-      ofFile.push(functions.flatMap(({ ranges }) => ranges));
-      counts.set(url, ofFile);
+      const fileRanges = counts.get(url) ?? [];
+      fileRanges.push(functions.flatMap(({ ranges }) => ranges));
+      counts.set(url, fileRanges);
     }
   }
   return counts;
 }
 
 /** One layer's line of the table, and what is wrong with it. */
-function judge(
+function checkLayer(
   layer: string,
   files: readonly FileCoverage[],
   counts: RawCounts,
-): { row: string; complaints: string[] } {
+): { row: string; problems: string[] } {
   const measured = files.filter(({ path }) => path.startsWith(`node/${layer}/`));
   const percent = (covered: keyof FileCoverage, total: keyof FileCoverage) => {
     const sum = (key: keyof FileCoverage) => measured.reduce((all, file) => all + Number(file[key]), 0);
@@ -101,29 +101,29 @@ function judge(
   };
   const lines = percent("coveredLineCount", "totalLineCount");
   const branches = percent("coveredBranchCount", "totalBranchCount");
-  const complaints: string[] = [];
-  if (Math.min(lines, branches) < leastPercent) complaints.push(`node/${layer} is below ${leastPercent} %`);
+  const problems: string[] = [];
+  if (Math.min(lines, branches) < minPercent) problems.push(`node/${layer} is below ${minPercent} %`);
 
   let handlers = 0;
-  let silent = 0;
+  let unexecuted = 0;
   for (const path of globSync(`node/${layer}/**/*.ts`, { cwd: root }).sort()) {
     const source = readFileSync(join(root, path), "utf8");
-    if (holdsCode(source) && !measured.some((file) => file.path === path)) complaints.push(`never loaded: ${path}`);
-    const ofFile = counts.get(pathToFileURL(join(root, path)).href) ?? [];
-    const isSilent = ({ offset }: CatchHandler) => ofFile.every((ranges) => countAt(offset, ranges) === 0);
+    if (hasCode(source) && !measured.some((file) => file.path === path)) problems.push(`never loaded: ${path}`);
+    const fileRanges = counts.get(pathToFileURL(join(root, path)).href) ?? [];
+    const isUnexecuted = ({ offset }: CatchHandler) => fileRanges.every((ranges) => countAt(offset, ranges) === 0);
     const found = catchHandlers(source);
     handlers += found.length;
-    for (const { line } of found.filter(isSilent)) {
-      silent += 1;
-      complaints.push(`never executed: ${path}:${line}: ${source.split("\n")[line - 1]?.trim()}`);
+    for (const { line } of found.filter(isUnexecuted)) {
+      unexecuted += 1;
+      problems.push(`never executed: ${path}:${line}: ${source.split("\n")[line - 1]?.trim()}`);
     }
   }
-  const cells = [lines.toFixed(2), branches.toFixed(2), `${handlers - silent} of ${handlers}`];
-  return { row: `node/${layer}`.padEnd(18) + cells.map((cell) => cell.padStart(12)).join(""), complaints };
+  const cells = [lines.toFixed(2), branches.toFixed(2), `${handlers - unexecuted} of ${handlers}`];
+  return { row: `node/${layer}`.padEnd(18) + cells.map((cell) => cell.padStart(12)).join(""), problems };
 }
 
 /** Files of types alone are never loaded. */
-function holdsCode(source: string): boolean {
+function hasCode(source: string): boolean {
   return /^(export )?(async )?(const|function|class|let) /m.test(source);
 }
 
@@ -136,21 +136,21 @@ function describeMissed({ path, lines, branches }: FileCoverage): string {
 }
 
 async function main(): Promise<number> {
-  const chosen = positionals.length === 0 ? layers : positionals;
-  const unknown = chosen.find((layer) => !layers.includes(layer));
-  if (unknown !== undefined) refuse(usage, `There is no layer ${unknown}.`);
+  const selected = positionals.length === 0 ? layers : positionals;
+  const unknown = selected.find((layer) => !layers.includes(layer));
+  if (unknown !== undefined) exitWithUsage(usage, `There is no layer ${unknown}.`);
   const rawFolder = mkdtempSync(join(tmpdir(), "deposito-coverage-"));
   try {
-    const { passed, files } = await runTests(chosen, rawFolder);
+    const { passed, files } = await runTests(selected, rawFolder);
     const counts = readRawCounts(rawFolder);
-    const judged = chosen.map((layer) => judge(layer, files, counts));
-    const complaints = judged.flatMap((each) => each.complaints);
-    if (!passed) complaints.unshift("some tests failed");
+    const results = selected.map((layer) => checkLayer(layer, files, counts));
+    const problems = results.flatMap((each) => each.problems);
+    if (!passed) problems.unshift("some tests failed");
     if (values.missed) process.stdout.write(`\n\n${files.map(describeMissed).join("")}`);
     const titles = ["lines %", "branches %", "catches"].map((title) => title.padStart(12)).join("");
-    const rows = judged.map(({ row }) => `${row}\n`).join("");
-    process.stdout.write(`\n\n${"".padEnd(18)}${titles}\n${rows}${complaints.map((line) => `✖ ${line}\n`).join("")}`);
-    return complaints.length === 0 ? 0 : 1;
+    const rows = results.map(({ row }) => `${row}\n`).join("");
+    process.stdout.write(`\n\n${"".padEnd(18)}${titles}\n${rows}${problems.map((line) => `✖ ${line}\n`).join("")}`);
+    return problems.length === 0 ? 0 : 1;
   } finally {
     rmSync(rawFolder, { recursive: true, force: true });
   }

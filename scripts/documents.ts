@@ -15,7 +15,7 @@ export function wrapText(document: string): string {
   let open: { readonly indent: string; readonly mark: string; readonly texts: string[] } | undefined;
   let isCode = false;
   const close = () => {
-    if (open !== undefined) lines.push(...filled(open.indent, open.mark, wordsOf(open.texts.join(" "))));
+    if (open !== undefined) lines.push(...fillParagraph(open.indent, open.mark, wordsOf(open.texts.join(" "))));
     open = undefined;
   };
   for (const line of document.split("\n")) {
@@ -39,13 +39,13 @@ export function wrapText(document: string): string {
 /** What stands between backquotes stays on one line. */
 const wordsOf = (text: string): readonly string[] => text.match(/(?:`[^`]*`|\S)+/g) ?? [];
 
-function filled(indent: string, mark: string, words: readonly string[]): readonly string[] {
+function fillParagraph(indent: string, mark: string, words: readonly string[]): readonly string[] {
   const lines = [indent + mark + (words[0] ?? "")];
   for (const word of words.slice(1)) {
     const last = lines.at(-1) ?? "";
     // A line that begins like this would be no text any more.
-    const beginsBlock = /^([-+*#>|<]|\d+[.)]$|```)/.test(word);
-    if (last.length + 1 + word.length <= width || beginsBlock) lines[lines.length - 1] = `${last} ${word}`;
+    const startsBlock = /^([-+*#>|<]|\d+[.)]$|```)/.test(word);
+    if (last.length + 1 + word.length <= width || startsBlock) lines[lines.length - 1] = `${last} ${word}`;
     else lines.push(indent + " ".repeat(mark.length) + word);
   }
   return lines;

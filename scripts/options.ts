@@ -8,20 +8,20 @@ export function readOptions<const Config extends ParseArgsConfig>(
   usage: string,
   config: Config,
 ): ReturnType<typeof parseArgs<Config>> {
-  const given = process.argv.slice(2);
-  if (given.includes("--help") || given.includes("-h")) {
+  const args = process.argv.slice(2);
+  if (args.includes("--help") || args.includes("-h")) {
     process.stdout.write(usage);
     process.exit(0);
   }
   try {
     return parseArgs(config);
   } catch (error) {
-    return refuse(usage, (error as Error).message);
+    return exitWithUsage(usage, (error as Error).message);
   }
 }
 
 /** An option's whole number; undefined if it was left out. */
-export function wholeNumber(
+export function integerOption(
   usage: string,
   option: string,
   text: string | undefined,
@@ -31,11 +31,11 @@ export function wholeNumber(
   const number = Number(text);
   if (text.trim() !== "" && Number.isInteger(number) && number >= from && number <= to) return number;
   const range = to === Number.MAX_SAFE_INTEGER ? `from ${from} on` : `from ${from} to ${to}`;
-  return refuse(usage, `--${option} must be a whole number ${range}, not ${text}.`);
+  return exitWithUsage(usage, `--${option} must be a whole number ${range}, not ${text}.`);
 }
 
 /** Ends the process: what was typed cannot be done. */
-export function refuse(usage: string, why: string): never {
-  process.stderr.write(`${why}\n\n${usage}`);
+export function exitWithUsage(usage: string, reason: string): never {
+  process.stderr.write(`${reason}\n\n${usage}`);
   process.exit(1);
 }

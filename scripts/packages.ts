@@ -3,15 +3,15 @@ import { rmSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 
 /** Builds both npm packages, and writes them as files into a folder. */
-export function packBoth(root: string, into: string): { readonly deposito: string; readonly client: string } {
+export function packBoth(root: string, outDir: string): { readonly deposito: string; readonly client: string } {
   rmSync(join(root, "dist"), { recursive: true, force: true }); // npm builds what it packs, also for `npm install git+https://…`
-  return { deposito: pack(root, into), client: pack(join(root, "dist", "deposito-client"), into) };
+  return { deposito: pack(root, outDir), client: pack(join(root, "dist", "deposito-client"), outDir) };
 }
 
 /** Writes a package, of a folder or of the registry, as a file into a folder, and answers its path. */
-export function pack(from: string, into: string): string {
-  const said = run(into, "npm", "pack", "--silent", "--pack-destination", into, from).trim();
-  return join(into, said.slice(said.lastIndexOf("\n") + 1));
+export function pack(from: string, outDir: string): string {
+  const output = run(outDir, "npm", "pack", "--silent", "--pack-destination", outDir, from).trim();
+  return join(outDir, output.slice(output.lastIndexOf("\n") + 1));
 }
 
 /** Runs a program in a folder, on the Node that runs this, and answers what it prints. */

@@ -34,37 +34,37 @@ type Run = (cwd: string, program: string, ...args: string[]) => string;
 let server: ChildProcess | undefined;
 try {
   const { deposito, client } = packBoth(root, folder);
-  const own = dirname(process.execPath);
-  for (const path of [installNode20(), own]) {
+  const currentNodeDir = dirname(process.execPath);
+  for (const path of [installNode20(), currentNodeDir]) {
     const run = runOn(path);
     const version = run(folder, "node", "--version").trim();
     const home = join(folder, version);
     mkdirSync(home);
     run(home, "npm", "install", "--silent", "--global", "--prefix", home, deposito);
     const command = join(home, "bin", "deposito");
-    say(`deposito ${run(home, command, "--version").trim()} is installed on Node ${version}`);
+    print(`deposito ${run(home, command, "--version").trim()} is installed on Node ${version}`);
     server ??= await startServer(command, environment(path));
     writeFileSync(join(home, "letter.txt"), letter);
     run(home, command, "put", "letter.txt");
-    same(run(home, command, "cat", "letter.txt"), letter, `the command works on Node ${version}`);
+    assertEqual(run(home, command, "cat", "letter.txt"), letter, `the command works on Node ${version}`);
 
     const credentials = run(home, command, "profile", "show", "--secrets", "--json");
     const project = install(run, join(home, "project"), "deposito-client", client);
-    same(
-      use(run, project, credentials),
+    assertEqual(
+      runProgram(run, project, credentials),
       version + letter,
       `deposito-client works on Node ${version}, which stays the project's`,
     );
     const installed = readdirSync(join(project, "node_modules")).filter((name) => !name.startsWith("."));
-    same(installed.join(" "), "@noble deposito-client", "it brings one package");
-    if (path !== own) continue;
-    const former = use(run, install(run, join(home, "former"), "deposito", deposito), credentials);
-    same(former.slice(-letter.length), letter, "programs can import the library from deposito, too");
+    assertEqual(installed.join(" "), "@noble deposito-client", "it brings one package");
+    if (path !== currentNodeDir) continue;
+    const legacyOutput = runProgram(run, install(run, join(home, "former"), "deposito", deposito), credentials);
+    assertEqual(legacyOutput.slice(-letter.length), letter, "programs can import the library from deposito, too");
     await bundle(project);
   }
   await useArchive(deposito);
 } finally {
-  if (server !== undefined) await end(server);
+  if (server !== undefined) await stopServer(server);
   rmSync(folder, { recursive: true, force: true });
 }
 
@@ -80,24 +80,34 @@ async function useArchive(deposito: string): Promise<void> {
   const bare = { HOME: home, PATH: "" };
   const run = runIn(bare);
   const { stderr } = spawnSync(command, ["serve", "--help"], { env: bare, encoding: "utf8" });
-  same(stderr, "", "the archive's Node knows the flags that a node gives to V8");
+  assertEqual(stderr, "", "the archive's Node knows the flags that a node gives to V8");
   const bareServer = await startServer(command, bare);
   try {
     writeFileSync(join(home, "letter.txt"), letter);
     run(home, command, "put", "letter.txt");
-    same(run(home, command, "cat", "letter.txt"), letter, `${basename(archive)} works without any other program`);
+    assertEqual(
+      run(home, command, "cat", "letter.txt"),
+      letter,
+      `${basename(archive)} works without any other program`,
+    );
   } finally {
-    await end(bareServer);
+    await stopServer(bareServer);
   }
 }
 
 /** Answers the folder of its binary. */
 function installNode20(): string {
-  const place = join(folder, "node-20");
+  const installDir = join(folder, "node-20");
   const { platform, arch } = process;
-  mkdirSync(place);
-  runOn()(place, "npm", "install", "--silent", `${platform === "linux" ? "node" : "node-bin"}-${platform}-${arch}@20`);
-  return join(place, "node_modules", ".bin");
+  mkdirSync(installDir);
+  runOn()(
+    installDir,
+    "npm",
+    "install",
+    "--silent",
+    `${platform === "linux" ? "node" : "node-bin"}-${platform}-${arch}@20`,
+  );
+  return join(installDir, "node_modules", ".bin");
 }
 
 /** A project of a user with one package and one program, which is compiled with all checks. */
@@ -111,7 +121,7 @@ function install(run: Run, project: string, name: string, archive: string): stri
   return project;
 }
 
-function use(run: Run, project: string, credentials: string): string {
+function runProgram(run: Run, project: string, credentials: string): string {
   return run(project, "env", `CLIENT=${credentials}`, "npm", "run", "--silent", "use").trimEnd().concat("\n");
 }
 
@@ -120,31 +130,31 @@ async function bundle(project: string): Promise<void> {
   const page = await rolldown({ input: join(project, "use.js"), platform: "browser", logLevel: "warn" });
   const { output } = await page.generate({ minify: true });
   const [{ code, imports }] = output;
-  same(imports.join(), "", `a web page can have it, in ${Math.round(code.length / 1024)} KiB`);
+  assertEqual(imports.join(), "", `a web page can have it, in ${Math.round(code.length / 1024)} KiB`);
 }
 
 /** `deposito dev` with one node, once it is up. */
 async function startServer(command: string, env: NodeJS.ProcessEnv): Promise<ChildProcess> {
   let port = 15_001;
-  const areFree = () => Promise.all([0, 100, 200].map((more) => isPortFree("127.0.0.1", port + more)));
+  const areFree = () => Promise.all([0, 100, 200].map((offset) => isPortFree("127.0.0.1", port + offset)));
   while ((await areFree()).includes(false)) port += 1;
   const args = ["dev", "--nodes", "1", "--base-port", String(port), "--data", mkdtempSync(join(folder, "data-"))];
   const child = spawn(command, args, { cwd: folder, env, stdio: ["ignore", "pipe", "inherit"] });
-  let said = "";
+  let output = "";
   for await (const text of child.stdout.setEncoding("utf8").iterator({ destroyOnReturn: false })) {
-    said += String(text);
-    if (said.includes("Ctrl-C stops the cluster")) return child;
+    output += String(text);
+    if (output.includes("Ctrl-C stops the cluster")) return child;
   }
-  throw new Error(`deposito dev ended:\n${said}`);
+  throw new Error(`deposito dev ended:\n${output}`);
 }
 
-async function end(child: ChildProcess): Promise<void> {
+async function stopServer(child: ChildProcess): Promise<void> {
   child.stdout?.resume();
   const exited = once(child, "exit");
   child.kill("SIGTERM");
   const [code] = (await exited) as [number | null];
   if (code !== 0) throw new Error(`deposito dev ended with ${code}`);
-  say("the cluster ended in order");
+  print("the cluster ended in order");
 }
 
 /** `path` has the Node for it; if left out, the one that runs this. */
@@ -167,12 +177,12 @@ function environment(path = dirname(process.execPath)): NodeJS.ProcessEnv {
   };
 }
 
-function same(found: string, expected: string, claim: string): void {
-  if (found !== expected)
-    throw new Error(`not so: ${claim}: ${found.slice(0, 99)} instead of ${expected.slice(0, 99)}`);
-  say(claim);
+function assertEqual(actual: string, expected: string, claim: string): void {
+  if (actual !== expected)
+    throw new Error(`not so: ${claim}: ${actual.slice(0, 99)} instead of ${expected.slice(0, 99)}`);
+  print(claim);
 }
 
-function say(text: string): void {
+function print(text: string): void {
   process.stdout.write(`✔ ${text}\n`);
 }

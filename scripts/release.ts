@@ -13,9 +13,9 @@ const usage = `npm run release: writes into release/ what a release consists of,
 const { values } = readOptions(usage, { options: { draft: { type: "boolean", default: false } } });
 const root = fileURLToPath(new URL("..", import.meta.url));
 
-const obstacles = values.draft ? [] : findObstacles();
-if (obstacles.length > 0) {
-  process.stderr.write(`${obstacles.join("\n")}\nWith -- --draft it is built all the same.\n`);
+const blockers = values.draft ? [] : findBlockers();
+if (blockers.length > 0) {
+  process.stderr.write(`${blockers.join("\n")}\nWith -- --draft it is built all the same.\n`);
   process.exit(1);
 }
 
@@ -26,14 +26,14 @@ const { deposito, client } = packBoth(root, folder);
 const archives = architectures.map((architecture) => makeArchive(root, deposito, architecture, folder));
 const sums = [deposito, client, ...archives].map((file) => {
   const bytes = readFileSync(file);
-  say(`release/${basename(file)}, ${(bytes.length / 1e6).toFixed(1)} MB`);
+  print(`release/${basename(file)}, ${(bytes.length / 1e6).toFixed(1)} MB`);
   return `${createHash("sha256").update(bytes).digest("hex")}  ${basename(file)}\n`;
 });
 writeFileSync(join(folder, "SHA256SUMS"), sums.join(""));
-say("release/SHA256SUMS");
+print("release/SHA256SUMS");
 
 if (!values.draft)
-  say(`
+  print(`
 Nothing is published yet. These commands do it; the archives and SHA256SUMS go to where the tag can be downloaded:
 
   git tag v${version} && git push origin v${version}
@@ -41,7 +41,7 @@ Nothing is published yet. These commands do it; the archives and SHA256SUMS go t
   npm publish ./release/${basename(deposito)}
   docker buildx build --platform linux/amd64,linux/arm64 --tag REGISTRY/deposito:${version} --push .`);
 
-function findObstacles(): readonly string[] {
+function findBlockers(): readonly string[] {
   const found: string[] = [];
   const changes = run(root, "git", "status", "--porcelain");
   if (changes !== "") found.push(`Commit these changes first:\n${changes.trimEnd()}`);
@@ -50,6 +50,6 @@ function findObstacles(): readonly string[] {
   return found;
 }
 
-function say(text: string): void {
+function print(text: string): void {
   process.stdout.write(`${text}\n`);
 }

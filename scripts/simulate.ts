@@ -1,11 +1,11 @@
 import { availableParallelism } from "node:os";
-import { type CampaignReport, leavable, runCampaign, shrink } from "../test/simulator/campaign.ts";
-import { keepFinding, replayCommand } from "../test/simulator/findings.ts";
-import { hunt, maxSeeds } from "../test/simulator/mutants/hunt.ts";
+import { type CampaignReport, omittableNames, runCampaign, shrink } from "../test/simulator/campaign.ts";
+import { replayCommand, saveFinding } from "../test/simulator/findings.ts";
+import { detectMutant, maxSeeds } from "../test/simulator/mutants/hunt.ts";
 import { mutants } from "../test/simulator/mutants/mutants.ts";
-import type { PlanWishes } from "../test/simulator/plan.ts";
+import type { PlanOverrides } from "../test/simulator/plan.ts";
 import { runSeed } from "../test/simulator/run-seed.ts";
-import { readOptions, refuse, wholeNumber } from "./options.ts";
+import { exitWithUsage, integerOption, readOptions } from "./options.ts";
 
 // Runs whole clusters in virtual time with injected faults, one for each seed (test/simulator/).
 
@@ -44,7 +44,7 @@ const { values } = readOptions(usage, {
 });
 
 const number = (option: "seeds" | "from" | "minutes" | "jobs" | "nodes" | "seed" | "duration", from = 1) =>
-  wholeNumber(usage, option, values[option], { from });
+  integerOption(usage, option, values[option], { from });
 const [seeds, from = 1, minutes, jobs, seed] = [
   number("seeds"),
   number("from", 0),
@@ -52,72 +52,72 @@ const [seeds, from = 1, minutes, jobs, seed] = [
   number("jobs"),
   number("seed", 0),
 ];
-const wishes: PlanWishes = {
+const overrides: PlanOverrides = {
   nodes: number("nodes"),
   durationMs: number("duration"),
   without: values.without,
   hurtsCopies: values.copies,
 };
 
-const unknownFault = values.without.find((name) => !leavable.includes(name));
+const unknownFault = values.without.find((name) => !omittableNames.includes(name));
 if (unknownFault !== undefined)
-  refuse(usage, `--without ${unknownFault}: there is no such fault, only ${leavable.join(", ")}.`);
+  exitWithUsage(usage, `--without ${unknownFault}: there is no such fault, only ${omittableNames.join(", ")}.`);
 
 /** Where what was found is kept; not in git. */
 const findings = "simulator-findings";
 const progressMs = 60_000;
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
 /** One seed, in full. */
-async function playOne(seed: number): Promise<boolean> {
-  const report = await runSeed(seed, wishes, { keepsTrace: values.trace });
-  for (const line of report.trace) say(line);
+async function runOne(seed: number): Promise<boolean> {
+  const report = await runSeed(seed, overrides, { keepsTrace: values.trace });
+  for (const line of report.trace) print(line);
   const { violation, traceHash, steps, simulatedMs } = report;
-  say(`seed ${seed}: ${(simulatedMs / 1000).toFixed(1)} s simulated in ${steps} steps, trace ${traceHash}`);
+  print(`seed ${seed}: ${(simulatedMs / 1000).toFixed(1)} s simulated in ${steps} steps, trace ${traceHash}`);
   if (violation !== undefined) {
-    say(`✖ ${violation.message}`);
-    if (violation.cause instanceof Error) say(String(violation.cause.stack));
-    say(`kept in ${await keepFinding(findings, { seed, wishes, message: violation.message }, runSeed)}`);
+    print(`✖ ${violation.message}`);
+    if (violation.cause instanceof Error) print(String(violation.cause.stack));
+    print(`kept in ${await saveFinding(findings, { seed, overrides, message: violation.message }, runSeed)}`);
   }
   return violation === undefined;
 }
 
-async function playMany(): Promise<boolean> {
+async function runMany(): Promise<boolean> {
   const count = seeds ?? (minutes === undefined ? 200 : Number.POSITIVE_INFINITY);
-  let played = 0;
-  setInterval(() => process.stderr.write(`${played} seeds played\n`), progressMs).unref();
+  let completed = 0;
+  setInterval(() => process.stderr.write(`${completed} seeds played\n`), progressMs).unref();
   const interrupted = new AbortController();
   process.once("SIGINT", () => interrupted.abort());
   const signals = [interrupted.signal];
   if (minutes !== undefined) signals.push(AbortSignal.timeout(minutes * 60_000));
-  let keeping = Promise.resolve();
+  let saving = Promise.resolve();
   const keep = (seed: number, message: string) =>
-    keepFinding(findings, { seed, wishes, message }, runSeed)
+    saveFinding(findings, { seed, overrides, message }, runSeed)
       .then((path) => `kept in ${path}`)
       .catch((error: unknown) => `not kept: ${String(error)}`)
-      .then((how) => say(`seed ${seed} is ${how}`));
+      .then((how) => print(`seed ${seed} is ${how}`));
   const report = await runCampaign({
     seeds: seedsFrom(from, count),
-    wishes,
+    overrides,
     jobs: Math.min(count, jobs ?? availableParallelism()),
     signal: AbortSignal.any(signals),
     onSeed: ({ seed, violation }) => {
-      played += 1;
+      completed += 1;
       if (violation === undefined) return;
-      say(`✖ seed ${seed}: ${violation.message}`);
-      keeping = keeping.then(() => keep(seed, violation.message)); // one world at a time
+      print(`✖ seed ${seed}: ${violation.message}`);
+      saving = saving.then(() => keep(seed, violation.message)); // one world at a time
     },
   });
-  await keeping;
-  for (const line of linesOf(report)) say(line);
+  await saving;
+  for (const line of linesOf(report)) print(line);
   if (interrupted.signal.aborted) return false;
   for (const failed of report.failed.slice(0, 3)) {
-    const smaller = await shrink(failed, wishes);
-    say(`\nreplay: ${replayCommand(failed.seed, wishes)}`);
-    say(`the least of it: ${replayCommand(failed.seed, smaller)} --trace`);
+    const smaller = await shrink(failed, overrides);
+    print(`\nreplay: ${replayCommand(failed.seed, overrides)}`);
+    print(`the least of it: ${replayCommand(failed.seed, smaller)} --trace`);
   }
   return report.failed.length === 0;
 }
@@ -139,28 +139,28 @@ function linesOf(report: CampaignReport): readonly string[] {
 }
 
 /** Every planted bug, and what found it. */
-async function playMutants(): Promise<boolean> {
-  const wanted = mutants.filter(({ name }) => values.mutant === undefined || name.includes(values.mutant));
-  if (wanted.length === 0) refuse(usage, `--mutant ${values.mutant}: no mutant has that in its name.`);
+async function runMutants(): Promise<boolean> {
+  const selected = mutants.filter(({ name }) => values.mutant === undefined || name.includes(values.mutant));
+  if (selected.length === 0) exitWithUsage(usage, `--mutant ${values.mutant}: no mutant has that in its name.`);
   let survived = 0;
-  const waiting = wanted.values();
-  const huntOn = async () => {
-    for (const mutant of waiting) {
-      const caught = await hunt(mutant);
+  const queue = selected.values();
+  const worker = async () => {
+    for (const mutant of queue) {
+      const caught = await detectMutant(mutant);
       if (caught === undefined) survived += 1;
       const how = caught === undefined ? "SURVIVED" : `seed ${String(caught.seed).padStart(3)}  ${caught.check}`;
-      say(`${mutant.name.padEnd(70)} ${how}`);
-      if (caught !== undefined && values.mutant !== undefined) say(caught.message);
+      print(`${mutant.name.padEnd(70)} ${how}`);
+      if (caught !== undefined && values.mutant !== undefined) print(caught.message);
     }
   };
-  await Promise.all(Array.from({ length: jobs ?? availableParallelism() }, huntOn));
-  say(`\n${wanted.length} mutants, ${survived} survived ${maxSeeds} seeds`);
+  await Promise.all(Array.from({ length: jobs ?? availableParallelism() }, worker));
+  print(`\n${selected.length} mutants, ${survived} survived ${maxSeeds} seeds`);
   return survived === 0;
 }
 
 async function main(): Promise<boolean> {
-  if (values.mutants || values.mutant !== undefined) return playMutants();
-  return seed === undefined ? playMany() : playOne(seed);
+  if (values.mutants || values.mutant !== undefined) return runMutants();
+  return seed === undefined ? runMany() : runOne(seed);
 }
 
 process.exitCode = (await main()) ? 0 : 1;

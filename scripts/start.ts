@@ -2,7 +2,7 @@ import { fileURLToPath } from "node:url";
 import { planCluster } from "../cli/local/cluster-file.ts";
 import { isExpectedError, runInForeground } from "../cli/local/foreground.ts";
 import { firstStepsText } from "../cli/local/startup-text.ts";
-import { readOptions, wholeNumber } from "./options.ts";
+import { integerOption, readOptions } from "./options.ts";
 
 // npm start: a cluster on this machine, in the foreground.
 
@@ -19,10 +19,10 @@ const root = fileURLToPath(new URL("..", import.meta.url));
 const { values } = readOptions(usage, {
   options: { nodes: { type: "string" }, data: { type: "string" }, "base-port": { type: "string" } },
 });
-const chosen = {
-  nodes: wholeNumber(usage, "nodes", values.nodes, { from: 1, to: 64 }),
+const options = {
+  nodes: integerOption(usage, "nodes", values.nodes, { from: 1, to: 64 }),
   data: values.data,
-  basePort: wholeNumber(usage, "base-port", values["base-port"], { from: 1, to: 65_300 }),
+  basePort: integerOption(usage, "base-port", values["base-port"], { from: 1, to: 65_300 }),
 };
 
 async function main(): Promise<number> {
@@ -31,7 +31,7 @@ async function main(): Promise<number> {
     .then(({ buildConsole }) => buildConsole())
     .catch((error: unknown) => process.stderr.write(`The console could not be built: ${String(error)}\n`));
   return await runInForeground({
-    plan: planCluster(root, chosen),
+    plan: planCluster(root, options),
     label: "npm start",
     alternativeCommand: "npm start -- --base-port 5001",
     node: "node_modules/.bin/node",

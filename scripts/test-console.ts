@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { findChromium } from "../test/console/support/chromium.ts";
 import { buildConsole } from "./build-console.ts";
 import { readOptions } from "./options.ts";
-import { useOwnHome } from "./own-home.ts";
+import { useTemporaryHome } from "./own-home.ts";
 
 // The tests of the console, in a real browser on real clusters. Those that `npm test` runs need nothing but Node; these need Chromium.
 
@@ -29,6 +29,6 @@ function main(): number {
   );
 }
 
-useOwnHome();
+useTemporaryHome();
 await buildConsole();
 process.exitCode = main();

@@ -4,8 +4,8 @@ import { PassThrough } from "node:stream";
 import { run } from "node:test";
 import { spec, type TestEvent } from "node:test/reporters";
 import { fileURLToPath } from "node:url";
-import { readOptions, refuse, wholeNumber } from "./options.ts";
-import { useOwnHome } from "./own-home.ts";
+import { exitWithUsage, integerOption, readOptions } from "./options.ts";
+import { useTemporaryHome } from "./own-home.ts";
 
 // Runs tests, all of which need nothing but Node, three processes at a time, since each of them waits now and then. All of them end in one
 // summary.
@@ -19,18 +19,18 @@ const usage = `npm test [-- [--all | --rest] [--name PATTERN] [--parallel N] FIL
 `;
 
 /** What `npm test` leaves to `npm run test:all`: most tests on real clusters, and those that take long. */
-const takesLong = /^test\/cluster\/|\.long\.test\.ts$/;
+const slowTests = /^test\/cluster\/|\.long\.test\.ts$/;
 /** What `npm test` plays in a short form, and `npm run test:all` in a long one. */
 const hasLongForm = /from ".*support\/long-form\.ts"/;
 /**
  * Tests that take more than one process, and those that stand for a browser's page, which has its process to itself. All others share one
  * with those of their folder, which loads what they import once.
  */
-const standsAlone = /^test\/(cluster|console|promises)\/|\.long\.test\.ts$/;
+const isolatedTests = /^test\/(cluster|console|promises)\/|\.long\.test\.ts$/;
 const filesPerProcess = 12;
-const takesLongest = /^test\/(cluster|promises|simulator)\//;
+const slowestTests = /^test\/(cluster|promises|simulator)\//;
 /** A process in which nothing has happened for so long hangs, even on a slow machine, and is ended. */
-const silenceLimitMs = 600_000;
+const idleTimeoutMs = 600_000;
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const fixedSeed = new URL("../test/support/fixed-seed.ts", import.meta.url).href;
@@ -38,7 +38,7 @@ const spreadGuard = new URL("../test/support/spread-guard.ts", import.meta.url).
 // Many processes load the same files, those of clusters too: the first of them compiles for all.
 process.env["NODE_COMPILE_CACHE"] ??= join(root, "node_modules", ".cache", "compile");
 
-useOwnHome();
+useTemporaryHome();
 const { values, positionals } = readOptions(usage, {
   options: {
     all: { type: "boolean", default: false },
@@ -51,7 +51,7 @@ const { values, positionals } = readOptions(usage, {
 
 if (values.all || values.rest) process.env["DEPOSITO_TEST_LONG"] = "1";
 
-const parallel = wholeNumber(usage, "parallel", values.parallel, { from: 1 }) ?? 3;
+const parallel = integerOption(usage, "parallel", values.parallel, { from: 1 }) ?? 3;
 type Counts = Record<"tests" | "suites" | "passed" | "failed" | "cancelled" | "skipped" | "todo", number>;
 
 const totals: Counts = { tests: 0, suites: 0, passed: 0, failed: 0, cancelled: 0, skipped: 0, todo: 0 };
@@ -60,18 +60,18 @@ const secondsOf = new Map<string, number>();
 
 /** Runs files in one process; hands each event on as it comes. */
 async function runProcess(files: readonly string[], report: (event: TestEvent) => void): Promise<void> {
-  const silence = new AbortController();
+  const idleAbort = new AbortController();
   let last = files.join(", ");
   const timer = setTimeout(() => {
-    silence.abort(new Error(`ended, as nothing has happened for ${silenceLimitMs / 60_000} minutes since: ${last}`));
-  }, silenceLimitMs);
+    idleAbort.abort(new Error(`ended, as nothing has happened for ${idleTimeoutMs / 60_000} minutes since: ${last}`));
+  }, idleTimeoutMs);
   const [file = "", ...others] = files;
   const stream = run({
     cwd: root,
     testNamePatterns: values.name,
     // A suite of which no test is chosen does not run its `after`, so what it has started would keep the process alive.
     forceExit: values.name.length > 0,
-    signal: silence.signal,
+    signal: idleAbort.signal,
     execArgv: ["--import", fixedSeed, "--import", spreadGuard],
     ...(others.length === 0 ? { files: [file] } : { files: ["scripts/test-files.ts"], argv: [...files] }),
   });
@@ -84,17 +84,17 @@ async function runProcess(files: readonly string[], report: (event: TestEvent) =
       const counts = event.data.counts as unknown as Counts; // its published type lacks `failed`
       for (const key of Object.keys(totals) as (keyof Counts)[]) totals[key] += counts[key];
     } else if (!isClosingLine(event)) report(event);
-    if (event.type === "test:complete" && event.data.nesting === 0) noteDuration(event.data);
+    if (event.type === "test:complete" && event.data.nesting === 0) recordDuration(event.data);
   }
   clearTimeout(timer);
-  if (!succeeded || silence.signal.aborted) hasFailed = true;
+  if (!succeeded || idleAbort.signal.aborted) hasFailed = true;
 }
 
-function noteDuration({ name, file = "", details }: Extract<TestEvent, { type: "test:complete" }>["data"]): void {
+function recordDuration({ name, file = "", details }: Extract<TestEvent, { type: "test:complete" }>["data"]): void {
   // Of several files in one process each is a suite with its name.
-  const of = name.startsWith("test/") ? name : file;
-  if (!of.startsWith("test/")) return;
-  secondsOf.set(of, (secondsOf.get(of) ?? 0) + details.duration_ms / 1000);
+  const testFile = name.startsWith("test/") ? name : file;
+  if (!testFile.startsWith("test/")) return;
+  secondsOf.set(testFile, (secondsOf.get(testFile) ?? 0) + details.duration_ms / 1000);
 }
 
 /** `tests 5`, `pass 5` and so on of one process; the sums follow at the end. */
@@ -104,16 +104,20 @@ function isClosingLine(event: TestEvent): boolean {
 }
 
 /** Runs the processes a few at a time; with more than one, a process's lines appear together once it has ended. */
-async function runAll(processes: readonly (readonly string[])[], atOnce: number, reporter: PassThrough): Promise<void> {
-  const waiting = [...processes];
+async function runAll(
+  processes: readonly (readonly string[])[],
+  concurrency: number,
+  reporter: PassThrough,
+): Promise<void> {
+  const queue = [...processes];
   const worker = async () => {
-    for (let files = waiting.shift(); files !== undefined; files = waiting.shift()) {
-      const held: TestEvent[] = [];
-      await runProcess(files, (event) => (processes.length === 1 ? reporter.write(event) : held.push(event)));
-      for (const event of held) reporter.write(event);
+    for (let files = queue.shift(); files !== undefined; files = queue.shift()) {
+      const buffered: TestEvent[] = [];
+      await runProcess(files, (event) => (processes.length === 1 ? reporter.write(event) : buffered.push(event)));
+      for (const event of buffered) reporter.write(event);
     }
   };
-  await Promise.all(Array.from({ length: atOnce }, worker));
+  await Promise.all(Array.from({ length: concurrency }, worker));
 }
 
 /** The layer, or whatever else it is that the folder's tests are of. */
@@ -122,28 +126,28 @@ function folderOf(file: string): string {
 }
 
 /** Which files run in which process, those that take longest first: others fill the time beside them. */
-function inProcesses(files: readonly string[]): readonly (readonly string[])[] {
-  const alone = files.filter((file) => standsAlone.test(file));
-  const others = files.filter((file) => !standsAlone.test(file));
-  const shared = Object.values(Object.groupBy(others, folderOf)).flatMap((some = []) => {
-    const count = Math.ceil(some.length / filesPerProcess);
-    return Array.from({ length: count }, (_, at) => some.filter((_file, place) => place % count === at));
+function groupByProcess(files: readonly string[]): readonly (readonly string[])[] {
+  const isolated = files.filter((file) => isolatedTests.test(file));
+  const others = files.filter((file) => !isolatedTests.test(file));
+  const shared = Object.values(Object.groupBy(others, folderOf)).flatMap((folderFiles = []) => {
+    const count = Math.ceil(folderFiles.length / filesPerProcess);
+    return Array.from({ length: count }, (_, at) => folderFiles.filter((_file, fileIndex) => fileIndex % count === at));
   });
-  const isShort = ([file = ""]: readonly string[]) => Number(!takesLongest.test(file));
-  return [...alone.map((file) => [file]), ...shared].sort((one, other) => isShort(one) - isShort(other));
+  const isShort = ([file = ""]: readonly string[]) => Number(!slowestTests.test(file));
+  return [...isolated.map((file) => [file]), ...shared].sort((one, other) => isShort(one) - isShort(other));
 }
 
 function chooseFiles(): string[] {
   if (positionals.length > 0) return [...new Set(positionals.flatMap(filesOf))].sort();
-  const every = globSync("test/**/*.test.ts", { cwd: root }).sort();
-  if (values.all) return every;
-  if (!values.rest) return every.filter((file) => !takesLong.test(file));
-  return every.filter((file) => takesLong.test(file) || hasLongForm.test(readFileSync(join(root, file), "utf8")));
+  const allFiles = globSync("test/**/*.test.ts", { cwd: root }).sort();
+  if (values.all) return allFiles;
+  if (!values.rest) return allFiles.filter((file) => !slowTests.test(file));
+  return allFiles.filter((file) => slowTests.test(file) || hasLongForm.test(readFileSync(join(root, file), "utf8")));
 }
 
 function filesOf(argument: string): string[] {
   const files = globSync(toPattern(argument), { cwd: root });
-  if (files.length === 0) refuse(usage, `No test file matches ${argument}.`);
+  if (files.length === 0) exitWithUsage(usage, `No test file matches ${argument}.`);
   return files;
 }
 
@@ -159,7 +163,7 @@ async function main(): Promise<number> {
   const printed = new Promise((resolve) =>
     reporter.pipe(spec()).on("end", resolve).pipe(process.stdout, { end: false }),
   );
-  await runAll(inProcesses(files), parallel, reporter);
+  await runAll(groupByProcess(files), parallel, reporter);
 
   const { passed, failed, ...others } = totals;
   const lines = { ...others, pass: passed, fail: failed, duration_ms: Math.round(performance.now() - startedAt) };

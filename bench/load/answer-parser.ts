@@ -6,12 +6,12 @@ const empty = Buffer.alloc(0);
  * Finds the status and the end of one HTTP/1.1 answer after the other, on a connection that has one request under way. Bodies in
  * chunks are JSON here, in which no line break stands: the last chunk is found by its bytes alone.
  */
-export class AnswerParser {
+export class ResponseParser {
   status = 0;
   /** What has come of a head; undefined in a body. */
   #head: Buffer | undefined = empty;
   /** Of the body; undefined when it comes in chunks. */
-  #leftBytes: number | undefined;
+  #remainingBytes: number | undefined;
   #tail = empty;
 
   /** @returns whether the answer is complete; then the next packet begins another one. */
@@ -36,15 +36,15 @@ export class AnswerParser {
   #readHead(head: string): void {
     this.status = Number(head.slice(9, 12));
     const length = /\r\ncontent-length: *(\d+)/i.exec(head)?.[1];
-    this.#leftBytes = length === undefined ? (this.status === 204 ? 0 : undefined) : Number(length);
+    this.#remainingBytes = length === undefined ? (this.status === 204 ? 0 : undefined) : Number(length);
     this.#tail = empty;
   }
 
   #endsWith(body: Buffer): boolean {
-    if (this.#leftBytes !== undefined) {
-      this.#leftBytes -= body.length;
-      if (this.#leftBytes < 0) throw new Error("an answer is longer than it said");
-      return this.#leftBytes === 0;
+    if (this.#remainingBytes !== undefined) {
+      this.#remainingBytes -= body.length;
+      if (this.#remainingBytes < 0) throw new Error("an answer is longer than it said");
+      return this.#remainingBytes === 0;
     }
     this.#tail = Buffer.concat([this.#tail, body]).subarray(-lastChunk.length);
     return this.#tail.equals(lastChunk);

@@ -1,15 +1,15 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { AnswerParser } from "./answer-parser.ts";
+import { ResponseParser } from "./answer-parser.ts";
 
 const readBytes = 256 * 1024;
 
 /** One kept-alive connection with one request under way: a socket and little else, since the machine that is measured pays for it. */
 export class Connection {
   readonly #socket: Socket;
-  readonly #parser = new AnswerParser();
-  #waiting: PromiseWithResolvers<number> | undefined;
-  #broken: Error | undefined;
+  readonly #parser = new ResponseParser();
+  #pending: PromiseWithResolvers<number> | undefined;
+  #error: Error | undefined;
 
   private constructor(url: URL) {
     const buffer = Buffer.allocUnsafe(readBytes);
@@ -19,8 +19,8 @@ export class Connection {
       noDelay: true,
       onread: { buffer, callback: (length) => this.#read(buffer.subarray(0, length)) },
     });
-    this.#socket.on("error", (error) => this.#break(error));
-    this.#socket.on("close", () => this.#break(new Error(`${url.host} closed the connection`)));
+    this.#socket.on("error", (error) => this.#fail(error));
+    this.#socket.on("close", () => this.#fail(new Error(`${url.host} closed the connection`)));
   }
 
   /** @throws when no process listens there. */
@@ -32,12 +32,12 @@ export class Connection {
 
   /** Sends a request, and resolves with the answer's status once all of it has come. @throws when the connection breaks. */
   async exchange(request: readonly Uint8Array[]): Promise<number> {
-    if (this.#broken !== undefined) throw this.#broken;
-    this.#waiting = Promise.withResolvers();
+    if (this.#error !== undefined) throw this.#error;
+    this.#pending = Promise.withResolvers();
     this.#socket.cork();
     for (const part of request) this.#socket.write(part);
     this.#socket.uncork();
-    return await this.#waiting.promise;
+    return await this.#pending.promise;
   }
 
   close(): void {
@@ -46,15 +46,15 @@ export class Connection {
 
   #read(packet: Buffer): boolean {
     try {
-      if (this.#parser.feed(packet)) this.#waiting?.resolve(this.#parser.status);
+      if (this.#parser.feed(packet)) this.#pending?.resolve(this.#parser.status);
     } catch (error) {
-      this.#break(error as Error);
+      this.#fail(error as Error);
     }
     return true;
   }
 
-  #break(error: Error): void {
-    this.#broken ??= error;
-    this.#waiting?.reject(error);
+  #fail(error: Error): void {
+    this.#error ??= error;
+    this.#pending?.reject(error);
   }
 }

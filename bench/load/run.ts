@@ -6,7 +6,7 @@ export interface Load {
   readonly clients: number;
   readonly seconds: number;
   /** Ends the load earlier, after so many requests. */
-  readonly mostRequests?: number;
+  readonly maxRequests?: number;
   /** The bytes of the n-th request, from 0. */
   readonly request: (number: number) => readonly Uint8Array[];
 }
@@ -27,22 +27,22 @@ export interface Outcome {
 }
 
 /** Each client sends its next request when the last was answered, or its connection broke. */
-export async function run({ urls, clients, seconds, mostRequests = Infinity, request }: Load): Promise<Outcome> {
-  const tally = new Tally(seconds);
-  let begun = 0;
+export async function run({ urls, clients, seconds, maxRequests = Infinity, request }: Load): Promise<Outcome> {
+  const stats = new LoadStats(seconds);
+  let started = 0;
   const client = async (index: number) => {
     const connections = await Promise.all(urls.map((url) => Connection.open(url)));
     // Every client goes round the nodes, so that none is measured on the leader alone.
-    for (let turn = index; tally.hasTime() && begun < mostRequests; turn++) {
-      const [at, number] = [turn % urls.length, begun++];
+    for (let attempt = index; stats.hasTime() && started < maxRequests; attempt++) {
+      const [at, number] = [attempt % urls.length, started++];
       const parts = request(number);
       const sentMs = performance.now();
       try {
         const status = (await connections[at]?.exchange(parts)) ?? 0;
         if (status >= 300) throw new Error(`status ${status}`);
-        tally.succeed(sentMs);
+        stats.succeed(sentMs);
       } catch (error) {
-        tally.fail(number, error);
+        stats.fail(number, error);
         connections[at]?.close(); // servers may close it after an error
         connections[at] = await Connection.open(urls[at] ?? "");
       }
@@ -50,30 +50,30 @@ export async function run({ urls, clients, seconds, mostRequests = Infinity, req
     for (const connection of connections) connection.close();
   };
   await Promise.all(Array.from({ length: clients }, (_, index) => client(index)));
-  return tally.outcome();
+  return stats.outcome();
 }
 
 /** Runs a job of several requests again and again, and at least once. Each run counts as one request. */
 export async function repeat(seconds: number, job: () => Promise<void>): Promise<Outcome> {
-  const tally = new Tally(seconds);
-  for (let number = 0; number === 0 || tally.hasTime(); number++) {
-    const beganMs = performance.now();
+  const stats = new LoadStats(seconds);
+  for (let number = 0; number === 0 || stats.hasTime(); number++) {
+    const startMs = performance.now();
     await job().then(
-      () => tally.succeed(beganMs),
-      (error: unknown) => tally.fail(number, error),
+      () => stats.succeed(startMs),
+      (error: unknown) => stats.fail(number, error),
     );
   }
-  return tally.outcome();
+  return stats.outcome();
 }
 
-class Tally {
+class LoadStats {
   readonly #latenciesMs: number[] = [];
   readonly #failures: Failure[] = [];
-  readonly #beganMs = performance.now();
+  readonly #startMs = performance.now();
   readonly #endMs: number;
 
   constructor(seconds: number) {
-    this.#endMs = this.#beganMs + seconds * 1000;
+    this.#endMs = this.#startMs + seconds * 1000;
   }
 
   hasTime(): boolean {
@@ -92,7 +92,7 @@ class Tally {
     const sorted = Float64Array.from(this.#latenciesMs).sort();
     return {
       requests: sorted.length,
-      perSecond: (1000 * sorted.length) / (performance.now() - this.#beganMs),
+      perSecond: (1000 * sorted.length) / (performance.now() - this.#startMs),
       p50Ms: percentile(sorted, 0.5),
       p99Ms: percentile(sorted, 0.99),
       failures: this.#failures,
@@ -101,6 +101,6 @@ class Tally {
 }
 
 /** By the nearest rank; NaN where there are no values. */
-export function percentile(sorted: ArrayLike<number>, share: number): number {
-  return sorted[Math.max(1, Math.ceil(sorted.length * share)) - 1] ?? Number.NaN;
+export function percentile(sorted: ArrayLike<number>, quantile: number): number {
+  return sorted[Math.max(1, Math.ceil(sorted.length * quantile)) - 1] ?? Number.NaN;
 }

@@ -6,18 +6,18 @@ import { promisify } from "node:util";
 import { freePorts } from "../../test/support/free-ports.ts";
 import type { Processes } from "./processes.ts";
 import { type S3Access, s3Requests } from "./s3.ts";
-import { answerOf, pageLimit, requestOf, type System } from "./system.ts";
+import { fetchWhenReady, pageLimit, requestOf, type System } from "./system.ts";
 
-export interface Shape {
+export interface ClusterShape {
   readonly nodeCount: number;
   readonly replicas: number;
   /** Uploads in parts go through S3 in any case. */
   readonly throughS3: boolean;
 }
 
-export const threeReplicas: Shape = { nodeCount: 3, replicas: 3, throughS3: false };
+export const threeReplicas: ClusterShape = { nodeCount: 3, replicas: 3, throughS3: false };
 
-export interface Started extends S3Access {
+export interface StartedNodes extends S3Access {
   readonly api: readonly string[];
 }
 
@@ -25,8 +25,8 @@ export interface Started extends S3Access {
 export async function startNodes(
   checkout: string,
   processes: Processes,
-  { nodeCount, replicas }: Shape = threeReplicas,
-): Promise<Started> {
+  { nodeCount, replicas }: ClusterShape = threeReplicas,
+): Promise<StartedNodes> {
   const ports = await freePorts(3 * nodeCount);
   const address = (at: number) => ({ host: "127.0.0.1", port: ports[at] });
   const nodes = Array.from({ length: nodeCount }, (_, at) => ({
@@ -45,15 +45,15 @@ export async function startNodes(
     processes.start(process.execPath, [mainOf(checkout), "serve"], { config: configFile, node: id });
   const urls = (listener: "api" | "s3") => nodes.map((node) => `http://127.0.0.1:${node[listener].port}`);
   const api = urls("api");
-  for (const url of api) await answerOf(`${url}/readyz`);
-  const client = JSON.parse(await answerOf(`${api[0]}/v1/clients`, { method: "POST" })) as Record<string, string>;
+  for (const url of api) await fetchWhenReady(`${url}/readyz`);
+  const client = JSON.parse(await fetchWhenReady(`${api[0]}/v1/clients`, { method: "POST" })) as Record<string, string>;
   return { api, s3: urls("s3"), clientId: client["clientId"] ?? "", secret: client["secret"] ?? "" };
 }
 
 export async function startDeposito(
   name: string,
   checkout: string,
-  shape: Shape,
+  shape: ClusterShape,
   processes: Processes,
 ): Promise<System> {
   const nodes = await startNodes(checkout, processes, shape);
@@ -62,10 +62,15 @@ export async function startDeposito(
 }
 
 /** As the library asks, and with it the commands and the console: each change counts once. */
-export async function systemOf(name: string, checkout: string, nodes: Started, processes: Processes): Promise<System> {
+export async function systemOf(
+  name: string,
+  checkout: string,
+  nodes: StartedNodes,
+  processes: Processes,
+): Promise<System> {
   const { api, clientId, secret } = nodes;
   const authorization = `Basic ${Buffer.from(`${clientId}:${secret}`).toString("base64")}`;
-  const changing = () => ({ authorization, "idempotency-key": `"${randomUUID()}"` });
+  const writeHeaders = () => ({ authorization, "idempotency-key": `"${randomUUID()}"` });
   const env = {
     ...process.env,
     DEPOSITO_ENDPOINTS: api.join(","),
@@ -77,12 +82,12 @@ export async function systemOf(name: string, checkout: string, nodes: Started, p
     name,
     urls: api,
     pids: processes.pids,
-    deposit: (file, bytes) => requestOf("PUT", `/v1/files/${file}`, changing(), bytes),
+    deposit: (file, bytes) => requestOf("PUT", `/v1/files/${file}`, writeHeaders(), bytes),
     retrieve: (file) => requestOf("GET", `/v1/files/${file}`, { authorization }),
     list: (folder, after) =>
       requestOf("GET", `/v1/records?prefix=${folder}/&after=${folder}/${after}&limit=${pageLimit}`, { authorization }),
     changeCount: (file, replicas) => {
-      const fields = { ...changing(), "content-type": "application/json" };
+      const fields = { ...writeHeaders(), "content-type": "application/json" };
       return requestOf("PATCH", `/v1/records/${file}`, fields, Buffer.from(JSON.stringify({ replicas })));
     },
     putFolder: async (folder, prefix) => {

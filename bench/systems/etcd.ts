@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { freePorts } from "../../test/support/free-ports.ts";
 import type { Processes } from "./processes.ts";
-import { answerOf, pageLimit, type Request, requestOf, type System } from "./system.ts";
+import { fetchWhenReady, pageLimit, type Request, requestOf, type System } from "./system.ts";
 
 const quotaBytes = 8 * 1024 ** 3;
 /** Its requests are limited to 1.5 MiB, and the gateway takes base64. */
-const mostBytes = 1 << 20;
+const maxBytes = 1 << 20;
 
 /** Starts three nodes of etcd with its defaults, which are synced writes and linearizable reads; asked over its HTTP gateway. */
 export async function startEtcd(processes: Processes): Promise<System> {
@@ -26,17 +26,17 @@ export async function startEtcd(processes: Processes): Promise<System> {
       "initial-cluster": nodes.map((node) => `${node.name}=${node.peer}`).join(","),
       "quota-backend-bytes": quotaBytes,
     });
-  for (const { client } of nodes) await answerOf(`${client}/health`);
+  for (const { client } of nodes) await fetchWhenReady(`${client}/health`);
   return {
     name: "etcd",
     urls: nodes.map(({ client }) => client),
     pids: processes.pids,
-    mostBytes,
-    deposit: (file, bytes) => ask("put", { key: encoded(file), value: bytes.toString("base64") }),
-    retrieve: (file) => ask("range", { key: encoded(file) }),
+    maxBytes,
+    deposit: (file, bytes) => kvRequest("put", { key: encoded(file), value: bytes.toString("base64") }),
+    retrieve: (file) => kvRequest("range", { key: encoded(file) }),
     list: (folder, after) => {
       const page = { limit: pageLimit, keys_only: true };
-      return ask("range", { key: encoded(`${folder}/${after}`), range_end: encoded(`${folder}0`), ...page });
+      return kvRequest("range", { key: encoded(`${folder}/${after}`), range_end: encoded(`${folder}0`), ...page });
     },
   };
 }
@@ -45,7 +45,7 @@ function encoded(text: string): string {
   return Buffer.from(text).toString("base64");
 }
 
-function ask(what: "put" | "range", body: object): Request {
+function kvRequest(operation: "put" | "range", body: object): Request {
   const fields = { "content-type": "application/json" };
-  return requestOf("POST", `/v3/kv/${what}`, fields, Buffer.from(JSON.stringify(body)));
+  return requestOf("POST", `/v3/kv/${operation}`, fields, Buffer.from(JSON.stringify(body)));
 }

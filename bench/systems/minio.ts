@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { freePorts } from "../../test/support/free-ports.ts";
 import type { Processes } from "./processes.ts";
 import { s3Requests } from "./s3.ts";
-import { answerOf, type System } from "./system.ts";
+import { fetchWhenReady, type System } from "./system.ts";
 
 /** Set inside the benchmark's own network namespace. */
 const addressVariable = "DEPOSITO_BENCH_ADDRESS";
@@ -41,6 +41,6 @@ export async function startMinio(nodeCount: number, processes: Processes): Promi
     const flags = [`--address=${address}`, `--certs-dir=${join(processes.folder, "certs")}`];
     processes.start("minio", ["server", ...flags, ...drives], {}, environment);
   }
-  for (const url of s3) await answerOf(`${url}/minio/health/cluster`);
+  for (const url of s3) await fetchWhenReady(`${url}/minio/health/cluster`);
   return { name: "MinIO", pids: processes.pids, ...(await s3Requests({ s3, clientId, secret })) };
 }

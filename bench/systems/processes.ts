@@ -24,9 +24,9 @@ export class Processes {
     environment: Readonly<Record<string, string>> = {},
   ): void {
     const log = openSync(join(this.folder, `${this.#children.length}.log`), "a");
-    const given = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+    const flagArgs = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
     this.#children.push(
-      spawn(command, [...args, ...given], { stdio: ["ignore", log, log], env: { ...process.env, ...environment } }),
+      spawn(command, [...args, ...flagArgs], { stdio: ["ignore", log, log], env: { ...process.env, ...environment } }),
     );
   }
 

@@ -13,20 +13,20 @@ export interface S3Access {
   readonly secret: string;
 }
 
-type Fields = Readonly<Record<string, string>>;
+type HeaderFields = Readonly<Record<string, string>>;
 
-const partsAtOnce = 4;
+const partConcurrency = 4;
 
 /** The requests of an SDK for S3. Each folder of the workloads is a bucket, which this creates. */
 export async function s3Requests(
   access: S3Access,
-): Promise<Pick<System, "urls" | "mostBytes" | "deposit" | "retrieve" | "list" | "uploadInParts">> {
+): Promise<Pick<System, "urls" | "maxBytes" | "deposit" | "retrieve" | "list" | "uploadInParts">> {
   for (const bucket of ["new", "replaced", "small", "large", "parts"]) await send(access, 0, "PUT", `/${bucket}`);
-  const signed = (method: string, url: string, body: Buffer = Buffer.alloc(0), ofBody: Fields = {}) =>
-    requestOf(method, url, sign(access, method, url, body, ofBody), body);
+  const signed = (method: string, url: string, body: Buffer = Buffer.alloc(0), bodyHeaders: HeaderFields = {}) =>
+    requestOf(method, url, sign(access, method, url, body, bodyHeaders), body);
   return {
     urls: access.s3,
-    mostBytes: Number.POSITIVE_INFINITY,
+    maxBytes: Number.POSITIVE_INFINITY,
     deposit: (file, bytes) => signed("PUT", `/${file}`, bytes, checksumOf(bytes)),
     retrieve: (file) => signed("GET", `/${file}`),
     list: (folder, after) => signed("GET", `/${folder}?list-type=2&start-after=${after}&max-keys=${pageLimit}`),
@@ -43,14 +43,14 @@ async function uploadInParts(access: S3Access, file: string, parts: readonly Par
   const created = await send(access, 0, "POST", `/${file}?uploads=`);
   const query = `uploadId=${encodeURIComponent(/<UploadId>(.*?)</.exec(created.body)?.[1] ?? "")}`;
   const listed: string[] = [];
-  const waiting = parts.entries();
+  const queue = parts.entries();
   const worker = async () => {
-    for (const [at, part] of waiting) {
+    for (const [at, part] of queue) {
       const { etag } = await send(access, at, "PUT", `/${file}?partNumber=${at + 1}&${query}`, part);
       listed[at] = `<Part><PartNumber>${at + 1}</PartNumber><ETag>${etag}</ETag></Part>`;
     }
   };
-  await Promise.all(Array.from({ length: partsAtOnce }, worker));
+  await Promise.all(Array.from({ length: partConcurrency }, worker));
   const list = Buffer.from(`<CompleteMultipartUpload>${listed.join("")}</CompleteMultipartUpload>`);
   await send(access, parts.length, "POST", `/${file}?${query}`, partOf(list));
 }
@@ -58,13 +58,13 @@ async function uploadInParts(access: S3Access, file: string, parts: readonly Par
 /** @throws unless it succeeds. A completion may fail with the status 200. */
 async function send(
   access: S3Access,
-  turn: number,
+  nodeIndex: number,
   method: string,
   url: string,
   { bytes, sha256 }: Part = partOf(Buffer.alloc(0)),
 ): Promise<{ readonly body: string; readonly etag: string | undefined }> {
   const headers = sign(access, method, url, bytes, { "x-amz-content-sha256": sha256 });
-  const sent = request(`${access.s3[turn % access.s3.length]}${url}`, { method, headers }).end(bytes);
+  const sent = request(`${access.s3[nodeIndex % access.s3.length]}${url}`, { method, headers }).end(bytes);
   const [response] = (await once(sent, "response")) as [IncomingMessage];
   sent.on("error", () => undefined); // a refusal may close the connection while the body is being sent
   const body = await text(response);
@@ -73,18 +73,24 @@ async function send(
   return { body, etag: response.headers.etag };
 }
 
-function sign({ clientId, secret }: S3Access, method: string, url: string, body: Buffer, ofBody: Fields): Fields {
+function sign(
+  { clientId, secret }: S3Access,
+  method: string,
+  url: string,
+  body: Buffer,
+  bodyHeaders: HeaderFields,
+): HeaderFields {
   const headers = {
     // As over HTTPS, clients do not hash what they send: they run on the machine that is measured.
     "x-amz-content-sha256": unsignedPayload,
     "amz-sdk-invocation-id": randomUUID(),
     "amz-sdk-request": "attempt=1; max=3",
-    ...ofBody,
+    ...bodyHeaders,
   };
   return signRequest({ method, url, headers, body, port: 1, clientId, secret, nowMs: Date.now() });
 }
 
-function checksumOf(bytes: Buffer): Fields {
+function checksumOf(bytes: Buffer): HeaderFields {
   const checksum = Buffer.alloc(4);
   checksum.writeUInt32BE(crc32(bytes));
   return { "x-amz-sdk-checksum-algorithm": "CRC32", "x-amz-checksum-crc32": checksum.toString("base64") };

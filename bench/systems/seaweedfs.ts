@@ -3,12 +3,12 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../../test/support/free-ports.ts";
 import type { Processes } from "./processes.ts";
-import { answerOf, pageLimit, requestOf, type System } from "./system.ts";
+import { fetchWhenReady, pageLimit, requestOf, type System } from "./system.ts";
 
 /** Starts a master, three volume servers and a filer of SeaweedFS: three copies of each file, synced before the answer. */
 export async function startSeaweedfs(processes: Processes): Promise<System> {
   const ports = await freePorts(10);
-  const place = (at: number) => ({
+  const addressFlags = (at: number) => ({
     ip: "127.0.0.1",
     "ip.bind": "127.0.0.1",
     port: ports[2 * at] ?? 0,
@@ -17,18 +17,23 @@ export async function startSeaweedfs(processes: Processes): Promise<System> {
   const master = `127.0.0.1:${ports[0]}.${ports[1]}`;
   const { folder } = processes;
   // Left alone, the master reports its statistics to the makers of SeaweedFS.
-  processes.start("weed", ["master"], { ...place(0), mdir: folder, telemetry: "false", defaultReplication: "002" });
+  processes.start("weed", ["master"], {
+    ...addressFlags(0),
+    mdir: folder,
+    telemetry: "false",
+    defaultReplication: "002",
+  });
   for (const at of [1, 2, 3]) {
     const dir = join(folder, `volumes-${at}`);
     mkdirSync(dir);
-    processes.start("weed", ["volume"], { ...place(at), master, dir });
+    processes.start("weed", ["volume"], { ...addressFlags(at), master, dir });
   }
   const filer = ports[8] ?? 0;
   // `filer.copy` looks for the other port there.
   const grpc = { "port.grpc": filer + 10_000 };
-  processes.start("weed", ["filer"], { ...place(4), ...grpc, master, defaultStoreDir: folder });
+  processes.start("weed", ["filer"], { ...addressFlags(4), ...grpc, master, defaultStoreDir: folder });
   const url = `http://127.0.0.1:${filer}`;
-  await answerOf(`${url}/ready?fsync=true`, { method: "PUT", body: "ready" });
+  await fetchWhenReady(`${url}/ready?fsync=true`, { method: "PUT", body: "ready" });
   // Programs that speak to the volumes themselves, as `filer.copy` does, sync only by such a rule.
   const input = "fs.configure -locationPrefix=/ -fsync -apply\n";
   const { status } = spawnSync("weed", ["shell", `-master=${master}`, `-filer=127.0.0.1:${filer}`], { input });
@@ -38,7 +43,7 @@ export async function startSeaweedfs(processes: Processes): Promise<System> {
     name: "SeaweedFS",
     urls: [url],
     pids: processes.pids,
-    mostBytes: Number.POSITIVE_INFINITY,
+    maxBytes: Number.POSITIVE_INFINITY,
     deposit: (file, bytes) => requestOf("PUT", `/${file}?fsync=true`, {}, bytes),
     retrieve: (file) => requestOf("GET", `/${file}`, {}),
     list: (at, after) => requestOf("GET", `/${at}/?limit=${pageLimit}&lastFileName=${after}`, json),

@@ -16,7 +16,7 @@ export interface System {
   readonly urls: readonly string[];
   readonly pids: readonly number[];
   /** The largest file that it takes. */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
   readonly deposit: (name: string, bytes: Buffer) => Request;
   readonly retrieve: (name: string) => Request;
   /** The next thousand names of a folder. */
@@ -42,17 +42,18 @@ export function requestOf(
   return [Buffer.from(head, "latin1"), body];
 }
 
-const startLimitMs = 60_000;
+const startTimeoutMs = 60_000;
 const pollMs = 100;
 
 /** Asks until the answer is a success: a system that starts refuses connections, then requests. @throws after a minute. */
-export async function answerOf(url: string, options: RequestInit = {}): Promise<string> {
-  const giveUpAtMs = performance.now() + startLimitMs;
+export async function fetchWhenReady(url: string, options: RequestInit = {}): Promise<string> {
+  const deadlineMs = performance.now() + startTimeoutMs;
   for (;;) {
-    const answer = await fetch(url, options).catch((error: unknown) => error as Error);
-    if (answer instanceof Response && answer.ok) return await answer.text();
-    const why = answer instanceof Response ? `${answer.status} ${await answer.text()}` : String(answer.cause);
-    if (performance.now() > giveUpAtMs) throw new Error(`${url} does not start: ${why}`);
+    const response = await fetch(url, options).catch((error: unknown) => error as Error);
+    if (response instanceof Response && response.ok) return await response.text();
+    const reason =
+      response instanceof Response ? `${response.status} ${await response.text()}` : String(response.cause);
+    if (performance.now() > deadlineMs) throw new Error(`${url} does not start: ${reason}`);
     await delay(pollMs);
   }
 }

@@ -154,13 +154,13 @@ test("Audit log: names a file that was renamed by both names", async (t) => {
 test("Audit log: names objects of S3 like any file, and each that one request deletes", async (t) => {
   const { log, lines } = openLog(t);
   const cluster = await startS3Nodes();
-  const door = await S3Client.open(cluster, 0, {}, undefined, log);
-  await door.ask("PUT", "/photos");
-  await door.ask("PUT", "/photos/cat", { body: "a cat" });
-  await door.ask("GET", "/photos/cat");
+  const s3 = await S3Client.open(cluster, 0, {}, undefined, log);
+  await s3.request("PUT", "/photos");
+  await s3.request("PUT", "/photos/cat", { body: "a cat" });
+  await s3.request("GET", "/photos/cat");
   const objects = "<Object><Key>cat</Key></Object><Object><Key>dog</Key><VersionId>7</VersionId></Object>";
-  await door.ask("POST", "/photos?delete", { body: `<Delete>${objects}</Delete>` });
-  await door.ask("GET", "/photos/cat", { as: { clientId: cluster.client, secret: "another" } });
+  await s3.request("POST", "/photos?delete", { body: `<Delete>${objects}</Delete>` });
+  await s3.request("GET", "/photos/cat", { as: { clientId: cluster.client, secret: "another" } });
   const { client } = cluster;
   const all = (await lines()).map(told);
   assert.deepEqual(all.slice(0, 2), [
@@ -239,14 +239,14 @@ test("Audit log: has the ids of keys, the folders of rules, and each version tha
 
 test("Audit log: has the version id that S3 deletes, and the version that takes its place", async (t) => {
   const { log, lines } = openLog(t);
-  const door = await S3Client.open(await startS3Nodes(), 0, {}, undefined, log);
-  await door.ask("PUT", "/photos");
+  const s3 = await S3Client.open(await startS3Nodes(), 0, {}, undefined, log);
+  await s3.request("PUT", "/photos");
   const body = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
-  await door.ask("PUT", "/photos?versioning", { body });
+  await s3.request("PUT", "/photos?versioning", { body });
   const ids = [];
   for (const text of ["one", "two"])
-    ids.push((await door.ask("PUT", "/photos/cat", { body: text })).headers["x-amz-version-id"]);
-  await door.ask("DELETE", `/photos/cat?versionId=${String(ids[1])}`);
+    ids.push((await s3.request("PUT", "/photos/cat", { body: text })).headers["x-amz-version-id"]);
+  await s3.request("DELETE", `/photos/cat?versionId=${String(ids[1])}`);
   const changes = (await lines()).filter(({ name }) => name === "photos/cat");
   assert.deepEqual(
     changes.map(({ change, versionId }) => [change, versionId]),
@@ -265,7 +265,7 @@ test("Audit log: a change is written when it is applied, and one whose outcome i
   await changes();
   const meanwhile = Promise.withResolvers<Awaited<ReturnType<typeof changes>>>();
   let batches = 0;
-  cluster.node(0).replication.interfere = async (command, order) => {
+  cluster.node(0).replication.intercept = async (command, order) => {
     if (command.type !== "batch" || ++batches === 1) return order();
     meanwhile.resolve(await changes());
     order();

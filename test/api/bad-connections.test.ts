@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { hasCode } from "../../node/base/errors.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { assertProblem } from "./support/problem-assertions.ts";
-import { head, noConnections, RawConnection, rawRequest } from "./support/raw-http.ts";
+import { head, RawConnection, rawRequest, waitForNoConnections } from "./support/raw-http.ts";
 import { adminToken, newClient, startApi } from "./support/running-api.ts";
 
 describe("connections that misbehave", async () => {
@@ -21,8 +21,8 @@ describe("connections that misbehave", async () => {
 
   afterEach(async () => {
     assert.equal((await rawRequest(port, head("GET /livez HTTP/1.1", "Host: x"))).status, 200, "the node lives");
-    await noConnections(api.server);
-    while (service.depositsUnderWay > 0) await delay(1); // no deposit is left behind
+    await waitForNoConnections(api.server);
+    while (service.depositsInFlight > 0) await delay(1); // no deposit is left behind
     assert.equal(api.cluster.node(0).replication.totals().files, 0, "nothing is kept");
     assert.deepEqual(api.fatal, []);
   });
@@ -74,10 +74,10 @@ describe("connections that misbehave", async () => {
     for (const fields of [["Content-Length: 10"], ["Transfer-Encoding: chunked"]]) {
       const connection = await RawConnection.open(port);
       connection.write(`${put("aborted", ...fields)}${fields[0]?.startsWith("C") ? "abc" : "3\r\nabc\r\n"}`);
-      while (service.depositsUnderWay === 0) await delay(1);
+      while (service.depositsInFlight === 0) await delay(1);
       connection.socket.destroy();
-      await noConnections(api.server);
-      while (service.depositsUnderWay > 0) await delay(1);
+      await waitForNoConnections(api.server);
+      while (service.depositsInFlight > 0) await delay(1);
       assert.ok(hasCode(service.depositErrors.at(-1), "upload-aborted"));
     }
   });
@@ -199,7 +199,7 @@ describe("connections that misbehave", async () => {
     const path = (method: string) =>
       head(`${method} /v1/files/a HTTP/1.1`, "Host: x", `Authorization: ${client.basic}`);
     connection.write(`${put("a", "Content-Length: 5")}bytes${path("GET")}${path("DELETE")}`);
-    while (service.depositsUnderWay === 0) await delay(1);
+    while (service.depositsInFlight === 0) await delay(1);
     await delay(20);
     resolve();
     const replies = [await connection.reply(), await connection.reply(), await connection.reply()];
@@ -220,7 +220,7 @@ describe("connections that misbehave", async () => {
     connection.write(remove);
     await delay(20);
     connection.socket.destroy();
-    await noConnections(api.server);
+    await waitForNoConnections(api.server);
     resolve();
     await delay(20);
     assert.equal((await rawRequest(port, remove)).status, 204, "it was there still");
@@ -231,7 +231,7 @@ describe("connections that misbehave", async () => {
     service.beforeDecision = promise;
     const connection = await RawConnection.open(port);
     connection.write(`${put("first", "Content-Length: 5")}bytes and more than declared\r\n\r\n`);
-    while (service.depositsUnderWay === 0) await delay(1);
+    while (service.depositsInFlight === 0) await delay(1);
     connection.write("which goes on\r\n\r\n");
     await delay(20);
     resolve();
@@ -275,7 +275,7 @@ describe("more requests under way than the node takes", async () => {
     connection.write(
       head("PUT /v1/files/a HTTP/1.1", "Host: x", `Authorization: ${api.client.basic}`, "Content-Length: 5"),
     );
-    while (api.service.depositsUnderWay === 0) await delay(1);
+    while (api.service.depositsInFlight === 0) await delay(1);
     const ask = (path: string, authorization = api.client.basic) =>
       rawRequest(api.port, head(`GET ${path} HTTP/1.1`, "Host: x", `Authorization: ${authorization}`));
     const refused = await ask("/v1/records");
@@ -309,14 +309,14 @@ describe("more requests under way than the node takes", async () => {
       const connection = await RawConnection.open(port);
       held.push(connection);
       connection.write(head(`PUT /v1/files/${held.length} HTTP/1.1`, ...from(...asked), "Content-Length: 5"));
-      while (service.depositsUnderWay < held.length) await delay(1);
+      while (service.depositsInFlight < held.length) await delay(1);
     };
     await hold("10.0.0.1");
     await hold("10.0.0.1", other);
     assert.match(assertProblem(await list("10.0.0.1"), "too-many-requests"), /address/);
     assert.equal((await list("10.0.0.2")).status, 200);
     held.pop()?.socket.destroy();
-    while (service.depositsUnderWay > 1) await delay(1);
+    while (service.depositsInFlight > 1) await delay(1);
     await hold("10.0.0.2");
     assert.match(assertProblem(await list("10.0.0.3"), "too-many-requests"), /client/);
     assert.equal((await list("10.0.0.3", other)).status, 200);
@@ -344,11 +344,11 @@ describe("more requests under way than the node takes", async () => {
       service.beforeDecision = promise;
       const connection = await RawConnection.open(port);
       connection.write(`${put}bytes${page}`);
-      while (service.depositsUnderWay === 0) await delay(1);
+      while (service.depositsInFlight === 0) await delay(1);
       connection.socket.destroy();
-      await noConnections(server);
+      await waitForNoConnections(server);
       resolve();
-      while (service.depositsUnderWay > 0) await delay(1);
+      while (service.depositsInFlight > 0) await delay(1);
     }
     assert.equal((await rawRequest(port, page)).status, 200);
   });
@@ -359,7 +359,7 @@ describe("more requests under way than the node takes", async () => {
     connection.write(page + page + head("CONNECT x:80 HTTP/1.1", "Host: x"));
     assert.equal((await connection.reply()).status, 200);
     connection.socket.destroy();
-    await noConnections(api.server);
+    await waitForNoConnections(api.server);
     assert.equal((await rawRequest(api.port, page)).status, 200);
   });
 });

@@ -31,8 +31,8 @@ import { metaWrite } from "../../node/catalog/tables/meta.ts";
 import { encodeLevel } from "../../node/catalog/tables/row-codec.ts";
 import { decodeSlot, encodeSlot, slotBytes } from "../../node/storage/log/hard-state-slot.ts";
 import type { CatalogStore, OpenedStores } from "../../node/storage/types.ts";
-import { groupOf, openNodeDirectory, temporaryFolder } from "../consensus/support/node-disk.ts";
-import { levelFolder } from "../support/disk-faults.ts";
+import { foundingOf, openNodeDirectory, temporaryFolder } from "../consensus/support/node-disk.ts";
+import { levelDbFolder } from "../support/disk-faults.ts";
 import { rowsOfFirstFormat } from "../support/first-format.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 import { bundled } from "../support/node-bundle.ts";
@@ -206,10 +206,10 @@ describe("saving a backup from a directory", () => {
   test("that belongs to no group, or has lost its catalog, says so", async (t) => {
     const options = { ...(await choosing(t, () => undefined)), offline: true };
     await assert.rejects(saveBackup(options), fails("data-directory-foreign", /no metadata/));
-    await (await openNodeDirectory(options.self.dataDir, groupOf("n1"), options.self.id)).close();
+    await (await openNodeDirectory(options.self.dataDir, foundingOf("n1"), options.self.id)).close();
     assert.equal((await saveBackup(options)).header.applied.index, 1);
-    await (await openNodeDirectory(options.self.dataDir, groupOf("n1"), options.self.id)).close();
-    writeFileSync(join(levelFolder(options.self.dataDir, "catalog"), "CURRENT"), "");
+    await (await openNodeDirectory(options.self.dataDir, foundingOf("n1"), options.self.id)).close();
+    writeFileSync(join(levelDbFolder(options.self.dataDir, "catalog"), "CURRENT"), "");
     await assert.rejects(saveBackup(options), fails("no-catalog", /another node/));
   });
 
@@ -218,7 +218,7 @@ describe("saving a backup from a directory", () => {
     const { dataDir, id } = options.self;
     const folders = () => readdirSync(dataDir).filter((name) => name.startsWith("catalog-"));
     const openCatalog = async (use: (stores: OpenedStores, catalog: CatalogStore) => Promise<void>) => {
-      const directory = await openNodeDirectory(dataDir, groupOf("n1"), id);
+      const directory = await openNodeDirectory(dataDir, foundingOf("n1"), id);
       const stores = await directory.open();
       assert.ok(stores.catalog);
       await use(stores, stores.catalog);
@@ -242,7 +242,7 @@ describe("saving a backup from a directory", () => {
   test("says how far it goes as elections do, by term and entry: the longer log may be the older one", async (t) => {
     const options = await choosing(t, () => undefined);
     const { self, out } = options;
-    await (await openNodeDirectory(self.dataDir, groupOf("n1"), self.id)).close();
+    await (await openNodeDirectory(self.dataDir, foundingOf("n1"), self.id)).close();
     const config = configOf(options);
     const write = t.mock.method(process.stdout, "write", () => true);
     await backup({ config, node: self.id, out, offline: true });
@@ -257,7 +257,7 @@ test("Commands of root on the data directory of a node leave nothing there that 
   const options = { ...(await choosing(t, () => undefined)), offline: true };
   const { self, out, logger } = options;
   const [account, group] = [65_534, 65_533];
-  await (await openNodeDirectory(self.dataDir, groupOf("n1"), self.id)).close();
+  await (await openNodeDirectory(self.dataDir, foundingOf("n1"), self.id)).close();
   const all = () => [
     self.dataDir,
     ...readdirSync(self.dataDir, { recursive: true }).map((name) => join(self.dataDir, String(name))),
@@ -290,7 +290,7 @@ test("Restore: what root makes on a new machine belongs to the account that owns
 }, async (t) => {
   const options = { ...(await choosing(t, () => undefined)), offline: true };
   const { self, out, logger } = options;
-  await (await openNodeDirectory(self.dataDir, groupOf("n1"), self.id)).close();
+  await (await openNodeDirectory(self.dataDir, foundingOf("n1"), self.id)).close();
   await saveBackup(options);
   const folder = join(dirname(out), "new machine");
   mkdirSync(folder);
@@ -317,7 +317,7 @@ function toldAt(n: number): AbortSignal {
 test("Told to end at whatever moment, backup and restore leave the data directory as it was", async (t) => {
   const options = { ...(await choosing(t, () => undefined)), offline: true };
   const { self, out, logger } = options;
-  await (await openNodeDirectory(self.dataDir, groupOf("n1"), self.id)).close();
+  await (await openNodeDirectory(self.dataDir, foundingOf("n1"), self.id)).close();
   const there = () => readdirSync(self.dataDir).sort();
   const before = there();
   const commands: readonly ((stop: AbortSignal) => Promise<unknown>)[] = [

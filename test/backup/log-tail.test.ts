@@ -9,7 +9,7 @@ import { keyAfter } from "../../node/catalog/tables/keys.ts";
 import { readClient } from "../../node/catalog/tables/read-rows.ts";
 import type { LogStore } from "../../node/storage/types.ts";
 import { deposit, nodes, remove, TestCatalog } from "../catalog/support/fixture.ts";
-import { commandEntry, groupOf, registerClient, temporaryFolder, withDisk } from "../consensus/support/node-disk.ts";
+import { commandEntry, foundingOf, registerClient, temporaryFolder, withDisk } from "../consensus/support/node-disk.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
 import { backupOf, catalogWith, contentOf, rowsOf } from "./support.ts";
 
@@ -37,7 +37,7 @@ async function inPages(catalog: CatalogReader, range: Parameters<CatalogReader["
 describe("the catalog of a node that does not run", () => {
   test("shows what its log has beyond it, and the disk stays as it is", async (t) => {
     const clientId = newClientId();
-    await withDisk(join(temporaryFolder(t), "n1"), groupOf("n1"), async ({ catalog, log }) => {
+    await withDisk(join(temporaryFolder(t), "n1"), foundingOf("n1"), async ({ catalog, log }) => {
       const entries = [commandEntry(2), commandEntry(3, registerClient(clientId)), commandEntry(4)];
       await log.persist({ hardState: { term: term(1), votedFor: undefined }, append: entries });
       await catalog.write(applyEntries(catalog, readMeta(catalog), entries.slice(0, 1)).writes, { sync: true });

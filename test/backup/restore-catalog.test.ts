@@ -7,7 +7,7 @@ import type { BackupId } from "../../node/base/ids.ts";
 import { newClientId } from "../../node/base/ids.ts";
 import { applyEntries, readMeta } from "../../node/catalog/apply/apply.ts";
 import { readMembers } from "../../node/catalog/tables/read-rows.ts";
-import { commandEntry, groupOf, registerClient } from "../consensus/support/node-disk.ts";
+import { commandEntry, foundingOf, registerClient } from "../consensus/support/node-disk.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
 import { backupOf, catalogWith, contentOf, rowsOf } from "./support.ts";
 
@@ -27,7 +27,7 @@ describe("the first catalog of a restored group", () => {
     const { id, copy } = await restored();
     const catalog = await copy();
     const before = readMeta(catalog).applied.index;
-    const starts = [groupOf("n1", "n2"), groupOf("n1", "n2")].map((founding) => {
+    const starts = [foundingOf("n1", "n2"), foundingOf("n1", "n2")].map((founding) => {
       const [, meta] = restoredCatalogWrites(catalog, id, founding);
       const view = new MapCatalog();
       view.write(meta === undefined ? [] : [meta]);
@@ -40,7 +40,7 @@ describe("the first catalog of a restored group", () => {
   test("takes commands like any other, and members begin another membership in it", async () => {
     const { id, copy } = await restored();
     const catalog = await copy();
-    const founding = groupOf("n1", "n2");
+    const founding = foundingOf("n1", "n2");
     catalog.write(restoredCatalogWrites(catalog, id, founding));
     const meta = readMeta(catalog);
     assert.ok(readMembers(catalog).every(({ life, state }) => state === "lost" || life === meta.applied.index));
@@ -55,11 +55,11 @@ describe("the first catalog of a restored group", () => {
   test("is written once, by a node that was killed behind it too; on what another group began there is none", async () => {
     const { id, copy } = await restored();
     const catalog = await copy();
-    const founding = groupOf("n1", "n2");
+    const founding = foundingOf("n1", "n2");
     catalog.write(restoredCatalogWrites(catalog, id, founding));
     assert.deepEqual(restoredCatalogWrites(catalog, id, founding), []);
     assert.throws(
-      () => restoredCatalogWrites(catalog, id, groupOf("n1", "n2")),
+      () => restoredCatalogWrites(catalog, id, foundingOf("n1", "n2")),
       (error) => hasCode(error, "backup-damaged") && /restore the node again/.test(error.message),
     );
   });

@@ -13,9 +13,9 @@ import { openDataDirectory } from "../../node/storage/data-directory.ts";
 import { type RestoreOptions, restoreDirectory } from "../../node/storage/restore-directory.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import type { DataDirectory } from "../../node/storage/types.ts";
-import { groupOf, openNodeDirectory, temporaryFolder } from "../consensus/support/node-disk.ts";
+import { foundingOf, openNodeDirectory, temporaryFolder } from "../consensus/support/node-disk.ts";
 import { spyDisk } from "../storage/spy-disk.ts";
-import { damage, levelFolder } from "../support/disk-faults.ts";
+import { damage, levelDbFolder } from "../support/disk-faults.ts";
 import { catalogWith, rowsOf } from "./support.ts";
 
 const [n1, n2] = ["n1", "n2"] as [NodeId, NodeId];
@@ -43,7 +43,7 @@ function opened(path: string): Promise<DataDirectory> {
 }
 
 /** The directory of n1 in use by a group, with a blob in it. */
-async function inUse(t: TestContext, founding: Founding = groupOf("n1", "n2", "n3")): Promise<string> {
+async function inUse(t: TestContext, founding: Founding = foundingOf("n1", "n2", "n3")): Promise<string> {
   const path = join(temporaryFolder(t), "n1");
   await (await openNodeDirectory(path, founding, n1)).close();
   mkdirSync(join(path, "blobs", "aa"), { recursive: true });
@@ -69,7 +69,7 @@ describe("a restored directory", () => {
     assert.notEqual(directory.identity?.incarnation, identity?.incarnation);
     // The blobs that are there were staged with the numbers of those boots: only greater ones let the garbage collection reach them.
     assert.deepEqual([directory.restored, directory.boots], [restored, boots + 1]);
-    const founding = groupOf("n1", "n2");
+    const founding = foundingOf("n1", "n2");
     await directory.bootstrapFromBackup(founding, (backup) => restoredWrites(backup, founding));
     const stores = await directory.open();
     assert.ok(stores.catalog);
@@ -164,9 +164,9 @@ describe("a restored directory", () => {
   test("whose catalog is damaged before the group is founded says so", async (t) => {
     const path = join(temporaryFolder(t), "n1");
     await restore(path, await rowsOf(catalogWith(1).catalog));
-    writeFileSync(join(levelFolder(path, "catalog"), "CURRENT"), "");
+    writeFileSync(join(levelDbFolder(path, "catalog"), "CURRENT"), "");
     const directory = await opened(path);
-    const found = directory.bootstrapFromBackup(groupOf("n1"), () => []);
+    const found = directory.bootstrapFromBackup(foundingOf("n1"), () => []);
     await assert.rejects(found, fails("backup-damaged", /restore it again/));
     await directory.close();
   });
@@ -175,7 +175,7 @@ describe("a restored directory", () => {
     const path = join(temporaryFolder(t), "n1");
     await restore(path, await rowsOf(catalogWith(1).catalog));
     const directory = await opened(path);
-    await directory.join(groupOf("n1").clusterId);
+    await directory.join(foundingOf("n1").clusterId);
     assert.equal((await directory.open()).catalog, undefined);
     assert.equal(directory.restored, restored);
     await directory.close();
@@ -185,7 +185,7 @@ describe("a restored directory", () => {
 describe("the first catalog of a group that begins with a backup", () => {
   test("goes on at the same entry with the same rows, but with its own members in a life of their own", () => {
     const { catalog, meta } = catalogWith(3);
-    const founding = groupOf("n1", "n4");
+    const founding = foundingOf("n1", "n4");
     catalog.write(restoredWrites(catalog, founding));
     const after = readMeta(catalog);
     assert.deepEqual(after.applied, meta.applied);
@@ -205,7 +205,7 @@ describe("the first catalog of a group that begins with a backup", () => {
 
   test("has the digest of its rows, also when it is made twice", async () => {
     const { catalog } = catalogWith(3);
-    const founding = groupOf("n1", "n4");
+    const founding = foundingOf("n1", "n4");
     for (const time of ["once", "twice"]) {
       catalog.write(restoredWrites(catalog, founding));
       const digest = new DigestAccumulator();

@@ -3,13 +3,13 @@ import { writeBackup } from "../../node/backup/write.ts";
 import { newClientId } from "../../node/base/ids.ts";
 import { applyEntries, type CatalogMeta, foundingWrites } from "../../node/catalog/apply/apply.ts";
 import type { CatalogReader } from "../../node/catalog/model/types.ts";
-import { commandEntry, groupOf, registerClient } from "../consensus/support/node-disk.ts";
+import { commandEntry, foundingOf, registerClient } from "../consensus/support/node-disk.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
 
 /** A catalog of three members and so many clients. */
 export function catalogWith(clients: number): { readonly catalog: MapCatalog; readonly meta: CatalogMeta } {
   const catalog = new MapCatalog();
-  const { writes, meta } = foundingWrites(groupOf("n1", "n2", "n3"));
+  const { writes, meta } = foundingWrites(foundingOf("n1", "n2", "n3"));
   catalog.write(writes);
   const entries = Array.from({ length: clients }, (_, at) =>
     commandEntry(at + 2, registerClient(newClientId(), "x".repeat(190))),
@@ -20,9 +20,9 @@ export function catalogWith(clients: number): { readonly catalog: MapCatalog; re
 }
 
 export async function backupOf(catalog: CatalogReader): Promise<Buffer> {
-  const pieces: Buffer[] = [];
-  for await (const piece of writeBackup(catalog, new Date(0))) pieces.push(piece);
-  return Buffer.concat(pieces);
+  const chunks: Buffer[] = [];
+  for await (const chunk of writeBackup(catalog, new Date(0))) chunks.push(chunk);
+  return Buffer.concat(chunks);
 }
 
 /** Cut into chunks of this size. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AnswerParser } from "../../bench/load/answer-parser.ts";
+import { ResponseParser } from "../../bench/load/answer-parser.ts";
 
 /** Feeds an answer in packets of so many bytes; the statuses after those packets that completed it. */
-function feed(parser: AnswerParser, answer: string, packetBytes: number): readonly number[] {
+function feed(parser: ResponseParser, answer: string, packetBytes: number): readonly number[] {
   const bytes = Buffer.from(answer);
   const packets = Math.ceil(bytes.length / packetBytes);
   return Array.from({ length: packets }, (_, at) => bytes.subarray(at * packetBytes, (at + 1) * packetBytes)).flatMap(
@@ -19,11 +19,11 @@ test("Load generator: an answer ends with its last byte, however it is cut into 
     ["HTTP/1.1 503 Busy\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n", 503],
   ] as const;
   for (const packetBytes of [1, 3, 7, 1000]) {
-    const parser = new AnswerParser();
+    const parser = new ResponseParser();
     for (const [answer, status] of answers) assert.deepEqual(feed(parser, answer, packetBytes), [status]);
   }
 });
 
 test("Load generator: an answer that is longer than it said is an error", () => {
-  assert.throws(() => feed(new AnswerParser(), "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhello", 1000), /longer/);
+  assert.throws(() => feed(new ResponseParser(), "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhello", 1000), /longer/);
 });

@@ -17,7 +17,7 @@ test("Load generator: errors and broken connections are counted and shown, and t
   const urls = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`];
   const request = (number: number) => requestOf("GET", `/${number}`, {});
 
-  const outcome = await run({ urls, clients: 1, seconds: Infinity, mostRequests: 8, request });
+  const outcome = await run({ urls, clients: 1, seconds: Infinity, maxRequests: 8, request });
 
   assert.equal(outcome.requests, 6);
   assert.deepEqual(

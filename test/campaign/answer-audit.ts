@@ -2,22 +2,22 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { ApiClient, Reply } from "../support/api-client.ts";
 import type { Violation } from "./violation.ts";
 
-const limitMs = 60_000;
+const timeoutMs = 60_000;
 const attempts = 5;
 const retryMs = 1000;
 
 /** Makes each kind of request of every node of a healed cluster, and removes what it deposited. */
-export async function auditAnswers(
+export async function auditResponses(
   client: ApiClient,
   nodes: readonly string[],
   tag: string,
 ): Promise<readonly Violation[]> {
-  return (await Promise.all(nodes.map((node) => askAll(client, node, `probe/${tag}/${node}`)))).flat();
+  return (await Promise.all(nodes.map((node) => probeNode(client, node, `probe/${tag}/${node}`)))).flat();
 }
 
-async function askAll(client: ApiClient, node: string, name: string): Promise<readonly Violation[]> {
-  const limit = { limitMs };
-  const asked: readonly (readonly [what: string, ask: () => Promise<Reply>, expected: readonly number[]])[] = [
+async function probeNode(client: ApiClient, node: string, name: string): Promise<readonly Violation[]> {
+  const limit = { timeoutMs };
+  const probes: readonly (readonly [what: string, ask: () => Promise<Reply>, expected: readonly number[]])[] = [
     // 200: the response of an earlier attempt was lost.
     ["deposit", () => client.deposit(node, name, name, { replicas: 2, ...limit }), [200, 201]],
     ["retrieve", () => client.retrieve(node, name, limit), [200]],
@@ -26,20 +26,20 @@ async function askAll(client: ApiClient, node: string, name: string): Promise<re
     ["remove", () => client.remove(node, name, limit), [204, 404]],
   ];
   const violations: Violation[] = [];
-  for (const [what, ask, expected] of asked) {
-    const failure = await lastFailure(ask, expected);
+  for (const [operation, send, expected] of probes) {
+    const failure = await lastFailure(send, expected);
     if (failure !== undefined)
-      violations.push({ kind: "not healed", text: `${what} of ${name} at ${node}: ${failure}` });
+      violations.push({ kind: "not healed", text: `${operation} of ${name} at ${node}: ${failure}` });
   }
   return violations;
 }
 
 /** Asks until the reply is an expected one; what the last attempt gave when none was. */
-async function lastFailure(ask: () => Promise<Reply>, expected: readonly number[]): Promise<string | undefined> {
+async function lastFailure(send: () => Promise<Reply>, expected: readonly number[]): Promise<string | undefined> {
   let failure: string | undefined;
   for (let attempt = 0; attempt < attempts; attempt++) {
     if (attempt > 0) await delay(retryMs);
-    const reply = await ask().catch((error: unknown) => String(error));
+    const reply = await send().catch((error: unknown) => String(error));
     if (typeof reply !== "string" && expected.includes(reply.status)) return undefined;
     failure = typeof reply === "string" ? reply : `${reply.status} ${reply.slug ?? ""}`;
   }

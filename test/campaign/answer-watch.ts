@@ -1,37 +1,37 @@
-import type { UnansweredRequest } from "../support/api-client.ts";
-import type { NodeGrip } from "./grips.ts";
+import type { TimedOutRequest } from "../support/api-client.ts";
+import type { NodeControl } from "./grips.ts";
 
 /**
  * Looks whether every request is answered or reset within its limit, by a node that is awake all the while. A reset, such as
  * by a node that ends, is an answer; a node that is stopped or was just started again owes none.
  */
-export class AnswerWatch {
-  readonly #grips: readonly Pick<NodeGrip, "id" | "isUntouchedSince">[];
+export class ResponseMonitor {
+  readonly #controls: readonly Pick<NodeControl, "id" | "isUndisturbedSince">[];
   #healedMs = Number.POSITIVE_INFINITY;
   #unanswered: string[] = [];
 
-  constructor(grips: readonly Pick<NodeGrip, "id" | "isUntouchedSince">[]) {
-    this.#grips = grips;
+  constructor(controls: readonly Pick<NodeControl, "id" | "isUndisturbedSince">[]) {
+    this.#controls = controls;
   }
 
   /** From now on faults strike. */
-  hurt(): void {
+  markFaulty(): void {
     this.#healedMs = Number.POSITIVE_INFINITY;
   }
 
   /** From `nowMs` on every request must be answered. */
-  healed(nowMs: number): void {
+  markHealed(nowMs: number): void {
     this.#healedMs = nowMs;
   }
 
-  note({ node, method, path, beganMs, limitMs }: UnansweredRequest): void {
-    const grip = this.#grips.find(({ id }) => id === node);
-    if (grip?.isUntouchedSince(beganMs) !== true) return;
-    if (beganMs >= this.#healedMs) this.#unanswered.push(`${method} ${path} at ${node}: none within ${limitMs} ms`);
+  record({ node, method, path, startMs, timeoutMs }: TimedOutRequest): void {
+    const control = this.#controls.find(({ id }) => id === node);
+    if (control?.isUndisturbedSince(startMs) !== true) return;
+    if (startMs >= this.#healedMs) this.#unanswered.push(`${method} ${path} at ${node}: none within ${timeoutMs} ms`);
   }
 
   /** Those since it was asked last, in words. */
-  take(): readonly string[] {
+  takeUnanswered(): readonly string[] {
     return this.#unanswered.splice(0);
   }
 }

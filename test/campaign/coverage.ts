@@ -1,21 +1,21 @@
 /** How often each kind of fault struck. */
-export class Coverage {
-  readonly #times: Map<string, number>;
+export class FaultCoverage {
+  readonly #counts: Map<string, number>;
 
   /** `faults`: all there are, so that one that never struck is seen. */
   constructor(faults: readonly string[]) {
-    this.#times = new Map(faults.map((fault) => [fault, 0]));
+    this.#counts = new Map(faults.map((fault) => [fault, 0]));
   }
 
-  struck(fault: string): void {
-    this.#times.set(fault, (this.#times.get(fault) ?? 0) + 1);
+  record(fault: string): void {
+    this.#counts.set(fault, (this.#counts.get(fault) ?? 0) + 1);
   }
 
-  get times(): ReadonlyMap<string, number> {
-    return this.#times;
+  get counts(): ReadonlyMap<string, number> {
+    return this.#counts;
   }
 
-  get count(): number {
-    return this.#times.values().reduce((sum, times) => sum + times, 0);
+  get total(): number {
+    return this.#counts.values().reduce((sum, times) => sum + times, 0);
   }
 }

@@ -1,7 +1,7 @@
-import type { UnaskedEnd } from "./grips.ts";
+import type { UnexpectedExit } from "./grips.ts";
 
 const afterFullDiskMs = 5000;
-const bugText = /InvariantError|TypeError|ReferenceError|RangeError|SyntaxError|AssertionError/;
+const bugPattern = /InvariantError|TypeError|ReferenceError|RangeError|SyntaxError|AssertionError/;
 
 /**
  * What keeps the promises promisable: damage never takes a majority of the copies of anything.
@@ -18,40 +18,40 @@ const bugText = /InvariantError|TypeError|ReferenceError|RangeError|SyntaxError|
 export class DamageRules {
   /** The nodes whose log and catalog may be struck. */
   readonly victims: readonly string[];
-  readonly #struck = new Set<string>();
+  readonly #damaged = new Set<string>();
   /** Nodes that may end by themselves, and until when. */
-  readonly #mayEndUntilMs = new Map<string, number>();
+  readonly #mayExitUntilMs = new Map<string, number>();
 
   constructor(voters: readonly string[]) {
     this.victims = voters.slice(Math.floor(voters.length / 2) + 1);
   }
 
   /** Whether a replica of these bytes was struck since the last audit. */
-  isStruck(sha256: string): boolean {
-    return this.#struck.has(sha256);
+  isDamaged(sha256: string): boolean {
+    return this.#damaged.has(sha256);
   }
 
-  strike(sha256: string): void {
-    this.#struck.add(sha256);
+  markDamaged(sha256: string): void {
+    this.#damaged.add(sha256);
   }
 
   /** An audit saw every replica intact. */
-  audited(): void {
-    this.#struck.clear();
+  clearDamage(): void {
+    this.#damaged.clear();
   }
 
-  diskFull(id: string): void {
-    this.#mayEndUntilMs.set(id, Number.POSITIVE_INFINITY);
+  markDiskFull(id: string): void {
+    this.#mayExitUntilMs.set(id, Number.POSITIVE_INFINITY);
   }
 
-  diskFreed(id: string): void {
-    this.#mayEndUntilMs.set(id, performance.now() + afterFullDiskMs);
+  markDiskFreed(id: string): void {
+    this.#mayExitUntilMs.set(id, performance.now() + afterFullDiskMs);
   }
 
   /** Whether a node may end like this by itself: for want of space, or because its damage came to light, never by a bug. */
-  allows({ member, text }: UnaskedEnd): boolean {
-    if (bugText.test(text)) return false;
+  allowsExit({ member, text }: UnexpectedExit): boolean {
+    if (bugPattern.test(text)) return false;
     if (this.victims.includes(member.id)) return true;
-    return performance.now() < (this.#mayEndUntilMs.get(member.id) ?? 0);
+    return performance.now() < (this.#mayExitUntilMs.get(member.id) ?? 0);
   }
 }

@@ -23,14 +23,14 @@ export async function auditDisks(
       if (takeIntact(onDisk.get(sha256))) replicas++;
       else violations.push({ kind: "replicas", text: `${id} has no intact replica of ${name}, ${sha256}` });
     }
-    // Removed small ones lie in their segments until those are rewritten; `auditTidiness` holds the nodes' counts against the records.
-    const rest = [...onDisk.values()].flat().filter(({ place }) => !isShared(place));
-    if (rest.length > 0)
+    // Removed small ones lie in their segments until those are rewritten; `auditConvergence` holds the nodes' counts against the records.
+    const orphans = [...onDisk.values()].flat().filter(({ location }) => !isShared(location));
+    if (orphans.length > 0)
       violations.push({
         kind: "orphaned blobs",
-        text: `${id} has ${rest.length} files of no record, such as ${rest[0]?.place.path}`,
+        text: `${id} has ${orphans.length} files of no record, such as ${orphans[0]?.location.path}`,
       });
-    const staged = stageOf(dataDir);
+    const staged = stagedFileNames(dataDir);
     if (staged.length > 0) violations.push({ kind: "leftover", text: `${id} left stages: ${staged.join(", ")}` });
   }
   return { violations, replicas };
@@ -38,12 +38,12 @@ export async function auditDisks(
 
 /** Takes one intact replica out of those with the same bytes. */
 function takeIntact(replicas: ReplicaOnDisk[] | undefined): boolean {
-  const at = replicas?.findIndex(({ intact }) => intact) ?? -1;
-  if (at >= 0) replicas?.splice(at, 1);
-  return at >= 0;
+  const index = replicas?.findIndex(({ intact }) => intact) ?? -1;
+  if (index >= 0) replicas?.splice(index, 1);
+  return index >= 0;
 }
 
 /** What lies in a node's stage. */
-export function stageOf(dataDir: string): readonly string[] {
+export function stagedFileNames(dataDir: string): readonly string[] {
   return stagesIn(dataDir).map(({ name }) => name);
 }

@@ -3,54 +3,63 @@ import { Cluster } from "../support/cluster.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
 
 /** How a leader goes. */
-type Departure = "kill" | "stop";
+type ShutdownKind = "kill" | "stop";
 
 /**
  * How long no deposit begun after the leader was killed (SIGKILL), or told to stop (SIGTERM), is acknowledged. The node is
  * started again afterwards, and all are ready when this resolves. @throws when a leader that was told to stop did not exit with 0.
  */
-export async function measureGap(cluster: Cluster, load: DepositLoad, departure: Departure): Promise<number> {
+export async function measureFailoverGap(
+  cluster: Cluster,
+  load: DepositLoad,
+  shutdownKind: ShutdownKind,
+): Promise<number> {
   const leader = await cluster.waitForLeader();
-  const goneMs = performance.now();
-  const ended: Promise<Exit | undefined> = departure === "kill" ? leader.kill().then(() => undefined) : leader.stop();
-  const resumedMs = await cluster.eventually("a deposit succeeds again", async () => load.firstAfter(goneMs));
-  const exit = await ended;
-  if (departure === "stop" && exit?.code !== 0) throw new Error(`${leader.id} ended with ${exit?.code}`);
+  const shutdownMs = performance.now();
+  const exited: Promise<Exit | undefined> =
+    shutdownKind === "kill" ? leader.kill().then(() => undefined) : leader.stop();
+  const resumedMs = await cluster.eventually("a deposit succeeds again", async () => load.firstAfter(shutdownMs));
+  const exit = await exited;
+  if (shutdownKind === "stop" && exit?.code !== 0) throw new Error(`${leader.id} ended with ${exit?.code}`);
   leader.start();
   await cluster.waitReady();
   await cluster.waitConnected();
-  return resumedMs - goneMs;
+  return resumedMs - shutdownMs;
 }
 
-/** Of the values in order, the one that so many of them do not exceed; `share` in (0, 1]. */
-function percentile(values: readonly number[], share: number): number {
-  const place = Math.max(0, Math.ceil(share * values.length) - 1);
-  return values.toSorted((one, other) => one - other)[place] ?? Number.NaN;
+/** Of the values in order, the one that so many of them do not exceed; `quantile` in (0, 1]. */
+function percentile(values: readonly number[], quantile: number): number {
+  const index = Math.max(0, Math.ceil(quantile * values.length) - 1);
+  return values.toSorted((one, other) => one - other)[index] ?? Number.NaN;
 }
 
 /** `median 76, p99 269, max 269 ms of 10`. */
-function gapsText(gapsMs: readonly number[]): string {
-  const [median, p99, max] = [0.5, 0.99, 1].map((share) => Math.round(percentile(gapsMs, share)));
+function formatGaps(gapsMs: readonly number[]): string {
+  const [median, p99, max] = [0.5, 0.99, 1].map((quantile) => Math.round(percentile(gapsMs, quantile)));
   return `median ${median}, p99 ${p99}, max ${max} ms of ${gapsMs.length}`;
 }
 
 /** Kills the leader so many times, and stops it as often, under load, as a user's cluster is configured. Resolves with whether no acknowledged deposit was lost. */
-export async function measureFailover(times: number, stop: AbortSignal, say: (line: string) => void): Promise<boolean> {
+export async function measureFailover(
+  times: number,
+  stop: AbortSignal,
+  print: (line: string) => void,
+): Promise<boolean> {
   const cluster = await Cluster.create({ config: { raft: {} } });
   try {
     await cluster.start();
     const nodes = cluster.members.map(({ id }) => id);
     const client = await cluster.registerClient();
     const load = new DepositLoad({ client, nodes, writers: 6, replicas: 3, sizeBytes: 2000 });
-    for (const departure of ["kill", "stop"] as const) {
+    for (const shutdownKind of ["kill", "stop"] as const) {
       const gapsMs: number[] = [];
-      while (gapsMs.length < times && !stop.aborted) gapsMs.push(await measureGap(cluster, load, departure));
-      say(`${departure}: no deposit for ${gapsText(gapsMs)}`);
+      while (gapsMs.length < times && !stop.aborted) gapsMs.push(await measureFailoverGap(cluster, load, shutdownKind));
+      print(`${shutdownKind}: no deposit for ${formatGaps(gapsMs)}`);
     }
     await load.stop();
-    await cluster.waitWhole();
+    await cluster.waitFullyReplicated();
     const lost = (await Promise.all(nodes.map((node) => load.lostFrom(node)))).flat();
-    say(`${load.acknowledged.size} deposits acknowledged, ${lost.length} lost`);
+    print(`${load.acknowledged.size} deposits acknowledged, ${lost.length} lost`);
     return lost.length === 0;
   } finally {
     await cluster.close();

@@ -1,5 +1,5 @@
 import { pick, type Random } from "../support/seeded-random.ts";
-import type { NodeGrip } from "./grips.ts";
+import type { NodeControl } from "./grips.ts";
 import type { Testbed } from "./testbed.ts";
 
 /** Takes a fault back. */
@@ -9,15 +9,15 @@ export type Undo = () => Promise<void> | void;
 export interface Fault {
   readonly name: string;
   /** How long it lasts, in ms; 0 to 0 for what is over at once. */
-  readonly lastsMs: { readonly from: number; readonly to: number };
+  readonly durationMs: { readonly from: number; readonly to: number };
   /** Answers how to undo it; undefined: it cannot be now, and nothing was done. */
-  strike(testbed: Testbed, random: Random): Promise<Undo | undefined> | Undo | undefined;
+  inject(testbed: Testbed, random: Random): Promise<Undo | undefined> | Undo | undefined;
 }
 
-const leaderLimitMs = 500;
+const leaderTimeoutMs = 500;
 
 /** The leader; any node while there is none. */
-export async function leaderOrAny({ cluster, grips }: Testbed, random: Random): Promise<NodeGrip> {
-  const leader = await cluster.leader(leaderLimitMs);
-  return grips.find(({ member }) => member === leader) ?? pick(grips, random);
+export async function leaderOrAny({ cluster, controls }: Testbed, random: Random): Promise<NodeControl> {
+  const leader = await cluster.leader(leaderTimeoutMs);
+  return controls.find(({ member }) => member === leader) ?? pick(controls, random);
 }

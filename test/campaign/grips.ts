@@ -2,13 +2,13 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterMember } from "../support/cluster-member.ts";
 
 /** A node that ended although no fault held it down. */
-export interface UnaskedEnd {
+export interface UnexpectedExit {
   readonly member: ClusterMember;
   /** How it ended, and the last it said. */
   readonly text: string;
 }
 
-const superviseMs = 50;
+const pollIntervalMs = 50;
 /** As a service manager would wait. */
 const restartAfterMs = 250;
 
@@ -16,13 +16,13 @@ const restartAfterMs = 250;
  * The hands of all faults on one node. Faults overlap: it is down while any of them holds it down, paused while any holds it
  * paused, and runs again when the last one lets go.
  */
-export class NodeGrip {
+export class NodeControl {
   readonly member: ClusterMember;
-  #down = 0;
-  #paused = 0;
+  #downCount = 0;
+  #pauseCount = 0;
   #isStopping = false;
   /** When it was last let go of, or started. */
-  #touchedMs = Number.NEGATIVE_INFINITY;
+  #lastDisturbedMs = Number.NEGATIVE_INFINITY;
 
   constructor(member: ClusterMember) {
     this.member = member;
@@ -33,75 +33,75 @@ export class NodeGrip {
   }
   /** Some fault holds it down or paused. */
   get isHeld(): boolean {
-    return this.#down + this.#paused > 0;
+    return this.#downCount + this.#pauseCount > 0;
   }
 
   /** Whether it has run without a break since then, awake and not held. */
-  isUntouchedSince(ms: number): boolean {
-    return !this.isHeld && this.member.isRunning && this.#touchedMs <= ms;
+  isUndisturbedSince(ms: number): boolean {
+    return !this.isHeld && this.member.isRunning && this.#lastDisturbedMs <= ms;
   }
 
   /**
-   * `kill -9`, or SIGTERM; resolves once it is gone. Every call needs its own `letUp`.
+   * `kill -9`, or SIGTERM; resolves once it is gone. Every call needs its own `bringUp`.
    * @throws when it did not obey SIGTERM in time; then it is not held down.
    */
   async takeDown(how: "kill" | "stop"): Promise<void> {
-    this.#down++;
+    this.#downCount++;
     if (how === "kill") return await this.member.kill();
     this.#isStopping = true;
     try {
       await this.member.stop();
     } catch (error) {
-      this.letUp();
+      this.bringUp();
       throw error;
     } finally {
       this.#isStopping = false;
     }
   }
 
-  letUp(): void {
-    this.#down--;
-    if (this.#down === 0) this.start();
+  bringUp(): void {
+    this.#downCount--;
+    if (this.#downCount === 0) this.start();
   }
 
   /** SIGSTOP. Every call needs its own `resume`. */
   pause(): void {
-    this.#paused++;
+    this.#pauseCount++;
     // A node that is asked to stop is measured by how long that takes.
     if (this.member.isRunning && !this.#isStopping) this.member.pause();
   }
 
   resume(): void {
-    this.#paused--;
-    this.#touchedMs = performance.now();
-    if (this.#paused === 0) this.member.resume();
+    this.#pauseCount--;
+    this.#lastDisturbedMs = performance.now();
+    if (this.#pauseCount === 0) this.member.resume();
   }
 
   /** Starts it unless it runs or is held down. */
   start(): void {
-    if (this.member.isRunning || this.#down > 0) return;
-    this.#touchedMs = performance.now();
+    if (this.member.isRunning || this.#downCount > 0) return;
+    this.#lastDisturbedMs = performance.now();
     this.member.start();
-    if (this.#paused > 0) this.member.pause();
+    if (this.#pauseCount > 0) this.member.pause();
   }
 }
 
 /**
- * Starts nodes again that ended although no fault holds them down, until `end`; hands each such end to `judge`.
+ * Starts nodes again that ended although no fault holds them down, until `end`; hands each such end to `onExit`.
  */
 export async function supervise(
-  grips: readonly NodeGrip[],
-  judge: (end: UnaskedEnd) => void,
-  end: AbortSignal,
+  controls: readonly NodeControl[],
+  onExit: (exit: UnexpectedExit) => void,
+  signal: AbortSignal,
 ): Promise<void> {
-  while (!end.aborted) {
-    for (const grip of grips) {
-      for (const text of grip.member.takeCrashes()) {
-        judge({ member: grip.member, text });
+  while (!signal.aborted) {
+    for (const control of controls) {
+      for (const text of control.member.takeCrashes()) {
+        onExit({ member: control.member, text });
         await delay(restartAfterMs);
-        grip.start();
+        control.start();
       }
     }
-    await delay(superviseMs);
+    await delay(pollIntervalMs);
   }
 }

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { Testbed } from "./testbed.ts";
 
-const healLimitMs = 180_000;
-const attemptMs = 5000;
-const pauseMs = 200;
+const healTimeoutMs = 180_000;
+const attemptTimeoutMs = 5000;
+const retryDelayMs = 200;
 
 /**
  * Waits, after the last fault, until every node is ready, all know each other, there is a leader and every replica is present.
@@ -11,17 +11,17 @@ const pauseMs = 200;
  * @throws with what is missing after minutes.
  */
 export async function waitHealed({ cluster }: Testbed): Promise<void> {
-  const giveUpAt = performance.now() + healLimitMs;
+  const deadline = performance.now() + healTimeoutMs;
   for (;;) {
     try {
-      await cluster.waitReady(cluster.members, attemptMs);
-      await cluster.waitForLeader(undefined, attemptMs);
-      await cluster.waitConnected(attemptMs);
-      await cluster.waitWhole(Math.max(attemptMs, giveUpAt - performance.now()));
+      await cluster.waitReady(cluster.members, attemptTimeoutMs);
+      await cluster.waitForLeader(undefined, attemptTimeoutMs);
+      await cluster.waitConnected(attemptTimeoutMs);
+      await cluster.waitFullyReplicated(Math.max(attemptTimeoutMs, deadline - performance.now()));
       return;
     } catch (error) {
-      if (performance.now() > giveUpAt) throw error;
-      await delay(pauseMs);
+      if (performance.now() > deadline) throw error;
+      await delay(retryDelayMs);
     }
   }
 }

@@ -30,6 +30,6 @@ test("Campaign: a name is left alone while a deposit without an answer may still
     },
     edit: () => assert.fail("nothing is recounted"),
   };
-  await ledger.write({ client, writers: 1, nodes: () => ["n1"], random, end: done.signal });
+  await ledger.runWriters({ client, writers: 1, nodes: () => ["n1"], random, end: done.signal });
   assert.deepEqual(calls, ["lost kept/0/0", "deposited kept/0/0", "deposited kept/0/1", "removed kept/0/1"]);
 });

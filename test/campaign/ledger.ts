@@ -9,7 +9,7 @@ import { sha256Of } from "../support/sha256.ts";
 export type LedgerClient = Pick<ApiClient, "deposit" | "edit" | "remove">;
 
 /** What may stand under a name. */
-export type Standing =
+export type LedgerState =
   | { readonly type: "present"; readonly sha256: string; readonly replicas: number }
   | { readonly type: "absent" };
 
@@ -17,7 +17,7 @@ export type Standing =
 export interface LedgerEntry {
   readonly name: string;
   /** One: what was acknowledged. More: an answer was lost, and any of them may stand. */
-  possible: readonly Standing[];
+  possible: readonly LedgerState[];
   /** It was changed after its deposit, or that was tried. */
   isEdited: boolean;
   /** It may not be changed or removed any more. */
@@ -38,10 +38,10 @@ const sizes: readonly { readonly share: number; readonly bytes: Range }[] = [
   { share: 1, bytes: { from: 1_000_000, to: 1_100_000 } },
 ];
 const pauseMs: Range = { from: 100, to: 400 };
-const limitMs = 4000;
-const counts = [1, 2, 3];
+const timeoutMs = 4000;
+const replicaCounts = [1, 2, 3];
 
-const absent: Standing = { type: "absent" };
+const absent: LedgerState = { type: "absent" };
 
 /**
  * Everything that one cluster acknowledged, kept for its whole life: fresh names with 1 to 3 replicas, some of which are
@@ -51,15 +51,15 @@ export class Ledger {
   readonly entries = new Map<string, LedgerEntry>();
   readonly totals: LedgerTotals = { acknowledged: 0, unknown: 0 };
   /** Answers that the contract does not allow, in words. */
-  readonly surprises: string[] = [];
+  readonly unexpectedResponses: string[] = [];
   #writers = 0;
 
   /** Names that stand with two replicas or more as they were deposited: all their replicas are there to stay. */
-  unchanged(): readonly { readonly name: string; readonly sha256: string }[] {
+  unchangedFiles(): readonly { readonly name: string; readonly sha256: string }[] {
     return [...this.entries.values()].flatMap((entry) => {
-      const standing = definite(entry);
-      if (entry.isEdited || standing?.type !== "present" || standing.replicas < 2) return [];
-      return [{ name: entry.name, sha256: standing.sha256 }];
+      const fileState = knownState(entry);
+      if (entry.isEdited || fileState?.type !== "present" || fileState.replicas < 2) return [];
+      return [{ name: entry.name, sha256: fileState.sha256 }];
     });
   }
 
@@ -72,57 +72,57 @@ export class Ledger {
   }
 
   /** Takes over a name that others wrote, and do not any more. */
-  adopt(name: string, standing: Standing): void {
-    this.entries.set(name, { name, possible: [standing], isEdited: true, isSpared: true, isPending: false });
+  adopt(name: string, fileState: LedgerState): void {
+    this.entries.set(name, { name, possible: [fileState], isEdited: true, isSpared: true, isPending: false });
   }
 
   /** Writers that deposit, recount and remove through any node, until `end`. */
-  async write(options: {
+  async runWriters(options: {
     readonly client: LedgerClient;
     readonly writers: number;
     readonly nodes: () => readonly string[];
     readonly random: Random;
     readonly end: AbortSignal;
   }): Promise<void> {
-    const turns = Array.from({ length: options.writers }, async () => {
+    const writerLoops = Array.from({ length: options.writers }, async () => {
       const writer = this.#writers++;
-      const own: LedgerEntry[] = [];
-      for (let turn = 0; !options.end.aborted; turn++) {
-        const change = this.#choose(`kept/${writer}/${turn}`, own, options.random);
-        await this.#carryOut(change, options);
+      const ownEntries: LedgerEntry[] = [];
+      for (let sequence = 0; !options.end.aborted; sequence++) {
+        const change = this.#chooseChange(`kept/${writer}/${sequence}`, ownEntries, options.random);
+        await this.#applyChange(change, options);
         await delay(between(pauseMs, options.random));
       }
     });
-    await Promise.all(turns);
+    await Promise.all(writerLoops);
   }
 
-  #choose(name: string, own: LedgerEntry[], random: Random): Change {
+  #chooseChange(name: string, ownEntries: LedgerEntry[], random: Random): Change {
     const roll = random();
-    const changeable = own.filter(
-      (entry) => !entry.isSpared && !entry.isPending && definite(entry)?.type === "present",
+    const changeable = ownEntries.filter(
+      (entry) => !entry.isSpared && !entry.isPending && knownState(entry)?.type === "present",
     );
     if (roll < 0.25 && changeable.length > 0) {
       const entry = pick(changeable, random);
       entry.isEdited = true;
-      const standing = definite(entry);
+      const fileState = knownState(entry);
       if (roll < 0.1) return { entry, after: absent, bytes: undefined };
-      if (standing?.type === "present") {
+      if (fileState?.type === "present") {
         const replicas = pick(
-          counts.filter((count) => count !== standing.replicas),
+          replicaCounts.filter((count) => count !== fileState.replicas),
           random,
         );
-        return { entry, after: { ...standing, replicas }, bytes: undefined };
+        return { entry, after: { ...fileState, replicas }, bytes: undefined };
       }
     }
-    const bytes = randomBytes(newSize(random));
+    const bytes = randomBytes(randomSize(random));
     const entry: LedgerEntry = { name, possible: [absent], isEdited: false, isSpared: false, isPending: false };
     this.entries.set(name, entry);
-    own.push(entry);
-    return { entry, after: { type: "present", sha256: sha256Of(bytes), replicas: pick(counts, random) }, bytes };
+    ownEntries.push(entry);
+    return { entry, after: { type: "present", sha256: sha256Of(bytes), replicas: pick(replicaCounts, random) }, bytes };
   }
 
   /** Asks for one change, again after a lost response half of the time; then what may stand is noted. */
-  async #carryOut(
+  async #applyChange(
     change: Change,
     { client, nodes, random }: { client: LedgerClient; nodes: () => readonly string[]; random: Random },
   ): Promise<void> {
@@ -156,7 +156,7 @@ export class Ledger {
     }
     const effect = effectOf(reply, change, isRetry);
     if (effect !== undefined) return effect;
-    this.surprises.push(
+    this.unexpectedResponses.push(
       `${change.bytes === undefined ? change.after.type : "deposit"} of ${change.entry.name} through ${node}: ` +
         `${reply.status} ${reply.bytes.toString("utf8", 0, 300)}`,
     );
@@ -166,7 +166,7 @@ export class Ledger {
 
 interface Change {
   readonly entry: LedgerEntry;
-  readonly after: Standing;
+  readonly after: LedgerState;
   /** Undefined: it needs none. */
   readonly bytes: Buffer | undefined;
 }
@@ -174,14 +174,14 @@ interface Change {
 type Effect = "done" | "none" | "unknown";
 
 /** What is known to stand; undefined while more than one thing may. */
-export function definite(entry: LedgerEntry): Standing | undefined {
+export function knownState(entry: LedgerEntry): LedgerState | undefined {
   return entry.possible.length === 1 ? entry.possible[0] : undefined;
 }
 
 function send(client: LedgerClient, node: string, { entry, after, bytes }: Change): Promise<Reply> {
-  if (after.type === "absent") return client.remove(node, entry.name, { limitMs });
-  if (bytes === undefined) return client.edit(node, entry.name, { replicas: after.replicas }, { limitMs });
-  return client.deposit(node, entry.name, bytes, { replicas: after.replicas, digest: true, limitMs });
+  if (after.type === "absent") return client.remove(node, entry.name, { timeoutMs });
+  if (bytes === undefined) return client.edit(node, entry.name, { replicas: after.replicas }, { timeoutMs });
+  return client.deposit(node, entry.name, bytes, { replicas: after.replicas, digest: true, timeoutMs });
 }
 
 /** What an answer says; undefined when the contract does not allow it here. */
@@ -197,12 +197,12 @@ function effectOf(reply: Reply, { after, bytes }: Change, isRetry: boolean): Eff
   if (record.sha256 !== after.sha256 || record.replicas !== after.replicas) return undefined;
   if (bytes === undefined) return "done";
   // A node that was paused since has its replica all the same.
-  const made = record.placement.filter(({ state }) => state === "present" || state === "away").length;
-  const isDurable = made >= Math.floor(after.replicas / 2) + 1 || isRetry;
+  const storedReplicas = record.placement.filter(({ state }) => state === "present" || state === "away").length;
+  const isDurable = storedReplicas >= Math.floor(after.replicas / 2) + 1 || isRetry;
   return isDurable && (record.outcome === "created" || isRetry) ? "done" : undefined;
 }
 
-function newSize(random: Random): number {
+function randomSize(random: Random): number {
   const roll = random();
   const { bytes } = sizes.find(({ share }) => roll < share) ?? { bytes: { from: 0, to: 0 } };
   return Math.round(between(bytes, random));

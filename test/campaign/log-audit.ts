@@ -3,17 +3,17 @@ import type { ClusterMember } from "../support/cluster-member.ts";
 import type { Violation } from "./violation.ts";
 
 /** Said only where nodes disagree or a bug came to light. */
-const never = /"msg":"the catalogs differ"|InvariantError|"msg":"call failed"/;
+const forbiddenPattern = /"msg":"the catalogs differ"|InvariantError|"msg":"call failed"/;
 const maxTextLength = 500;
 
 /** Reads what the nodes logged, from where it stopped the time before. */
 export class LogReader {
-  readonly #readTo = new Map<string, number>();
+  readonly #offsets = new Map<string, number>();
 
   violations(members: readonly ClusterMember[]): readonly Violation[] {
     return members.flatMap(({ id, logFile }) =>
       this.#newLines(logFile).flatMap((line): Violation[] =>
-        never.test(line) ? [{ kind: "log", text: `${id}: ${line.slice(0, maxTextLength)}` }] : [],
+        forbiddenPattern.test(line) ? [{ kind: "log", text: `${id}: ${line.slice(0, maxTextLength)}` }] : [],
       ),
     );
   }
@@ -21,10 +21,10 @@ export class LogReader {
   #newLines(logFile: string): readonly string[] {
     const file = openSync(logFile, "r");
     try {
-      const from = this.#readTo.get(logFile) ?? 0;
+      const from = this.#offsets.get(logFile) ?? 0;
       const bytes = Buffer.alloc(fstatSync(file).size - from);
       readSync(file, bytes, 0, bytes.length, from);
-      this.#readTo.set(logFile, from + bytes.length);
+      this.#offsets.set(logFile, from + bytes.length);
       return bytes.toString("utf8").split("\n");
     } finally {
       closeSync(file);

@@ -1,4 +1,4 @@
-import { bothWays, type Disturbance } from "../support/proxy.ts";
+import { bothDirections, type NetworkFault } from "../support/proxy.ts";
 import { between, pick, type Random, shuffled } from "../support/seeded-random.ts";
 import type { Fault } from "./fault.ts";
 import type { Testbed } from "./testbed.ts";
@@ -7,43 +7,43 @@ import type { Testbed } from "./testbed.ts";
 export const networkFaults: readonly Fault[] = [
   {
     name: "cut a node off",
-    lastsMs: { from: 200, to: 4000 },
-    strike: ({ cluster, grips }, random) => cluster.network.isolate(pick(grips, random).id),
+    durationMs: { from: 200, to: 4000 },
+    inject: ({ cluster, controls }, random) => cluster.network.isolate(pick(controls, random).id),
   },
   {
     name: "cut one way",
-    lastsMs: { from: 200, to: 4000 },
-    strike: ({ cluster, grips }, random) => {
-      const [from, to] = shuffled(grips, random);
+    durationMs: { from: 200, to: 4000 },
+    inject: ({ cluster, controls }, random) => {
+      const [from, to] = shuffled(controls, random);
       return from && to && cluster.network.cutOneWay(from.id, to.id);
     },
   },
   {
     name: "slow connections",
-    lastsMs: { from: 500, to: 4000 },
-    strike: (testbed, random) => {
-      const { id } = pick(testbed.grips, random);
-      const directions = othersThan(testbed, id).flatMap((other) => bothWays(id, other));
-      return testbed.cluster.network.disturb(directions, slowness(random));
+    durationMs: { from: 500, to: 4000 },
+    inject: (testbed, random) => {
+      const { id } = pick(testbed.controls, random);
+      const directions = othersThan(testbed, id).flatMap((other) => bothDirections(id, other));
+      return testbed.cluster.network.injectFault(directions, randomLatency(random));
     },
   },
   {
     name: "reset connections",
-    lastsMs: { from: 0, to: 0 },
-    strike: (testbed, random) => {
-      const { id } = pick(testbed.grips, random);
+    durationMs: { from: 0, to: 0 },
+    inject: (testbed, random) => {
+      const { id } = pick(testbed.controls, random);
       for (const other of othersThan(testbed, id)) testbed.cluster.network.reset(id, other);
       return () => undefined;
     },
   },
 ];
 
-function othersThan({ grips }: Testbed, own: string): readonly string[] {
-  return grips.flatMap(({ id }) => (id === own ? [] : [id]));
+function othersThan({ controls }: Testbed, self: string): readonly string[] {
+  return controls.flatMap(({ id }) => (id === self ? [] : [id]));
 }
 
 /** From hardly felt to beyond an election timeout. */
-function slowness(random: Random): Disturbance {
+function randomLatency(random: Random): NetworkFault {
   return {
     delayMs: between({ from: 2, to: random() < 0.3 ? 600 : 60 }, random),
     jitterMs: between({ from: 0, to: 80 }, random),

@@ -1,14 +1,14 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { ApiClient, RecordBody } from "../support/api-client.ts";
 import { sha256Of } from "../support/sha256.ts";
-import { definite, type Ledger, type LedgerEntry, type Standing } from "./ledger.ts";
+import { knownState, type Ledger, type LedgerEntry, type LedgerState } from "./ledger.ts";
 import type { Violation } from "./violation.ts";
 
 const readers = 12;
 const attempts = 8;
 const retryMs = 1000;
-const readLimitMs = 10_000;
-const mendLimitMs = 30_000;
+const readTimeoutMs = 10_000;
+const repairTimeoutMs = 30_000;
 
 /** What the audit of one cluster saw. */
 export interface ReadAudit {
@@ -23,10 +23,10 @@ export interface ReadAudit {
 export async function auditReads(client: ApiClient, nodes: readonly string[], ledger: Ledger): Promise<ReadAudit> {
   const violations: Violation[] = [];
   for (const node of nodes) {
-    const waiting = [...ledger.entries.values()];
+    const queue = [...ledger.entries.values()];
     const read = async () => {
-      for (let entry = waiting.pop(); entry !== undefined; entry = waiting.pop()) {
-        const found = await readStanding(client, node, entry);
+      for (let entry = queue.pop(); entry !== undefined; entry = queue.pop()) {
+        const found = await readFileState(client, node, entry);
         if (found.violation !== undefined) violations.push(found.violation);
         else entry.possible = found.possible;
       }
@@ -47,12 +47,12 @@ export interface RecordAudit {
  * time.
  */
 export async function auditRecords(client: ApiClient, nodes: readonly string[], ledger: Ledger): Promise<RecordAudit> {
-  const giveUpAt = performance.now() + mendLimitMs;
+  const deadline = performance.now() + repairTimeoutMs;
   for (;;) {
     const audit = await auditRecordsOnce(client, nodes, ledger);
     // Where replicas are made or moved meanwhile, two nodes may be asked before and after.
-    const isMending = audit.violations.some(({ kind }) => kind === "replicas") || !audit.isAgreed;
-    if (!isMending || performance.now() > giveUpAt) return audit;
+    const isRepairing = audit.violations.some(({ kind }) => kind === "replicas") || !audit.nodesAgree;
+    if (!isRepairing || performance.now() > deadline) return audit;
     await delay(retryMs);
   }
 }
@@ -61,85 +61,85 @@ async function auditRecordsOnce(
   client: ApiClient,
   nodes: readonly string[],
   ledger: Ledger,
-): Promise<RecordAudit & { readonly isAgreed: boolean }> {
+): Promise<RecordAudit & { readonly nodesAgree: boolean }> {
   const violations: Violation[] = [];
-  const lists = await Promise.all(nodes.map(async (node) => (await client.allRecords(node)).map(withoutHearsay)));
+  const lists = await Promise.all(nodes.map(async (node) => (await client.allRecords(node)).map(withoutLocalState)));
   const [records = []] = lists;
-  for (const [place, list] of lists.entries())
+  for (const [index, list] of lists.entries())
     if (JSON.stringify(list) !== JSON.stringify(records))
-      violations.push({ kind: "lost", text: `${nodes[0]} and ${nodes[place]} list different records` });
-  const isAgreed = violations.length === 0;
-  return { violations: [...violations, ...compare(ledger, records)], records, isAgreed };
+      violations.push({ kind: "lost", text: `${nodes[0]} and ${nodes[index]} list different records` });
+  const nodesAgree = violations.length === 0;
+  return { violations: [...violations, ...compareWithLedger(ledger, records)], records, nodesAgree };
 }
 
-type Found =
-  | { readonly possible: readonly Standing[]; readonly violation?: undefined }
+type ReadResult =
+  | { readonly possible: readonly LedgerState[]; readonly violation?: undefined }
   | { readonly violation: Violation };
 
 /** What of the possible a node shows; it is asked again only while it does not answer, never after a wrong answer. */
-async function readStanding(client: ApiClient, node: string, entry: LedgerEntry): Promise<Found> {
-  let answer = "";
+async function readFileState(client: ApiClient, node: string, entry: LedgerEntry): Promise<ReadResult> {
+  let lastResponse = "";
   for (let attempt = 0; attempt < attempts; attempt++) {
     if (attempt > 0) await delay(retryMs);
     try {
-      const reply = await client.retrieve(node, entry.name, { limitMs: readLimitMs });
-      answer = `${reply.status} ${reply.slug ?? ""}`;
+      const reply = await client.retrieve(node, entry.name, { timeoutMs: readTimeoutMs });
+      lastResponse = `${reply.status} ${reply.slug ?? ""}`;
       if ([410, 429, 503].includes(reply.status)) continue;
       const sha256 = reply.status === 200 ? sha256Of(reply.bytes) : undefined;
-      const possible = entry.possible.filter((standing) => shows(standing, reply.status, sha256));
+      const possible = entry.possible.filter((fileState) => matchesResponse(fileState, reply.status, sha256));
       if (possible.length > 0) return { possible };
       return {
         violation: {
           kind: "lost",
-          text: `${entry.name} from ${node}: ${answer}${text(sha256)}, but ${expected(entry)}`,
+          text: `${entry.name} from ${node}: ${lastResponse}${shortDigest(sha256)}, but ${describeExpected(entry)}`,
         },
       };
     } catch (error) {
-      answer = String(error);
+      lastResponse = String(error);
     }
   }
-  return { violation: { kind: "not healed", text: `${entry.name} cannot be read from ${node}: ${answer}` } };
+  return { violation: { kind: "not healed", text: `${entry.name} cannot be read from ${node}: ${lastResponse}` } };
 }
 
-function shows(standing: Standing, status: number, sha256: string | undefined): boolean {
-  return standing.type === "absent" ? status === 404 : sha256 === standing.sha256;
+function matchesResponse(fileState: LedgerState, status: number, sha256: string | undefined): boolean {
+  return fileState.type === "absent" ? status === 404 : sha256 === fileState.sha256;
 }
 
-function expected({ possible }: LedgerEntry): string {
+function describeExpected({ possible }: LedgerEntry): string {
   return possible
-    .map((standing) =>
-      standing.type === "absent" ? "nothing stands there" : `it has the digest${text(standing.sha256)}`,
+    .map((fileState) =>
+      fileState.type === "absent" ? "nothing stands there" : `it has the digest${shortDigest(fileState.sha256)}`,
     )
     .join(" or ");
 }
 
-function text(sha256: string | undefined): string {
+function shortDigest(sha256: string | undefined): string {
   return sha256 === undefined ? "" : ` ${sha256.slice(0, 12)}…`;
 }
 
 /** Which nodes are there, and since when a replica is verified, is not of the record: each node hears it at its own time. */
-function withoutHearsay({
+function withoutLocalState({
   placement,
   state: _,
   remedy: __,
   ...record
 }: RecordBody & { readonly state?: string; readonly remedy?: string }): RecordBody {
-  const made = (state: RecordBody["placement"][number]["state"]) => (state === "away" ? "present" : state);
-  return { ...record, placement: placement.map(({ node, state }) => ({ node, state: made(state) })) };
+  const normalize = (state: RecordBody["placement"][number]["state"]) => (state === "away" ? "present" : state);
+  return { ...record, placement: placement.map(({ node, state }) => ({ node, state: normalize(state) })) };
 }
 
 /** Holds the records against the ledger: the names, the counts, and a present replica for each that is wanted. */
-function compare(ledger: Ledger, records: readonly RecordBody[]): readonly Violation[] {
+function compareWithLedger(ledger: Ledger, records: readonly RecordBody[]): readonly Violation[] {
   const violations: Violation[] = [];
   const byName = new Map(records.map((record) => [record.name, record]));
   for (const entry of ledger.entries.values()) {
     const record = byName.get(entry.name);
-    entry.possible = entry.possible.filter((standing) =>
-      standing.type === "absent"
+    entry.possible = entry.possible.filter((fileState) =>
+      fileState.type === "absent"
         ? record === undefined
-        : record?.sha256 === standing.sha256 && record.replicas === standing.replicas,
+        : record?.sha256 === fileState.sha256 && record.replicas === fileState.replicas,
     );
-    if (definite(entry) === undefined)
+    if (knownState(entry) === undefined)
       violations.push({ kind: "lost", text: `the record of ${entry.name} is ${JSON.stringify(record)}` });
     byName.delete(entry.name);
   }

@@ -1,40 +1,40 @@
-import { type PlacedReplica, placesIn, readHeader } from "../support/replicas-on-disk.ts";
+import { type LocatedReplica, locateReplicas, readHeader } from "../support/replicas-on-disk.ts";
 
 /** Where a node keeps which bytes. A header is read once: what lies in a replica's place never changes, unless by damage. */
 export class ReplicaIndex {
   readonly #dataDir: string;
   /** By place. */
-  #shaOf: ReadonlyMap<string, string> = new Map();
+  #digestByLocation: ReadonlyMap<string, string> = new Map();
   /** By digest. */
-  #replicaOf: ReadonlyMap<string, PlacedReplica> = new Map();
+  #replicaByDigest: ReadonlyMap<string, LocatedReplica> = new Map();
 
   constructor(dataDir: string) {
     this.#dataDir = dataDir;
   }
 
   /** A replica with this digest in its header, of those there were at the last `refresh`. */
-  replicaOf(sha256: string): PlacedReplica | undefined {
-    return this.#replicaOf.get(sha256);
+  replicaOf(sha256: string): LocatedReplica | undefined {
+    return this.#replicaByDigest.get(sha256);
   }
 
   /** Of every replica there was at the last `refresh`, what its header says. */
   get digests(): readonly string[] {
-    return [...this.#shaOf.values()];
+    return [...this.#digestByLocation.values()];
   }
 
   async refresh(): Promise<void> {
-    const known = this.#shaOf;
+    const known = this.#digestByLocation;
     const found = new Map<string, string>();
-    const replicas = new Map<string, PlacedReplica>();
-    for (const replica of await placesIn(this.#dataDir)) {
-      const { place } = replica;
-      const key = `${place.path} ${place.offsetBytes}`;
-      const sha = known.get(key) ?? (await readHeader(place))?.sha256;
+    const replicas = new Map<string, LocatedReplica>();
+    for (const replica of await locateReplicas(this.#dataDir)) {
+      const { location } = replica;
+      const key = `${location.path} ${location.offsetBytes}`;
+      const sha = known.get(key) ?? (await readHeader(location))?.sha256;
       if (sha === undefined) continue;
       found.set(key, sha);
       replicas.set(sha, replica);
     }
-    this.#shaOf = found;
-    this.#replicaOf = replicas;
+    this.#digestByLocation = found;
+    this.#replicaByDigest = replicas;
   }
 }

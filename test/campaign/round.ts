@@ -6,20 +6,20 @@ import { bytesOf, Recorder } from "../linearizability/recorder.ts";
 import type { RecordBody } from "../support/api-client.ts";
 import { pick, seededRandom } from "../support/seeded-random.ts";
 import { sha256Of } from "../support/sha256.ts";
-import { auditAnswers } from "./answer-audit.ts";
-import type { Coverage } from "./coverage.ts";
+import { auditResponses } from "./answer-audit.ts";
+import type { FaultCoverage } from "./coverage.ts";
 import { auditDisks } from "./disk-audit.ts";
 import type { Fault } from "./fault.ts";
 import { allFaults } from "./faults.ts";
-import { supervise, type UnaskedEnd } from "./grips.ts";
+import { supervise, type UnexpectedExit } from "./grips.ts";
 import { waitHealed } from "./heal.ts";
 import { auditHistory } from "./history-audit.ts";
-import type { Standing } from "./ledger.ts";
+import type { LedgerState } from "./ledger.ts";
 import { auditReads } from "./read-audit.ts";
-import type { RenewedClient } from "./renewed-client.ts";
-import { storm } from "./storm.ts";
+import type { RotatingSecretClient } from "./renewed-client.ts";
+import { injectFaults } from "./storm.ts";
 import type { Testbed } from "./testbed.ts";
-import { auditTidiness } from "./tidy-audit.ts";
+import { auditConvergence } from "./tidy-audit.ts";
 import type { Violation } from "./violation.ts";
 
 export interface RoundOptions {
@@ -31,13 +31,13 @@ export interface RoundOptions {
   readonly durationMs: number;
   /** The faults to draw from; all of them by default. */
   readonly faults?: readonly Fault[];
-  readonly coverage: Coverage;
+  readonly coverage: FaultCoverage;
   /** Ends the faults early; the audits are done all the same. */
   readonly stop: AbortSignal;
 }
 
 /** What a round was made of. */
-export interface RoundTally {
+export interface RoundStats {
   /** Operations of the history, those with unknown outcome included. */
   readonly operations: number;
   /** Of those, how many outcomes were not learned. */
@@ -52,16 +52,16 @@ export interface RoundTally {
 
 export interface RoundReport {
   readonly violations: readonly Violation[];
-  readonly tally: RoundTally;
+  readonly stats: RoundStats;
   readonly history: readonly Invocation[];
 }
 
 /** By bare HTTP, and as many by the library. */
 const clients = 3;
 const writers = 3;
-const operationLimitMs = 3000;
+const operationTimeoutMs = 3000;
 /** It asks other nodes, and again. */
-const libraryLimitMs = 10_000;
+const libraryTimeoutMs = 10_000;
 const namesInUse = 4;
 const maxOperationsPerName = 400;
 const maxUnknownPerName = 12;
@@ -71,7 +71,7 @@ const finalReaders = 8;
 const finalAttempts = 10;
 const finalRetryMs = 1000;
 /** What a healed cluster does not answer in this time is not late. */
-const finalLimitMs = 60_000;
+const finalTimeoutMs = 60_000;
 
 /**
  * One round on a cluster: start, hurt, heal, judge, stop.
@@ -83,17 +83,17 @@ const finalLimitMs = 60_000;
 export async function runRound(options: RoundOptions): Promise<RoundReport> {
   const round = new Round(options);
   const supervision = new AbortController();
-  const supervised = supervise(options.testbed.grips, (end) => round.judgeEnd(end), supervision.signal);
+  const supervised = supervise(options.testbed.controls, (exit) => round.checkExit(exit), supervision.signal);
   try {
     await round.start();
-    if (options.durationMs > 0) await round.hurt();
+    if (options.durationMs > 0) await round.runUnderFaults();
     await round.heal();
     await round.audit();
     supervision.abort();
     await supervised;
     await round.stop();
   } catch (error) {
-    round.violate("not healed", String(error));
+    round.addViolation("not healed", String(error));
   } finally {
     supervision.abort();
     await supervised;
@@ -108,77 +108,81 @@ class Round {
   #reads = 0;
   #replicas = 0;
   readonly #names: NamePool;
-  #client: RenewedClient | undefined;
+  #client: RotatingSecretClient | undefined;
   #recorder: Recorder | undefined;
-  #byLibrary: Recorder | undefined;
+  #libraryRecorder: Recorder | undefined;
   #records: readonly RecordBody[] = [];
 
   constructor(options: RoundOptions) {
     this.#options = options;
     this.#names = new NamePool({
       prefix: `shared/${options.tag}`,
-      width: namesInUse,
+      activeNames: namesInUse,
       maxOperations: maxOperationsPerName,
       maxUnknown: maxUnknownPerName,
     });
   }
 
-  violate(kind: Violation["kind"], text: string): void {
+  addViolation(kind: Violation["kind"], text: string): void {
     this.#violations.push({ kind, text });
   }
 
-  judgeEnd(end: UnaskedEnd): void {
-    if (!this.#options.testbed.rules.allows(end)) this.violate("ended", end.text);
+  checkExit(exit: UnexpectedExit): void {
+    if (!this.#options.testbed.rules.allowsExit(exit)) this.addViolation("ended", exit.text);
   }
 
   async start(): Promise<void> {
     const { testbed } = this.#options;
-    testbed.answers.hurt();
+    testbed.responses.markFaulty();
     await testbed.cluster.start();
     this.#client = await testbed.client();
-    this.#recorder = new Recorder(this.#client, operationLimitMs);
-    this.#byLibrary = new Recorder(this.#client.byLibrary(seededRandom(this.#options.seed)), libraryLimitMs);
+    this.#recorder = new Recorder(this.#client, operationTimeoutMs);
+    this.#libraryRecorder = new Recorder(
+      this.#client.createLibraryClient(seededRandom(this.#options.seed)),
+      libraryTimeoutMs,
+    );
   }
 
   /** Clients, writers and faults, for as long as the round shall last; every fault is undone at the end. */
-  async hurt(): Promise<void> {
+  async runUnderFaults(): Promise<void> {
     const { testbed, tag, seed, durationMs, faults = allFaults, coverage, stop } = this.#options;
     const { ledger } = testbed;
-    const [client, recorder, byLibrary] = this.#started();
+    const [client, recorder, libraryRecorder] = this.#requireStarted();
     const shared = { names: this.#names, count: clients, nodes: () => this.#nodes };
     const end = AbortSignal.any([AbortSignal.timeout(Math.round(durationMs)), stop]);
-    const before = { acknowledged: ledger.totals.acknowledged, surprises: ledger.surprises.length };
-    const failed = (fault: string, error: unknown) => this.violate("not healed", `${fault}: ${String(error)}`);
-    const busy = await Promise.allSettled([
-      storm(testbed, { faults, seed, coverage, end, failed }),
+    const before = { acknowledged: ledger.totals.acknowledged, unexpectedResponses: ledger.unexpectedResponses.length };
+    const onFailure = (fault: string, error: unknown) => this.addViolation("not healed", `${fault}: ${String(error)}`);
+    const results = await Promise.allSettled([
+      injectFaults(testbed, { faults, seed, coverage, end, onFailure }),
       runClients({ ...shared, recorder, tag, seed, end }),
-      runClients({ ...shared, recorder: byLibrary, tag: `${tag}l`, seed: seed + clients, end }),
-      client.renew(seededRandom(seed), end),
-      ledger.write({ client, writers, nodes: () => this.#nodes, random: seededRandom(seed), end }),
+      runClients({ ...shared, recorder: libraryRecorder, tag: `${tag}l`, seed: seed + clients, end }),
+      client.rotateSecrets(seededRandom(seed), end),
+      ledger.runWriters({ client, writers, nodes: () => this.#nodes, random: seededRandom(seed), end }),
     ]);
     // What fails here is the campaign itself: no node can make it fail.
-    for (const each of busy) if (each.status === "rejected") throw each.reason;
+    for (const result of results) if (result.status === "rejected") throw result.reason;
     this.#acknowledged = ledger.totals.acknowledged - before.acknowledged;
-    for (const text of ledger.surprises.slice(before.surprises)) this.violate("surprise", text);
+    for (const text of ledger.unexpectedResponses.slice(before.unexpectedResponses))
+      this.addViolation("surprise", text);
   }
 
   async heal(): Promise<void> {
     const { testbed } = this.#options;
     await waitHealed(testbed);
-    testbed.answers.healed(performance.now());
+    testbed.responses.markHealed(performance.now());
   }
 
   /** Reads every name there is, from every node. */
   async audit(): Promise<void> {
-    const [client] = this.#started();
+    const [client] = this.#requireStarted();
     const { testbed } = this.#options;
     await this.#readSharedNames();
     const audit = await auditReads(client, this.#nodes, testbed.ledger);
     this.#violations.push(...audit.violations);
     this.#reads = audit.reads;
-    this.#violations.push(...(await auditAnswers(client, this.#nodes, this.#options.tag)));
-    await this.#verifyStruck();
-    const listed = await auditTidiness(client, testbed);
+    this.#violations.push(...(await auditResponses(client, this.#nodes, this.#options.tag)));
+    await this.#verifyDamaged();
+    const listed = await auditConvergence(client, testbed);
     this.#violations.push(...listed.violations);
     this.#records = listed.records;
   }
@@ -190,66 +194,69 @@ class Round {
       testbed.cluster.members.map(async (member) => {
         const { code } = await member.stop();
         if (code !== 0)
-          this.violate("ended", `${member.id} was told to stop, and ended with ${code}: ${member.stderr}`);
+          this.addViolation("ended", `${member.id} was told to stop, and ended with ${code}: ${member.stderr}`);
       }),
     );
     const { violations, replicas } = await auditDisks(testbed.cluster.members, this.#records);
     this.#violations.push(...violations);
     this.#replicas = replicas;
-    testbed.rules.audited();
+    testbed.rules.clearDamage();
   }
 
   report(): RoundReport {
-    const { grips, logs, answers } = this.#options.testbed;
-    for (const judge of [this.#recorder, this.#byLibrary, this.#client])
-      for (const text of judge?.surprises ?? []) this.violate("surprise", text);
-    for (const text of answers.take()) this.violate("unanswered", text);
-    const history = [this.#recorder, this.#byLibrary].flatMap((recorder) => recorder?.history ?? []);
-    this.#violations.push(...logs.violations(grips.map(({ member }) => member)), ...auditHistory(history).violations);
-    const tally = {
+    const { controls, logs, responses } = this.#options.testbed;
+    for (const source of [this.#recorder, this.#libraryRecorder, this.#client])
+      for (const text of source?.unexpectedResponses ?? []) this.addViolation("surprise", text);
+    for (const text of responses.takeUnanswered()) this.addViolation("unanswered", text);
+    const history = [this.#recorder, this.#libraryRecorder].flatMap((recorder) => recorder?.history ?? []);
+    this.#violations.push(
+      ...logs.violations(controls.map(({ member }) => member)),
+      ...auditHistory(history).violations,
+    );
+    const stats = {
       operations: history.length,
       unknown: history.filter(({ outcome }) => outcome === undefined).length,
       acknowledged: this.#acknowledged,
       reads: this.#reads,
       replicas: this.#replicas,
     };
-    return { violations: this.#violations, tally, history };
+    return { violations: this.#violations, stats, history };
   }
 
   /**
    * Makes the holders notice damaged replicas, so that repair replaces them. Reading is not enough: a node serves a small
    * file from its cache, and the scrub may come after the round has ended.
    */
-  async #verifyStruck(): Promise<void> {
-    const [client] = this.#started();
+  async #verifyDamaged(): Promise<void> {
+    const [client] = this.#requireStarted();
     const { ledger, rules } = this.#options.testbed;
-    for (const { name, sha256 } of ledger.unchanged()) {
-      if (!rules.isStruck(sha256)) continue;
+    for (const { name, sha256 } of ledger.unchangedFiles()) {
+      if (!rules.isDamaged(sha256)) continue;
       for (const node of this.#nodes) await client.verify(node, name).catch(() => undefined); // the disk audit judges
     }
   }
 
   /** The last word of the history on each name; what it says stands in the ledger from now on. */
   async #readSharedNames(): Promise<void> {
-    const [, recorder] = this.#started();
+    const [, recorder] = this.#requireStarted();
     const random = seededRandom(this.#options.seed);
-    const waiting = [...this.#names.all];
+    const queue = [...this.#names.all];
     const read = async () => {
-      for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {
-        const standing = await this.#readLast(recorder, name, () => pick(this.#nodes, random));
-        if (standing === undefined) this.violate("not healed", `${name} cannot be read`);
-        else this.#options.testbed.ledger.adopt(name, standing);
+      for (let name = queue.pop(); name !== undefined; name = queue.pop()) {
+        const fileState = await this.#readFinalState(recorder, name, () => pick(this.#nodes, random));
+        if (fileState === undefined) this.addViolation("not healed", `${name} cannot be read`);
+        else this.#options.testbed.ledger.adopt(name, fileState);
       }
     };
     await Promise.all(Array.from({ length: finalReaders }, read));
   }
 
-  async #readLast(recorder: Recorder, name: string, node: () => string): Promise<Standing | undefined> {
+  async #readFinalState(recorder: Recorder, name: string, node: () => string): Promise<LedgerState | undefined> {
     for (let attempt = 0; attempt < finalAttempts; attempt++) {
-      const learned = await recorder.perform("final", node(), name, { type: "retrieve" }, finalLimitMs);
-      if (learned.type !== "result") await delay(finalRetryMs);
-      else if (learned.result.type !== "found") return { type: "absent" };
-      else return { type: "present", sha256: sha256Of(bytesOf(learned.result.value)), replicas: defaultReplicas };
+      const observed = await recorder.perform("final", node(), name, { type: "retrieve" }, finalTimeoutMs);
+      if (observed.type !== "result") await delay(finalRetryMs);
+      else if (observed.result.type !== "found") return { type: "absent" };
+      else return { type: "present", sha256: sha256Of(bytesOf(observed.result.value)), replicas: defaultReplicas };
     }
     return undefined;
   }
@@ -258,9 +265,9 @@ class Round {
     return this.#options.testbed.cluster.members.map(({ id }) => id);
   }
 
-  #started(): readonly [RenewedClient, Recorder, Recorder] {
-    if (this.#client === undefined || this.#recorder === undefined || this.#byLibrary === undefined)
+  #requireStarted(): readonly [RotatingSecretClient, Recorder, Recorder] {
+    if (this.#client === undefined || this.#recorder === undefined || this.#libraryRecorder === undefined)
       throw new Error("the round has not started");
-    return [this.#client, this.#recorder, this.#byLibrary];
+    return [this.#client, this.#recorder, this.#libraryRecorder];
   }
 }

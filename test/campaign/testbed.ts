@@ -3,25 +3,25 @@ import { join } from "node:path";
 import { Cluster } from "../support/cluster.ts";
 import { preloading } from "../support/preloads.ts";
 import { openSmallDisk, type SmallDisk } from "../support/small-disk.ts";
-import { AnswerWatch } from "./answer-watch.ts";
+import { ResponseMonitor } from "./answer-watch.ts";
 import { DamageRules } from "./damage-rules.ts";
-import { NodeGrip } from "./grips.ts";
+import { NodeControl } from "./grips.ts";
 import { Ledger } from "./ledger.ts";
 import { LogReader } from "./log-audit.ts";
-import { RenewedClient } from "./renewed-client.ts";
+import { RotatingSecretClient } from "./renewed-client.ts";
 import { ReplicaIndex } from "./replica-index.ts";
 import { campaignRepair } from "./timings.ts";
 
 /** Of memory that is only taken as it is used. Smaller, it would be the fullest by far, and never left in peace. */
 const smallDiskMiB = 16_384;
 /** Not one of those whose metadata may be damaged: these are the last. */
-const smallDiskPlace = 1;
+const smallDiskIndex = 1;
 
 /** One cluster of real processes for a whole campaign: its folders, what it acknowledged and its client live from round to round. */
 export interface Testbed {
   readonly cluster: Cluster;
   /** One for each node. */
-  readonly grips: readonly NodeGrip[];
+  readonly controls: readonly NodeControl[];
   readonly ledger: Ledger;
   readonly rules: DamageRules;
   /** What lies on each node's disk, by id, as far as it was looked at. */
@@ -31,9 +31,9 @@ export interface Testbed {
   /** Why no disk can be filled here; undefined: one can. */
   readonly whyNoFullDisk: string | undefined;
   readonly logs: LogReader;
-  readonly answers: AnswerWatch;
+  readonly responses: ResponseMonitor;
   /** Registered when the cluster runs for the first time. */
-  client(): Promise<RenewedClient>;
+  client(): Promise<RotatingSecretClient>;
   /** Ends it; its folder goes, or stays to be looked at with all data directories in it. */
   close(folder: "remove" | "keep"): Promise<void>;
 }
@@ -51,38 +51,38 @@ export async function openTestbed(nodes: number): Promise<Testbed> {
     proxied: true,
     environment: preloading("quick-collection"),
     config: { repair: campaignRepair },
-    shape: (usual) =>
-      usual.map((node, place) => {
-        if (place !== smallDiskPlace || disk === undefined) return node;
+    mapNodes: (defaults) =>
+      defaults.map((node, index) => {
+        if (index !== smallDiskIndex || disk === undefined) return node;
         disks.set(node.id, disk);
         return { ...node, dataDir: disk.path };
       }),
   });
-  const grips = cluster.members.map((member) => new NodeGrip(member));
-  const answers = new AnswerWatch(grips);
-  let registered: Promise<RenewedClient> | undefined;
+  const controls = cluster.members.map((member) => new NodeControl(member));
+  const responses = new ResponseMonitor(controls);
+  let registered: Promise<RotatingSecretClient> | undefined;
   const register = async () => {
     const { credentials } = await cluster.registerClient();
     const nodes = new Map(cluster.members.map(({ id, api }) => [id, api]));
-    return new RenewedClient({ credentials, nodes, onUnanswered: (request) => answers.note(request) });
+    return new RotatingSecretClient({ credentials, nodes, onUnanswered: (request) => responses.record(request) });
   };
   return {
     cluster,
-    grips,
+    controls,
     ledger: new Ledger(),
-    rules: new DamageRules(grips.map(({ id }) => id)),
-    replicas: new Map(grips.map(({ id, member }) => [id, new ReplicaIndex(member.dataDir)])),
+    rules: new DamageRules(controls.map(({ id }) => id)),
+    replicas: new Map(controls.map(({ id, member }) => [id, new ReplicaIndex(member.dataDir)])),
     smallDisks: disks,
     whyNoFullDisk,
     logs: new LogReader(),
-    answers,
+    responses,
     client: () => (registered ??= register()),
     close: async (folder) => {
       if (folder === "keep") cluster.keepFolder();
       await cluster.close();
-      for (const [id, each] of disks) {
-        if (folder === "keep") cpSync(each.path, join(cluster.folder, id), { recursive: true });
-        await each.close();
+      for (const [id, smallDisk] of disks) {
+        if (folder === "keep") cpSync(smallDisk.path, join(cluster.folder, id), { recursive: true });
+        await smallDisk.close();
       }
     },
   };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { countProblems, orphanProblems } from "./tidy-audit.ts";
+import { orphanProblems, replicaCountProblems } from "./tidy-audit.ts";
 
 const records = [
   { placement: [{ node: "n1", state: "present" as const }] },
@@ -36,8 +36,9 @@ test("Tidiness: each node must count as many present replicas as are wanted, and
       },
     ],
   });
-  assert.deepEqual(countProblems("n1", status(3, 0)), []);
-  const kinds = (...given: Parameters<typeof countProblems>) => countProblems(...given).map(({ kind }) => kind);
+  assert.deepEqual(replicaCountProblems("n1", status(3, 0)), []);
+  const kinds = (...args: Parameters<typeof replicaCountProblems>) =>
+    replicaCountProblems(...args).map(({ kind }) => kind);
   assert.deepEqual(kinds("n1", status(2, 0)), ["replicas"]);
   assert.deepEqual(kinds("n1", status(4, 0)), ["replicas"]);
   assert.deepEqual(kinds("n1", status(3, 1)), ["replicas"]);

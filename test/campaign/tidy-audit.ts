@@ -1,48 +1,51 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import type { ApiClient, RecordBody } from "../support/api-client.ts";
-import { stageOf } from "./disk-audit.ts";
+import { stagedFileNames } from "./disk-audit.ts";
 import { auditRecords, type RecordAudit } from "./read-audit.ts";
 import type { Testbed } from "./testbed.ts";
 import type { Violation } from "./violation.ts";
 
-const tidyLimitMs = 180_000;
-const lookEveryMs = 1000;
+const convergenceTimeoutMs = 180_000;
+const pollIntervalMs = 1000;
 
 /**
  * Holds records, disks and counts of a healed cluster that is not in use against each other, until they agree: each node has what
  * the records say and nothing else, and as many replicas are present as are wanted. What does not agree after three minutes
  * is a violation.
  */
-export async function auditTidiness(client: ApiClient, { cluster, ledger }: Testbed): Promise<RecordAudit> {
-  const giveUpAt = performance.now() + tidyLimitMs;
+export async function auditConvergence(client: ApiClient, { cluster, ledger }: Testbed): Promise<RecordAudit> {
+  const deadline = performance.now() + convergenceTimeoutMs;
   for (;;) {
     const audit = await auditRecords(
       client,
       cluster.members.map(({ id }) => id),
       ledger,
     );
-    const each = cluster.members.map(async (member) => {
+    const problemsByNode = cluster.members.map(async (member) => {
       const { id, dataDir } = member;
       const status = await cluster.statusOf(member);
       const files = status?.nodes.find((node) => node.id === id)?.files ?? undefined;
-      return [...countProblems(id, status), ...orphanProblems(id, files, audit.records, stageOf(dataDir))];
+      return [
+        ...replicaCountProblems(id, status),
+        ...orphanProblems(id, files, audit.records, stagedFileNames(dataDir)),
+      ];
     });
-    const untidy = (await Promise.all(each)).flat();
-    if (untidy.length === 0 || performance.now() > giveUpAt)
-      return { ...audit, violations: [...audit.violations, ...untidy] };
-    await delay(lookEveryMs);
+    const problems = (await Promise.all(problemsByNode)).flat();
+    if (problems.length === 0 || performance.now() > deadline)
+      return { ...audit, violations: [...audit.violations, ...problems] };
+    await delay(pollIntervalMs);
   }
 }
 
 /** What is looked at of a status. */
-interface Counted {
+interface ReplicaCounts {
   readonly replicas: ClusterStatusJson["replicas"];
   readonly nodes: readonly Pick<ClusterStatusJson["nodes"][number], "replicas">[];
 }
 
 /** What a node says of all replicas, as far as it is not what a cluster without faults says. */
-export function countProblems(id: string, status: Counted | undefined): readonly Violation[] {
+export function replicaCountProblems(id: string, status: ReplicaCounts | undefined): readonly Violation[] {
   if (status === undefined) return [{ kind: "not healed", text: `${id} says nothing of the cluster` }];
   const { wanted, present, missing, damaged, away, unplaced } = status.replicas;
   const doomed = status.nodes.reduce((sum, { replicas }) => sum + replicas.doomed, 0);

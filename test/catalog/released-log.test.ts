@@ -14,7 +14,7 @@ import { metaKey } from "../../node/catalog/tables/keys.ts";
 import { readMeta } from "../../node/catalog/tables/meta.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { rowsOfFirstFormat } from "../support/first-format.ts";
-import { releasedFounding } from "../support/released-founding.ts";
+import { firstReleaseFounding } from "../support/released-founding.ts";
 import { founding, TestCatalog } from "./support/fixture.ts";
 import { walkMembers } from "./support/random-commands.ts";
 
@@ -38,7 +38,7 @@ test("Level: a log of the first release comes to the same catalog, to the last b
   const logs = logsOf(1);
   assert.equal(logs.length, 200);
   for (const { entries, digest, meta } of logs) {
-    const catalog = new TestCatalog(founding(walkMembers), [], releasedFounding);
+    const catalog = new TestCatalog(founding(walkMembers), [], firstReleaseFounding);
     catalog.applyEntries(entries.map(entryOf));
     const value = rowsOfFirstFormat([...catalog.rows.values()]).at(-1)?.value ?? new Uint8Array();
     assert.equal(digestHex(readMeta({ get: () => value }).digest), digest);

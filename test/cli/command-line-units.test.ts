@@ -97,11 +97,11 @@ describe("Command line, its parts", () => {
       "http://4001/",
       "ftp://host",
     ])
-      assert.throws(() => parseEndpoints(text), { ending: "usage", hint: /http:\/\/127\.0\.0\.1:4001/ }, text);
+      assert.throws(() => parseEndpoints(text), { exitReason: "usage", hint: /http:\/\/127\.0\.0\.1:4001/ }, text);
     const nothing = new Profiles({ DEPOSITO_PROFILES: "/nowhere" });
     assert.throws(
       () => resolveProfile({ endpoint: "" }, {}, nothing, english),
-      { ending: "usage" },
+      { exitReason: "usage" },
       "as from an empty variable",
     );
   });
@@ -137,7 +137,7 @@ describe("Command line, its parts", () => {
     t.mock.restoreAll();
     syncBuiltinESMExports();
     writeFileSync(file, "{");
-    assert.throws(() => profiles.names, { ending: "usage", message: /is not JSON/ });
+    assert.throws(() => profiles.names, { exitReason: "usage", message: /is not JSON/ });
     const edited = (text: string) => {
       writeFileSync(file, text);
       return profiles.find("home")?.endpoints;
@@ -146,9 +146,13 @@ describe("Command line, its parts", () => {
       "http://127.0.0.1:4001",
     ]);
     for (const text of ["null", "[]", '{ "Profiles": {} }', '{ "profiles": [] }'])
-      assert.throws(() => edited(text), { ending: "usage", message: /profiles must be an object/ }, text);
+      assert.throws(() => edited(text), { exitReason: "usage", message: /profiles must be an object/ }, text);
     for (const text of ['{ "profiles": { "home": null } }', '{ "profiles": { "home": { "endpoints": "a" } } }'])
-      assert.throws(() => edited(text), { ending: "usage", message: /profiles\.home\.endpoints must be a list/ }, text);
+      assert.throws(
+        () => edited(text),
+        { exitReason: "usage", message: /profiles\.home\.endpoints must be a list/ },
+        text,
+      );
   });
 
   test("a node that did not answer is asked last for ten minutes", (t) => {
@@ -180,8 +184,8 @@ describe("Command line, its parts", () => {
     );
     assert.deepEqual(await find("photos/*.jpg", { prefix: "x/" }), ["x/a.jpg", "x/b.jpg"]);
     assert.deepEqual(await find("photos/a.jpg", { name: "cat" }), ["cat"]);
-    await assert.rejects(find("photos", { name: "cat" }), { ending: "usage", hint: /--prefix/ });
-    await assert.rejects(find("photos/*.gif"), { ending: "notFound" });
+    await assert.rejects(find("photos", { name: "cat" }), { exitReason: "usage", hint: /--prefix/ });
+    await assert.rejects(find("photos/*.gif"), { exitReason: "notFound" });
     await assert.rejects(find("nothing"), { code: "ENOENT" });
     const leftOut: unknown[] = [];
     const onSkipped = (error: unknown) => leftOut.push(error);

@@ -9,7 +9,7 @@ import { DepositoClient } from "../../client/index.ts";
 import { startApi } from "../api/support/running-api.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 import { temporaryFolder } from "../support/serve.ts";
-import type { Ended, Job } from "./support/commands-child.ts";
+import type { Job, JobResult } from "./support/commands-child.ts";
 import type { Fault } from "./support/faulty-connection.ts";
 
 /** Servers that are no nodes, and what they say to everything. */
@@ -26,15 +26,15 @@ const others: Readonly<Record<string, RequestListener>> = {
 
 const half = 500_000;
 const lines: Readonly<Record<string, Fault>> = {
-  "falls silent at a request": { kind: "stall", way: "up", afterBytes: 0 },
-  "falls silent at an answer": { kind: "stall", way: "down", afterBytes: 0 },
-  "falls silent in the middle of a file that is sent": { kind: "stall", way: "up", afterBytes: half },
-  "falls silent in the middle of a file that comes": { kind: "stall", way: "down", afterBytes: half },
-  "is cut at a request": { kind: "cut", way: "up", afterBytes: 0 },
-  "is cut at an answer": { kind: "cut", way: "down", afterBytes: 0 },
-  "is cut in the middle of a file that is sent": { kind: "cut", way: "up", afterBytes: half },
-  "is cut in the middle of a file that comes": { kind: "cut", way: "down", afterBytes: half },
-  "delays each answer by 20 s": { kind: "delay", way: "down", afterBytes: 0, isLasting: true },
+  "falls silent at a request": { kind: "stall", direction: "up", afterBytes: 0 },
+  "falls silent at an answer": { kind: "stall", direction: "down", afterBytes: 0 },
+  "falls silent in the middle of a file that is sent": { kind: "stall", direction: "up", afterBytes: half },
+  "falls silent in the middle of a file that comes": { kind: "stall", direction: "down", afterBytes: half },
+  "is cut at a request": { kind: "cut", direction: "up", afterBytes: 0 },
+  "is cut at an answer": { kind: "cut", direction: "down", afterBytes: 0 },
+  "is cut in the middle of a file that is sent": { kind: "cut", direction: "up", afterBytes: half },
+  "is cut in the middle of a file that comes": { kind: "cut", direction: "down", afterBytes: half },
+  "delays each answer by 20 s": { kind: "delay", direction: "down", afterBytes: 0, isPersistent: true },
 };
 
 const commands: Readonly<Record<string, readonly string[]>> = {
@@ -58,10 +58,10 @@ describe("What commands make of a bad line, and of what is no node", async () =>
   });
   after(() => child.kill());
   await once(child, "spawn");
-  const run = async (job: Job): Promise<Ended> => {
+  const run = async (job: Job): Promise<JobResult> => {
     const ended = once(child, "message");
     child.send(job);
-    return (await ended)[0] as Ended;
+    return (await ended)[0] as JobResult;
   };
 
   /** The node has the file, unless it is to be deposited. */
@@ -79,7 +79,7 @@ describe("What commands make of a bad line, and of what is no node", async () =>
   };
 
   /** What this server says to a command. */
-  const ask = async (answer: RequestListener, job: Pick<Job, "args" | "fault">): Promise<Ended> => {
+  const ask = async (answer: RequestListener, job: Pick<Job, "args" | "fault">): Promise<JobResult> => {
     const server = createServer((request, response) => request.resume().on("end", () => answer(request, response)));
     return await run({ ...job, port: await listenOnFreePort(server), ...api.client });
   };
@@ -112,14 +112,14 @@ describe("What commands make of a bad line, and of what is no node", async () =>
       });
 
     test(`${command} ends with 6 where a proxy has no node behind it`, async () => {
-      const fault = { kind: "delay", way: "down", afterBytes: 0, isLasting: true } as const;
+      const fault = { kind: "delay", direction: "down", afterBytes: 0, isPersistent: true } as const;
       const answer: RequestListener = (_, response) => response.writeHead(502, { "content-type": "text/html" }).end();
       const { code, stdout, stderr } = await ask(answer, { args, fault });
       assert.deepEqual([code, stdout], [6, ""], stderr);
     });
 
     test(`${command} ends with 6 where the line carries nothing`, async () => {
-      const fault = { kind: "stall", way: "up", afterBytes: 0, isLasting: true } as const;
+      const fault = { kind: "stall", direction: "up", afterBytes: 0, isPersistent: true } as const;
       const { code, stdout } = await run({ args, port: api.port, ...api.client, fault });
       assert.deepEqual([code, stdout], [6, ""]);
     });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { Cluster } from "../support/cluster.ts";
 import { freePorts } from "../support/free-ports.ts";
-import { asksToBeAdded } from "../support/operator.ts";
+import { waitForJoinHint } from "../support/operator.ts";
 import { type Ran, type RunIn, runDeposito } from "../support/run-deposito.ts";
 import { Terminal } from "../support/terminal.ts";
 
@@ -183,7 +183,7 @@ describe("Command line", () => {
     assert.equal(refused.code, 2);
     assert.match(refused.stderr, /^error: 2 files are under old\/.*\nhint: add --force/);
     const terminal = Terminal.open(t, ["rm", "--recursive", "old/"], { environment, folder });
-    await terminal.see("Remove all 2 files under old/? (y/N)");
+    await terminal.waitFor("Remove all 2 files under old/? (y/N)");
     terminal.enter("y");
     assert.equal(await terminal.exited, 0, terminal.text);
     assert.equal((await run(["ls", "old/"])).code, 3);
@@ -212,14 +212,14 @@ describe("Command line", () => {
     assert.match(await operate("status"), /^test: n1 leads.*\n3 of 3 voters up; 1 more may fail\n[^]*n3 .*draining/);
     await operate("node", "drain", "n3", "--cancel");
 
-    const n4 = await cluster.newcomer("n4");
+    const n4 = await cluster.createSpareNode("n4");
     n4.start();
-    await asksToBeAdded(cluster, n4);
+    await waitForJoinHint(cluster, n4);
     const { host, port } = n4.node.peer;
     assert.equal(await operate("node", "add", "n4", `${host}:${port}`, "--wait"), "n4  is a voter\n");
     const drained = await operate("node", "drain", "n4", "--wait");
     assert.equal(drained, "n4  has no replicas left, and stays a member\n");
-    n4.expectEnd();
+    n4.expectExit();
     assert.equal(await operate("node", "remove", "n4", "--wait"), "n4  is removed\n");
   });
 

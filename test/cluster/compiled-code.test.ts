@@ -3,7 +3,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { localNodes, newSecrets } from "../../cli/local/cluster-file.ts";
-import { hangsMs } from "../support/cluster-options.ts";
+import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { serve, temporaryFolder, writeConfig } from "../support/serve.ts";
 
@@ -16,7 +16,7 @@ test("Start: a node keeps its compiled code for the next start while it runs, as
   // Tests have a place of their own for it, where it may lie already.
   const environment = { XDG_CACHE_HOME: cache, NODE_COMPILE_CACHE: "" };
   const node = serve(t, { id: "n1", configFile, environment });
-  const giveUpAt = performance.now() + hangsMs;
+  const giveUpAt = performance.now() + hangTimeoutMs;
   const isKept = () =>
     existsSync(cache) && readdirSync(cache, { recursive: true, withFileTypes: true }).some((each) => each.isFile());
   while (!isKept()) {

@@ -6,9 +6,9 @@ import { type TestContext, test } from "node:test";
 import type { ApiClient, RecordBody } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
-import { damage, flipBits, levelFiles, levelFolder } from "../support/disk-faults.ts";
+import { damage, flipBits, levelDbFiles, levelDbFolder } from "../support/disk-faults.ts";
 import { blockBytes, headerBytes } from "../support/encoded-replica.ts";
-import { flipIn, takeAway, whereBytesLie } from "../support/replicas-on-disk.ts";
+import { deleteReplica, flipReplicaByte, locateByDigest } from "../support/replicas-on-disk.ts";
 import { seededRandom } from "../support/seeded-random.ts";
 import { sha256Of } from "../support/sha256.ts";
 import { openSmallDisk, whyNoSmallDisk } from "../support/small-disk.ts";
@@ -21,7 +21,7 @@ async function waitRepaired(cluster: Cluster, sha256: string, nodes: readonly st
     const intact = await cluster.replicasOnDisk(sha256);
     return nodes.every((node) => intact.includes(node)) ? true : undefined;
   });
-  await cluster.waitWhole();
+  await cluster.waitFullyReplicated();
 }
 
 /** The bytes, whichever node is asked and however often: never others. */
@@ -50,7 +50,7 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
       for (const [where, offset] of Object.entries(damages(sizeBytes))) {
         const [name, bytes] = [`${sizeBytes}/${where}`, randomBytes(sizeBytes)];
         const { sha256 } = (await client.deposit("n2", name, bytes, { replicas: 3 })).record;
-        flipIn(await whereBytesLie(cluster.node("n1").dataDir, sha256), offset);
+        flipReplicaByte(await locateByDigest(cluster.node("n1").dataDir, sha256), offset);
         assert.ok(!(await cluster.replicasOnDisk(sha256)).includes("n1"), `${where} is damaged`);
         struck.push({ name, bytes, sha256 });
       }
@@ -66,7 +66,7 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
   await t.test("a range that touches the damage is right too", async () => {
     const bytes = randomBytes(5 * blockBytes);
     const { sha256 } = (await client.deposit("n1", "range", bytes, { replicas: 3 })).record;
-    flipIn(await whereBytesLie(cluster.node("n1").dataDir, sha256), headerBytes + 3 * blockBytes + 5);
+    flipReplicaByte(await locateByDigest(cluster.node("n1").dataDir, sha256), headerBytes + 3 * blockBytes + 5);
     for (const [start, end] of [
       [0, 99],
       [3 * blockBytes, 3 * blockBytes + 9],
@@ -83,10 +83,10 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
     const bytes = randomBytes(200_000);
     const { sha256, placement } = (await client.deposit("n1", "remote", bytes, { replicas: 2 })).record;
     const holders = placement.map(({ node }) => node);
-    const door = nodeIds.find((node) => !holders.includes(node)) ?? "n1";
+    const coordinator = nodeIds.find((node) => !holders.includes(node)) ?? "n1";
     for (const holder of holders) {
-      flipIn(await whereBytesLie(cluster.node(holder).dataDir, sha256), headerBytes + 100_000);
-      await assertServed(client, "remote", bytes, [door, door, holder]);
+      flipReplicaByte(await locateByDigest(cluster.node(holder).dataDir, sha256), headerBytes + 100_000);
+      await assertServed(client, "remote", bytes, [coordinator, coordinator, holder]);
       await waitRepaired(cluster, sha256, holders);
     }
   });
@@ -95,7 +95,7 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
     for (const sizeBytes of [100_000, 300_000]) {
       const [name, bytes] = [`removed/${sizeBytes}`, randomBytes(sizeBytes)];
       const { sha256 } = (await client.deposit("n1", name, bytes, { replicas: 3 })).record;
-      await takeAway(await whereBytesLie(cluster.node("n2").dataDir, sha256));
+      await deleteReplica(await locateByDigest(cluster.node("n2").dataDir, sha256));
       await assertServed(client, name, bytes, ["n2"]);
       await waitRepaired(cluster, sha256, nodeIds);
     }
@@ -105,7 +105,7 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
     for (const keptBytes of [0, 200_000]) {
       const [name, bytes] = [`cut/${keptBytes}`, randomBytes(300_000)];
       const { sha256 } = (await client.deposit("n1", name, bytes, { replicas: 3 })).record;
-      truncateSync((await whereBytesLie(cluster.node("n2").dataDir, sha256)).path, keptBytes);
+      truncateSync((await locateByDigest(cluster.node("n2").dataDir, sha256)).path, keptBytes);
       await assertServed(client, name, bytes, ["n2"]);
       await waitRepaired(cluster, sha256, nodeIds);
     }
@@ -116,7 +116,7 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
     const { sha256 } = (await client.deposit("n1", name, bytes, { replicas: 3 })).record;
     // Doors remember small files that they took in.
     await Promise.all(cluster.members.map((member) => member.kill()));
-    for (const { dataDir } of cluster.members) flipIn(await whereBytesLie(dataDir, sha256), headerBytes + 7);
+    for (const { dataDir } of cluster.members) flipReplicaByte(await locateByDigest(dataDir, sha256), headerBytes + 7);
     await cluster.start();
     for (const node of nodeIds)
       await cluster.eventually(`${node} says that it is lost`, async () => {
@@ -137,7 +137,7 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
     const bytes = randomBytes(80 * blockBytes);
     const { sha256 } = (await client.deposit("n1", "late", bytes, { replicas: 3 })).record;
     for (const { dataDir } of cluster.members)
-      flipIn(await whereBytesLie(dataDir, sha256), headerBytes + 70 * blockBytes);
+      flipReplicaByte(await locateByDigest(dataDir, sha256), headerBytes + 70 * blockBytes);
     await assert.rejects(client.retrieve("n1", "late").then(({ status }) => assert.notEqual(status, 503)));
     const head = await client.retrieve("n2", "late", { range: `bytes=0-${60 * blockBytes - 1}` });
     if (head.status === 206) assert.ok(head.bytes.equals(bytes.subarray(0, 60 * blockBytes)));
@@ -216,7 +216,9 @@ test("A node whose metadata is damaged comes back from its peers and serves no w
 
   for (const kind of ["catalog", "log"] as const) {
     await t.test(`CURRENT of the ${kind} is empty`, async () => {
-      await strike(cluster, member, files, () => writeFileSync(join(levelFolder(member.dataDir, kind), "CURRENT"), ""));
+      await strike(cluster, member, files, () =>
+        writeFileSync(join(levelDbFolder(member.dataDir, kind), "CURRENT"), ""),
+      );
       await assertVotes(cluster, member, files);
     });
   }
@@ -225,7 +227,7 @@ test("A node whose metadata is damaged comes back from its peers and serves no w
     const random = seededRandom(3);
     await strike(cluster, member, files, () => {
       for (const kind of ["log", "catalog"] as const) {
-        const flipped = flipBits(levelFiles(levelFolder(member.dataDir, kind)), 3, random);
+        const flipped = flipBits(levelDbFiles(levelDbFolder(member.dataDir, kind)), 3, random);
         for (const where of flipped) sub.diagnostic(where.slice(member.dataDir.length));
       }
     });
@@ -242,7 +244,7 @@ test("A node whose metadata is damaged comes back from its peers and serves no w
     await member.kill();
     for (const offset of [100, 4096 + 100]) damage(join(member.dataDir, "hard-state"), offset);
     member.start();
-    member.expectEnd();
+    member.expectExit();
     const { code } = await member.exited;
     assert.equal(code, 1);
     assert.equal(member.stderr.split("\n").length, 1, member.stderr);
@@ -261,12 +263,12 @@ test("A full disk stops one node at most: the cluster lives and loses nothing", 
   ]);
   const diskOf = (id: string) => disks.get(id) ?? assert.fail(id);
   const cluster = await startCluster(t, {
-    shape: (nodes) => nodes.map((node) => ({ ...node, dataDir: disks.get(node.id)?.path ?? node.dataDir })),
+    mapNodes: (nodes) => nodes.map((node) => ({ ...node, dataDir: disks.get(node.id)?.path ?? node.dataDir })),
   });
   t.after(() => Promise.all([...disks.values()].map((disk) => disk.close())));
   const client = await cluster.registerClient();
   const member = cluster.node("n3");
-  member.expectEnd();
+  member.expectExit();
   const acknowledged = new Map<string, Buffer>();
   let count = 0;
   /** A new file; its record, or the slug of the refusal. A node that ends in the middle answers nothing. */
@@ -318,9 +320,9 @@ test("A full disk stops one node at most: the cluster lives and loses nothing", 
     assert.equal(presentOf(await deposit(1)), 1);
     diskOf("n2").free();
     // Each door hears of it by itself.
-    for (const door of nodeIds)
-      await cluster.eventually(`n2 takes bytes again, as ${door} knows`, async () =>
-        presentOf(await deposit(3, [door])) === 2 ? true : undefined,
+    for (const coordinator of nodeIds)
+      await cluster.eventually(`n2 takes bytes again, as ${coordinator} knows`, async () =>
+        presentOf(await deposit(3, [coordinator])) === 2 ? true : undefined,
       );
   });
 
@@ -346,7 +348,7 @@ test("A full disk stops one node at most: the cluster lives and loses nothing", 
       diskOf("n3").free();
       await member.restart();
       await cluster.waitReady();
-      await cluster.waitWhole();
+      await cluster.waitFullyReplicated();
       sub.diagnostic(`${acknowledged.size} acknowledged`);
       for (const [name, bytes] of acknowledged) await assertServed(client, name, bytes);
       assert.equal(presentOf(await deposit(3)), 3);

@@ -3,9 +3,9 @@ import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
-import { readOn } from "../support/read-load.ts";
+import { startReadLoad } from "../support/read-load.ts";
 
-const doors = ["n1", "n2", "n3", "n4"];
+const coordinators = ["n1", "n2", "n3", "n4"];
 
 test("Drain", async (t) => {
   const cluster = await startCluster(t, { nodes: 4 });
@@ -21,12 +21,12 @@ test("Drain", async (t) => {
   const underLoad = async (act: (load: DepositLoad) => Promise<void>): Promise<DepositLoad> => {
     const load = new DepositLoad({
       client: await cluster.registerClient(),
-      nodes: doors,
+      nodes: coordinators,
       writers: 2,
       replicas: 2,
       sizeBytes: 2000,
     });
-    const reads = readOn(client, doors, files);
+    const reads = startReadLoad(client, coordinators, files);
     try {
       await act(load);
       const before = load.acknowledged.size;
@@ -36,7 +36,7 @@ test("Drain", async (t) => {
       assert.deepEqual(await reads.stop(), []);
     }
     assert.deepEqual([load.failed, load.lastFailure], [0, undefined]);
-    await cluster.waitWhole();
+    await cluster.waitFullyReplicated();
     return load;
   };
 
@@ -44,7 +44,7 @@ test("Drain", async (t) => {
     "the leader is drained under load with no failed read or deposit, and nothing is left on it",
     async () => {
       const load = await underLoad(async () => {
-        const answer = await cluster.operate("n2", "POST", `/v1/cluster/nodes/${drained}/drain`);
+        const answer = await cluster.adminRequest("n2", "POST", `/v1/cluster/nodes/${drained}/drain`);
         assert.deepEqual(answer, { status: 202, body: { id: drained, membership: "voter" } });
         let left: unknown;
         await cluster.eventually(
@@ -74,7 +74,7 @@ test("Drain", async (t) => {
 
   await t.test("once the drain is cancelled it takes replicas again, and every file stays whole", async () => {
     await underLoad(async () => {
-      const cancelled = await cluster.operate("n3", "DELETE", `/v1/cluster/nodes/${drained}/drain`);
+      const cancelled = await cluster.adminRequest("n3", "DELETE", `/v1/cluster/nodes/${drained}/drain`);
       assert.deepEqual(cancelled, { status: 202, body: { id: drained, membership: "voter" } });
       await cluster.eventually(`${drained} takes replicas`, async () => {
         const node = await statusOfDrained();

@@ -9,7 +9,7 @@ test("Encryption: a group runs with it, is not understood by who listens, and go
   const name = "a-name-for-its-owner-alone.txt";
   const bytes = "words for their owner alone ".repeat(20_000);
   const heard = { name: false, bytes: false };
-  cluster.network.overhear((chunk) => {
+  cluster.network.tap((chunk) => {
     heard.name ||= chunk.includes(name);
     heard.bytes ||= chunk.includes("words for their owner alone");
   });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { measureGap } from "../campaign/failover.ts";
+import { measureFailoverGap } from "../campaign/failover.ts";
 import { depositForPauses, pauseLeader } from "../campaign/paused-leader.ts";
 import { startCluster } from "../support/cluster.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
@@ -17,7 +17,7 @@ test("Failover", async (t) => {
       const load = new DepositLoad({ client, nodes, writers: 4, replicas: 2, sizeBytes: 500 });
       sub.after(() => load.stop());
       const leader = await cluster.waitForLeader();
-      const gapMs = await measureGap(cluster, load, "stop");
+      const gapMs = await measureFailoverGap(cluster, load, "stop");
       sub.diagnostic(`next deposit ${Math.round(gapMs)} ms after SIGTERM`);
       await load.stop();
       assert.deepEqual(await load.lostFrom(leader.id), []);
@@ -34,7 +34,7 @@ test("Failover", async (t) => {
         ["n1 present", "n2 present", "n3 missing"],
       );
       cluster.node("n3").start();
-      await cluster.waitWhole();
+      await cluster.waitFullyReplicated();
       assert.deepEqual(await cluster.replicasOnDisk(record.sha256), ["n1", "n2", "n3"]);
       const { placement } = (await client.record("n3", "f")).record;
       assert.ok(placement.every(({ state }) => state === "present"));

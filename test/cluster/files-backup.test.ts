@@ -10,7 +10,7 @@ import { promisify } from "node:util";
 import type { ClusterNode } from "../../cli/local/cluster-file.ts";
 import type { ApiClient, RecordBody } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
-import { hangsMs } from "../support/cluster-options.ts";
+import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { metricValue } from "../support/metric-value.ts";
 import { bundled } from "../support/node-bundle.ts";
@@ -56,7 +56,7 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
   const quick = /backup-files (--.+)\n/.exec(section)?.[1]?.split(" ") ?? [];
   assert.notDeepEqual(quick, []);
   const shell = (from: Group, args: readonly string[]) =>
-    run("sh", args, { env: environmentOf({ live: from, backup }), timeout: 5 * hangsMs });
+    run("sh", args, { env: environmentOf({ live: from, backup }), timeout: 5 * hangTimeoutMs });
 
   for (const [at, name] of names.entries()) {
     const contentType = `image/x-${at}; q=1`;
@@ -108,14 +108,14 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
     await run("sh", ["-e", "-c", `${deposito}\n${commandsThatBegin("deposito ls")}`], {
       cwd: folder,
       env,
-      timeout: 5 * hangsMs,
+      timeout: 5 * hangTimeoutMs,
     });
   };
   await t.test("the drill brings every byte, name and type into a fresh group", async () => {
     const env = environmentOf({ drill: fresh, backup });
     await run("sh", ["-e", "-c", commandsThatBegin("rclone copy --metadata --fast-list backup")], {
       env,
-      timeout: 5 * hangsMs,
+      timeout: 5 * hangTimeoutMs,
     });
     assert.deepEqual(await filesOf(fresh), safe);
   });
@@ -129,7 +129,7 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
     assert.deepEqual(await countsOf(live), counts);
     await run("rclone", ["check", "--download", "backup:files", "live:all-files"], {
       env: environmentOf({ live, backup }),
-      timeout: 5 * hangsMs,
+      timeout: 5 * hangTimeoutMs,
     });
   });
 
@@ -161,8 +161,8 @@ function commandsThatBegin(start: string): string {
 async function startGroup(t: TestContext, nodes: number): Promise<Group> {
   const [port = 0] = await freePorts(1);
   const s3 = { host: "127.0.0.1", port };
-  const shape = ([first, ...others]: readonly ClusterNode[]) => (first ? [{ ...first, s3 }, ...others] : []);
-  const cluster = await startCluster(t, { nodes, shape });
+  const mapNodes = ([first, ...others]: readonly ClusterNode[]) => (first ? [{ ...first, s3 }, ...others] : []);
+  const cluster = await startCluster(t, { nodes, mapNodes });
   return { cluster, client: await cluster.registerClient(), endpoint: `http://127.0.0.1:${port}` };
 }
 

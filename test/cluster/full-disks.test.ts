@@ -11,7 +11,7 @@ const diskMiB = 96;
 const minFreeBytes = 48 << 20;
 /** Most lie in files that they share, the others in a file each. */
 const sizes = [200_000, 120_000, 250_000, 400_000];
-const atOnce = 8;
+const concurrency = 8;
 
 /** Deposits on every node until one is refused; what was acknowledged. */
 async function depositUntilFull(client: ApiClient, prefix: string): Promise<ReadonlyMap<string, Buffer>> {
@@ -21,8 +21,8 @@ async function depositUntilFull(client: ApiClient, prefix: string): Promise<Read
   const deposit = async () => {
     while (!isFull) {
       const [name, bytes] = [`${prefix}/${count}`, randomBytes(sizes[count % sizes.length] ?? 0)];
-      const door = nodeIds[count++ % nodeIds.length] ?? "n1";
-      const { status, slug } = await client.deposit(door, name, bytes, { replicas: 3 });
+      const coordinator = nodeIds[count++ % nodeIds.length] ?? "n1";
+      const { status, slug } = await client.deposit(coordinator, name, bytes, { replicas: 3 });
       if (status === 201) acknowledged.set(name, bytes);
       else {
         assert.equal(`${status} ${slug}`, "507 not-enough-space");
@@ -30,7 +30,7 @@ async function depositUntilFull(client: ApiClient, prefix: string): Promise<Read
       }
     }
   };
-  await Promise.all(Array.from({ length: atOnce }, deposit));
+  await Promise.all(Array.from({ length: concurrency }, deposit));
   return acknowledged;
 }
 
@@ -40,7 +40,7 @@ test("Full disks: deposits are refused, all else goes on, and with a third of th
   const disks = new Map<string, Awaited<ReturnType<typeof openSmallDisk>>>();
   for (const id of nodeIds) disks.set(id, await openSmallDisk(diskMiB));
   const cluster = await startCluster(t, {
-    shape: (nodes) => nodes.map((node) => ({ ...node, dataDir: disks.get(node.id)?.path ?? node.dataDir })),
+    mapNodes: (nodes) => nodes.map((node) => ({ ...node, dataDir: disks.get(node.id)?.path ?? node.dataDir })),
     config: { limits: { maxFileBytes: 1 << 30, uploadIdleMs: 10_000, minFreeBytes } },
   });
   t.after(() => Promise.all([...disks.values()].map((disk) => disk.close())));
@@ -50,7 +50,7 @@ test("Full disks: deposits are refused, all else goes on, and with a third of th
   assert.ok(first > 50, `${first} files make it full`);
   // Two of three files that share one are left: more than half of it is needed.
   const removed = [...files.keys()].filter((_, at) => at % 3 === 1);
-  await inParallel(removed, atOnce, async (name) => {
+  await inParallel(removed, concurrency, async (name) => {
     assert.equal((await client.remove("n1", name)).status, 204);
     files.delete(name);
   });
@@ -60,7 +60,7 @@ test("Full disks: deposits are refused, all else goes on, and with a third of th
     return again.size >= 0.7 * removed.length ? true : undefined;
   });
   for (const [name, bytes] of again) files.set(name, bytes);
-  await inParallel([...files], atOnce, async ([name, bytes]) => {
+  await inParallel([...files], concurrency, async ([name, bytes]) => {
     const reply = await client.retrieve(nodeIds[bytes[0] === undefined ? 0 : bytes[0] % 3] ?? "n1", name);
     assert.equal(reply.status, 200, `${name}: ${reply.slug}`);
     assert.ok(reply.bytes.equals(bytes), name);

@@ -12,7 +12,7 @@ export interface Transfer {
 }
 
 /** What it tells at its end. */
-export interface Transferred {
+export interface TransferReport {
   readonly sizeBytes: number;
   readonly sha256: string;
   readonly retries: number;
@@ -25,14 +25,14 @@ let retries = 0;
 const client = new DepositoClient({ ...transfer, retry: { onRetry: () => retries++ } });
 
 /** In the middle, the first time, it says so and waits for a word. */
-let isHalfTold = false;
-async function* tellingHalf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+let hasReportedHalf = false;
+async function* pauseAtHalf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let bytes = 0;
-  for await (const piece of pieces) {
-    yield piece;
-    bytes += piece.byteLength;
-    if (bytes < transfer.sizeBytes / 2 || isHalfTold) continue;
-    isHalfTold = true;
+  for await (const chunk of chunks) {
+    yield chunk;
+    bytes += chunk.byteLength;
+    if (bytes < transfer.sizeBytes / 2 || hasReportedHalf) continue;
+    hasReportedHalf = true;
     process.send?.("half");
     await once(process, "message");
   }
@@ -40,7 +40,7 @@ async function* tellingHalf(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<U
 
 async function put(): Promise<{ readonly sizeBytes: number; readonly sha256: string }> {
   const { sizeBytes } = transfer;
-  const open = () => tellingHalf(pseudoBytes(sizeBytes));
+  const open = () => pauseAtHalf(pseudoBytes(sizeBytes));
   const { size, sha256 } = await client.put(name, open, { replicas: 2, size: sizeBytes });
   return { sizeBytes: size, sha256 };
 }
@@ -48,11 +48,11 @@ async function put(): Promise<{ readonly sizeBytes: number; readonly sha256: str
 async function get(): Promise<{ readonly sizeBytes: number; readonly sha256: string }> {
   const { stream, sha256 } = await client.get(name);
   let sizeBytes = 0;
-  for await (const piece of tellingHalf(stream)) sizeBytes += piece.byteLength;
+  for await (const chunk of pauseAtHalf(stream)) sizeBytes += chunk.byteLength;
   return { sizeBytes, sha256 }; // a stream that ends was verified
 }
 
 const done = await (transfer.direction === "put" ? put() : get());
-const report: Transferred = { ...done, retries, peakMiB: process.resourceUsage().maxRSS / 1024 };
+const report: TransferReport = { ...done, retries, peakMiB: process.resourceUsage().maxRSS / 1024 };
 process.send?.(report);
 process.disconnect?.();

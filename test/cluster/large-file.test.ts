@@ -7,7 +7,7 @@ import { DepositoClient } from "../../client/index.ts";
 import { pseudoBytes } from "../client/support/pseudo-bytes.ts";
 import { startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
-import type { Transfer, Transferred } from "./large-file-child.ts";
+import type { Transfer, TransferReport } from "./large-file-child.ts";
 
 const child = fileURLToPath(new URL("large-file-child.ts", import.meta.url));
 /** 2048 for the long form; the memory must not tell the difference. */
@@ -16,12 +16,12 @@ const sizeBytes = sizeMiB * 1024 * 1024;
 const mostMiB = 200;
 
 /** Runs one transfer in a process of its own, and kills the node it talks to when half of the bytes went by. */
-async function transferOver(door: ClusterMember, transfer: Transfer): Promise<Transferred> {
+async function transferOver(coordinator: ClusterMember, transfer: Transfer): Promise<TransferReport> {
   const process = fork(child, [JSON.stringify(transfer)]);
-  const { promise, resolve, reject } = Promise.withResolvers<Transferred>();
+  const { promise, resolve, reject } = Promise.withResolvers<TransferReport>();
   process.on("message", (message) => {
-    if (message !== "half") return resolve(message as Transferred);
-    void door.kill().then(() => process.send("go on"));
+    if (message !== "half") return resolve(message as TransferReport);
+    void coordinator.kill().then(() => process.send("go on"));
   });
   process.once("exit", (code) => reject(new Error(`the process of the transfer ended with ${code}`)));
   return await promise;
@@ -35,8 +35,8 @@ test(`Library: a file of ${sizeMiB} MiB goes in and out while its node is killed
   for await (const piece of pseudoBytes(sizeBytes)) hash.update(piece);
   const sha256 = hash.digest("hex");
 
-  const through = (direction: "put" | "get", ...doors: readonly ClusterMember[]): Transfer => {
-    return { direction, endpoints: doors.map(({ api }) => api), clientId, secret, sizeBytes };
+  const through = (direction: "put" | "get", ...coordinators: readonly ClusterMember[]): Transfer => {
+    return { direction, endpoints: coordinators.map(({ api }) => api), clientId, secret, sizeBytes };
   };
   const put = await transferOver(n1, through("put", n1, n2, n3));
   n1.start();

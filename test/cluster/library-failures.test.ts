@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { toReadableStream } from "../../client/base/source.ts";
 import { DepositoClient, DepositoProblem, DigestMismatch, NodesUnreachable, type Retry } from "../../client/index.ts";
-import { answerLost, badWire, flipAfter } from "../client/support/bad-wire.ts";
+import { dropResponse, flipAfter, startFaultyProxy } from "../client/support/bad-wire.ts";
 import { pseudoBytes } from "../client/support/pseudo-bytes.ts";
 import { startCluster } from "../support/cluster.ts";
 
@@ -22,11 +22,11 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
   t.beforeEach(() => void retries.splice(0));
 
   await t.test("the node that takes a deposit is killed in the middle, and another takes it", async () => {
-    const door = cluster.node(0);
+    const coordinator = cluster.node(0);
     const halfThenKill = async function* () {
       let sent = 0;
       for await (const piece of pseudoBytes(sizeBytes)) {
-        if (sent === sizeBytes / 2 && door.isRunning) await door.kill();
+        if (sent === sizeBytes / 2 && coordinator.isRunning) await coordinator.kill();
         sent += piece.length;
         yield piece;
       }
@@ -34,13 +34,13 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
     const record = await client.put("killed/put", halfThenKill, { replicas: 2, size: sizeBytes });
     assert.deepEqual([record.outcome, record.size], ["created", sizeBytes]);
     assert.equal(retries[0]?.endpoint, first);
-    door.start();
+    coordinator.start();
     await cluster.waitReady();
   });
 
   await t.test("the node that hands out a file is killed, and another goes on where it was", async () => {
     const own = through(second, third, first);
-    const door = cluster.node(1);
+    const coordinator = cluster.node(1);
     const file = await own.get("killed/put");
     const expected = pseudoBytes(sizeBytes);
     let read = 0;
@@ -48,7 +48,7 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
     for await (const piece of file.stream) {
       rest = Buffer.concat([rest, piece]);
       read += piece.length;
-      if (door.isRunning) await door.kill();
+      if (coordinator.isRunning) await coordinator.kill();
       for (; rest.length >= 256 * 1024; rest = rest.subarray(256 * 1024))
         assert.ok(
           rest.subarray(0, 256 * 1024).equals((await expected.next()).value as Uint8Array),
@@ -56,12 +56,12 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
         );
     }
     assert.deepEqual([read, retries[0]?.endpoint], [sizeBytes, second]);
-    door.start();
+    coordinator.start();
     await cluster.waitReady();
   });
 
   await t.test("a deposit, an edit and a removal whose answers were lost count as done", async () => {
-    const lossy = () => badWire(second, { toClient: () => answerLost });
+    const lossy = () => startFaultyProxy(second, { toClient: () => dropResponse });
     const created = await through(await lossy(), third).put("lost", "once", { ifNoneMatch: "*", replicas: 1 });
     assert.equal(created.outcome, "created");
     const ifMatch = `"v${created.version}"`;
@@ -74,14 +74,14 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
 
   await t.test("a refusal stands when another depositor was the reason", async () => {
     await client.put("taken", "by another");
-    const lossy = await badWire(second, { toClient: () => answerLost });
+    const lossy = await startFaultyProxy(second, { toClient: () => dropResponse });
     await assert.rejects(through(lossy, third).put("taken", "mine", { ifNoneMatch: "*" }), {
       slug: "precondition-failed",
     });
   });
 
   await t.test("bytes that are damaged on their way are noticed at either end", async () => {
-    const toNode = () => badWire(second, { toNode: () => flipAfter(sizeBytes / 2) });
+    const toNode = () => startFaultyProxy(second, { toNode: () => flipAfter(sizeBytes / 2) });
     const inMemory = await new Response(toReadableStream(pseudoBytes(sizeBytes))).bytes();
     await assert.rejects(through(await toNode()).put("damaged", inMemory), { slug: "digest-mismatch", status: 422 });
     await assert.rejects(client.stat("damaged"), { slug: "file-not-found" });
@@ -90,14 +90,14 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
       damaging.put("damaged", () => pseudoBytes(sizeBytes)),
       DigestMismatch,
     );
-    const toClient = await badWire(second, { toClient: () => flipAfter(sizeBytes / 2) });
+    const toClient = await startFaultyProxy(second, { toClient: () => flipAfter(sizeBytes / 2) });
     const file = await through(toClient).get("killed/put");
     await assert.rejects(file.bytes(), DigestMismatch);
   });
 
   await t.test("a stream that can be read only once is not begun again", async () => {
     let passed = 0;
-    const broken = await badWire(second, {
+    const broken = await startFaultyProxy(second, {
       toNode: () => (bytes) => ((passed += bytes.length) > sizeBytes / 2 ? undefined : bytes),
     });
     await assert.rejects(through(broken, third).put("once", pseudoBytes(sizeBytes)), NodesUnreachable);

@@ -58,9 +58,15 @@ async function staysLinearizable(cluster: Cluster): Promise<void> {
   const nodes = new Map(cluster.members.map(({ id, api }) => [id, api]));
   let credentials = await DepositoClient.register({ endpoints: [...nodes.values()] });
   const random = seededRandom(seed);
-  const client = new LibraryClient({ nodes, credentials, secret: () => credentials.secret, random, lostShare: 0.1 });
+  const client = new LibraryClient({
+    nodes,
+    credentials,
+    secret: () => credentials.secret,
+    random,
+    responseLossRate: 0.1,
+  });
   const recorder = new Recorder(client, 30_000);
-  const names = new NamePool({ prefix: "shared", width: 3, maxOperations: 100, maxUnknown: 8 });
+  const names = new NamePool({ prefix: "shared", activeNames: 3, maxOperations: 100, maxUnknown: 8 });
   const end = new AbortController();
   const ids = [...nodes.keys()];
   const working = runClients({ recorder, names, tag: "l", count: clients, nodes: () => ids, seed, end: end.signal });
@@ -80,10 +86,10 @@ async function staysLinearizable(cluster: Cluster): Promise<void> {
     end.abort();
     await working;
   }
-  assert.deepEqual(recorder.surprises, []);
+  assert.deepEqual(recorder.unexpectedResponses, []);
   const verdict = checkHistory(recorder.history);
   assert.equal(verdict.type, "linearizable", verdict.type === "violation" ? describeViolation(verdict) : verdict.type);
-  assert.ok(client.lost > 0, "no answer was lost");
+  assert.ok(client.lostResponses > 0, "no answer was lost");
 }
 
 async function pausedWhile(member: ClusterMember, act: () => Promise<void>): Promise<void> {

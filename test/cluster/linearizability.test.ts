@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Coverage } from "../campaign/coverage.ts";
+import { FaultCoverage } from "../campaign/coverage.ts";
 import { allFaults } from "../campaign/faults.ts";
 import { runRound } from "../campaign/round.ts";
 import { openTestbed } from "../campaign/testbed.ts";
@@ -15,29 +15,29 @@ test("Linearizability: files stay linearizable, and all that was acknowledged st
   t.diagnostic(`seed ${seed}`);
   const testbed = await openTestbed(3);
   t.after(() => testbed.close("remove"));
-  const coverage = new Coverage(allFaults.map(({ name }) => name));
+  const coverage = new FaultCoverage(allFaults.map(({ name }) => name));
   let answered = 0;
   for (let round = 0; round < mostRounds && answered < leastAnswered; round++) {
     const own = { tag: `r${round}`, seed: seed + round };
-    const { violations, tally } = await runRound({ testbed, ...own, durationMs, coverage, stop: t.signal });
-    t.diagnostic(`${JSON.stringify(Object.fromEntries(coverage.times))} ${JSON.stringify(tally)}`);
+    const { violations, stats } = await runRound({ testbed, ...own, durationMs, coverage, stop: t.signal });
+    t.diagnostic(`${JSON.stringify(Object.fromEntries(coverage.counts))} ${JSON.stringify(stats)}`);
     if (violations.length > 0) process.stderr.write(`${testbed.cluster.describe()}\n`);
     assert.deepEqual(violations, []);
-    answered += tally.operations - tally.unknown;
+    answered += stats.operations - stats.unknown;
   }
   assert.ok(answered >= leastAnswered, `${answered} operations were answered`);
-  assert.ok(coverage.count >= 5, "too few faults struck");
+  assert.ok(coverage.total >= 5, "too few faults struck");
 });
 
 test("Linearizability: replicas removed under a running node are replaced, also those that it has cached", async (t) => {
   const testbed = await openTestbed(3);
   t.after(() => testbed.close("remove"));
   const faults = allFaults.filter(({ name }) => name === "remove replicas by hand");
-  const coverage = new Coverage(faults.map(({ name }) => name));
-  for (let round = 0; round < mostRounds && coverage.count === 0; round++) {
+  const coverage = new FaultCoverage(faults.map(({ name }) => name));
+  for (let round = 0; round < mostRounds && coverage.total === 0; round++) {
     const own = { tag: `r${round}`, seed: seed + round };
     const { violations } = await runRound({ testbed, ...own, durationMs: 6000, faults, coverage, stop: t.signal });
     assert.deepEqual(violations, []);
   }
-  assert.ok(coverage.count > 0, "no replica was removed");
+  assert.ok(coverage.total > 0, "no replica was removed");
 });

@@ -4,17 +4,17 @@ import { rm } from "node:fs/promises";
 import { test } from "node:test";
 import type { ApiClient } from "../support/api-client.ts";
 import { startCluster } from "../support/cluster.ts";
-import { segmentIndexOf, takeAllAway } from "../support/replicas-on-disk.ts";
+import { emptyBlobFolders, segmentIndexOf } from "../support/replicas-on-disk.ts";
 import { openSmallDisk, whyNoSmallDisk } from "../support/small-disk.ts";
 
 const nodeIds = ["n1", "n2", "n3"] as const;
 
 async function assertServed(client: ApiClient, files: ReadonlyMap<string, Buffer>): Promise<void> {
   for (const [name, bytes] of files)
-    for (const door of nodeIds) {
-      const reply = await client.retrieve(door, name);
-      assert.equal(reply.status, 200, `${name} through ${door}: ${reply.slug}`);
-      assert.ok(reply.bytes.equals(bytes), `${name} through ${door}`);
+    for (const coordinator of nodeIds) {
+      const reply = await client.retrieve(coordinator, name);
+      assert.equal(reply.status, 200, `${name} through ${coordinator}: ${reply.slug}`);
+      assert.ok(reply.bytes.equals(bytes), `${name} through ${coordinator}`);
     }
 }
 
@@ -28,15 +28,15 @@ test("A node whose blobs vanished while it was down starts once they are said to
       assert.equal((await client.deposit("n1", name, bytes, { replicas })).status, 201);
       files.set(name, bytes);
     }
-  await cluster.waitWhole();
+  await cluster.waitFullyReplicated();
   const member = cluster.node("n2");
   const onN2 = async () => (await cluster.allReplicasOnDisk()).get("n2") ?? [];
   const had = await onN2();
   assert.ok(had.length >= 6);
   await member.kill();
-  await takeAllAway(member.dataDir);
+  await emptyBlobFolders(member.dataDir);
   assert.deepEqual(await onN2(), []);
-  assert.match(await member.startRefused(), /is missing or empty.* remove .*segment-index as well/);
+  assert.match(await member.startAndAwaitExit(), /is missing or empty.* remove .*segment-index as well/);
   await rm(segmentIndexOf(member.dataDir), { recursive: true });
   member.start();
   await cluster.waitReady();
@@ -44,7 +44,7 @@ test("A node whose blobs vanished while it was down starts once they are said to
   await cluster.eventually("everything is on n2 again", async () =>
     (await onN2()).length === had.length ? true : undefined,
   );
-  await cluster.waitWhole();
+  await cluster.waitFullyReplicated();
   await assertServed(client, files);
 });
 
@@ -53,12 +53,12 @@ test("A disk without inodes takes no new bytes and says so; a node that meets th
 }, async (t) => {
   const disk = await openSmallDisk(64);
   const cluster = await startCluster(t, {
-    shape: (nodes) => nodes.map((node) => (node.id === "n3" ? { ...node, dataDir: disk.path } : node)),
+    mapNodes: (nodes) => nodes.map((node) => (node.id === "n3" ? { ...node, dataDir: disk.path } : node)),
   });
   t.after(() => disk.close());
   const client = await cluster.registerClient();
   const member = cluster.node("n3");
-  member.expectEnd();
+  member.expectExit();
   const files = new Map<string, Buffer>();
   const presentAfter = async (replicas: number) => {
     const [name, bytes] = [`f${files.size}`, randomBytes(10_000)];
@@ -91,10 +91,10 @@ test("A disk without inodes takes no new bytes and says so; a node that meets th
     disk.free();
     if (!member.isRunning) await member.restart();
     await cluster.waitReady();
-    await cluster.waitWhole();
+    await cluster.waitFullyReplicated();
     // The door hears within a second or two that n3 has room again.
     await cluster.eventually("n3 takes bytes", async () => ((await presentAfter(3)) === 3 ? true : undefined));
-    await cluster.waitWhole();
+    await cluster.waitFullyReplicated();
     await assertServed(client, files);
   });
 });

@@ -77,7 +77,7 @@ describe("A lost file", () => {
   test("once its node is given up, every command calls it lost, and none says that waiting helps", async () => {
     const member = cluster.node("n3");
     await rm(member.dataDir, { recursive: true });
-    cluster.leave(member);
+    cluster.untrack(member);
     const removal = await run(["node", "remove", "n3", "--accept-data-loss"], operator());
     assert.equal(removal.code, 0, removal.stderr);
     assert.deepEqual(await findings(), [8, "lost"]);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { readiness } from "../../cli/local/cluster-api.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
-import { levelFolder } from "../support/disk-faults.ts";
+import { levelDbFolder } from "../support/disk-faults.ts";
 
 /** Kills every node and empties on some of them what LevelDB cannot be opened without; those of `back` are started again. */
 async function strike(
@@ -15,7 +15,7 @@ async function strike(
   back = cluster.members,
 ): Promise<void> {
   await Promise.all(cluster.members.map((member) => member.kill()));
-  for (const id of damaged) writeFileSync(join(levelFolder(cluster.node(id).dataDir, kind), "CURRENT"), "");
+  for (const id of damaged) writeFileSync(join(levelDbFolder(cluster.node(id).dataDir, kind), "CURRENT"), "");
   for (const member of back) member.start();
 }
 

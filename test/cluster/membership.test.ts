@@ -11,7 +11,7 @@ import { openBlankDirectory } from "../consensus/support/node-disk.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
-import { addNode, asksToBeAdded, becomes, membershipOf, removeNode } from "../support/operator.ts";
+import { addNode, membershipOf, removeNode, waitForJoinHint, waitForMembership } from "../support/operator.ts";
 
 function slugOf({ body }: { readonly body: unknown }): string {
   return (body as { readonly type: string }).type.replace("/problems/", "");
@@ -54,38 +54,38 @@ describe("Membership", () => {
     const events = follow(t, cluster, "n1");
     const load = new DepositLoad({ client, nodes: ["n1", "n2", "n3"], writers: 2, replicas: 2, sizeBytes: 2000 });
     t.after(() => load.stop());
-    const [n4, n5] = [await cluster.newcomer("n4"), await cluster.newcomer("n5", "voter")];
+    const [n4, n5] = [await cluster.createSpareNode("n4"), await cluster.createSpareNode("n5", "voter")];
     assert.equal(slugOf(await addNode(cluster, "n1", n4)), "node-unreachable");
     for (const member of [n4, n5]) member.start();
-    assert.match(await asksToBeAdded(cluster, n4), /\\"id\\":\\"n4\\"/);
+    assert.match(await waitForJoinHint(cluster, n4), /\\"id\\":\\"n4\\"/);
     assert.match((await readiness(n4.api)).reasons, /not in the group yet: add this node/);
-    await asksToBeAdded(cluster, n5);
-    const wrong = await cluster.operate("n1", "POST", "/v1/cluster/nodes", { id: "n6", peer: n5.node.peer });
+    await waitForJoinHint(cluster, n5);
+    const wrong = await cluster.adminRequest("n1", "POST", "/v1/cluster/nodes", { id: "n6", peer: n5.node.peer });
     assert.equal(slugOf(wrong), "node-mismatch");
 
     assert.deepEqual(await addNode(cluster, "n1", n4), { status: 202, body: { id: "n4", membership: "learner" } });
     const busy = await addNode(cluster, "n2", n5);
     if (busy.status === 409) assert.equal(slugOf(busy), "node-busy");
     else assert.equal((await membershipOf(cluster, "n4")) ?? "", "voter", "it was that quick");
-    await becomes(cluster, "n4", "voter");
+    await waitForMembership(cluster, "n4", "voter");
     if (busy.status === 409) assert.equal((await addNode(cluster, "n2", n5)).status, 202);
-    await becomes(cluster, "n5", "voter");
+    await waitForMembership(cluster, "n5", "voter");
     await cluster.waitReady();
     assert.equal(slugOf(await addNode(cluster, "n3", n5)), "already-a-member");
     assert.match(n4.logLines(1000).join("\n"), /snapshot received/);
 
-    assert.deepEqual(await cluster.operate("n1", "POST", "/v1/cluster/leader", { to: "n5" }), {
+    assert.deepEqual(await cluster.adminRequest("n1", "POST", "/v1/cluster/leader", { to: "n5" }), {
       status: 200,
       body: { leader: "n5", term: await termOf(cluster) },
     });
-    n5.expectEnd();
+    n5.expectExit();
     assert.deepEqual(await removeNode(cluster, "n2", "n5"), { status: 202, body: { id: "n5", membership: "leaving" } });
     await endsAsRemoved(n5);
-    await becomes(cluster, "n5", "removed");
+    await waitForMembership(cluster, "n5", "removed");
     const before = load.acknowledged.size;
     await cluster.eventually("deposits go on", async () => (load.acknowledged.size > before + 20 ? true : undefined));
     await load.stop();
-    await cluster.waitWhole();
+    await cluster.waitFullyReplicated();
     t.diagnostic(`${load.acknowledged.size} acknowledged, ${load.failed} not`);
     for (const node of ["n1", "n4"]) assert.deepEqual(await load.lostFrom(node), [], `lost from ${node}`);
     for (const [event, data] of [
@@ -111,41 +111,41 @@ describe("Membership", () => {
       (await cluster.status())?.nodes.some(({ id, state }) => id === dead.id && state === "down") ? true : undefined,
     );
     assert.equal((await removeNode(cluster, leader.id, dead.id)).status, 202);
-    await becomes(cluster, dead.id, "removed");
+    await waitForMembership(cluster, dead.id, "removed");
     assert.equal(slugOf(await removeNode(cluster, leader.id, dead.id)), "node-not-found");
     assert.equal((await client.deposit(leader.id, "r4", bytes, { replicas: 3 })).slug, "replicas-out-of-range");
 
-    const n4 = await cluster.newcomer("n4");
+    const n4 = await cluster.createSpareNode("n4");
     n4.start();
-    await asksToBeAdded(cluster, n4);
+    await waitForJoinHint(cluster, n4);
     assert.equal((await addNode(cluster, leader.id, n4)).status, 202);
-    await becomes(cluster, "n4", "voter");
-    await cluster.waitWhole();
+    await waitForMembership(cluster, "n4", "voter");
+    await cluster.waitFullyReplicated();
     assert.equal((await client.record("n4", "r3")).record.placement.length, 3);
     assert.ok((await client.retrieve("n4", "r3")).bytes.equals(bytes));
 
     // As it was, it is told that it was removed, as often as it is started.
     dead.start();
-    dead.expectEnd();
+    dead.expectExit();
     await endsAsRemoved(dead);
     const former = join(cluster.folder, "former");
     renameSync(dead.dataDir, former);
     dead.start();
-    await asksToBeAdded(cluster, dead);
+    await waitForJoinHint(cluster, dead);
     assert.equal((await addNode(cluster, "n4", dead)).status, 202);
-    await becomes(cluster, dead.id, "voter");
+    await waitForMembership(cluster, dead.id, "voter");
     await cluster.waitReady();
     await dead.kill();
     rmSync(dead.dataDir, { recursive: true });
     renameSync(former, dead.dataDir);
     dead.start();
-    dead.expectEnd();
+    dead.expectExit();
     await endsAsRemoved(dead);
     // Where its catalog is damaged and cannot tell it, others do.
     for (const name of readdirSync(dead.dataDir))
       if (name.startsWith("catalog-")) writeFileSync(join(dead.dataDir, name, "CURRENT"), "");
     dead.start();
-    dead.expectEnd();
+    dead.expectExit();
     await endsAsRemoved(dead);
   });
 
@@ -159,15 +159,15 @@ describe("Membership", () => {
       const [emptied, other] = cluster.members.filter((member) => member !== leader) as [ClusterMember, ClusterMember];
       await emptied.kill();
       for (const name of readdirSync(emptied.dataDir)) rmSync(join(emptied.dataDir, name), { recursive: true });
-      assert.match(await emptied.startRefused(), /new or was emptied.*DELETE \/v1\/cluster\/nodes/);
+      assert.match(await emptied.startAndAwaitExit(), /new or was emptied.*DELETE \/v1\/cluster\/nodes/);
 
       assert.equal((await removeNode(cluster, leader.id, emptied.id)).status, 202);
-      await becomes(cluster, emptied.id, "removed");
+      await waitForMembership(cluster, emptied.id, "removed");
       emptied.start();
-      await asksToBeAdded(cluster, emptied);
+      await waitForJoinHint(cluster, emptied);
       assert.equal((await addNode(cluster, leader.id, emptied)).status, 202);
-      await becomes(cluster, emptied.id, "voter");
-      await cluster.waitWhole();
+      await waitForMembership(cluster, emptied.id, "voter");
+      await cluster.waitFullyReplicated();
       await other.kill();
       await cluster.waitForLeader(other);
       assert.equal((await client.deposit(emptied.id, "g", "its vote counts", { replicas: 2 })).status, 201);
@@ -181,17 +181,17 @@ describe("Membership", () => {
       const asleep = cluster.members.find((member) => member !== leader) as ClusterMember;
       asleep.pause();
       assert.equal((await removeNode(cluster, leader.id, asleep.id)).status, 202);
-      await becomes(cluster, asleep.id, "removed");
-      asleep.expectEnd();
+      await waitForMembership(cluster, asleep.id, "removed");
+      asleep.expectExit();
       asleep.resume();
       await endsAsRemoved(asleep);
-      cluster.leave(asleep);
+      cluster.untrack(asleep);
       assert.equal((await client.deposit(leader.id, "h", "two are left", { replicas: 2 })).status, 201);
     });
 
     await t.test("before it had a catalog says so, and comes in when it is added again", async () => {
       const leader = await cluster.waitForLeader();
-      const n4 = await cluster.newcomer("n4");
+      const n4 = await cluster.createSpareNode("n4");
       const founder = decodeSlot(readFileSync(join(leader.dataDir, "hard-state")).subarray(0, slotBytes));
       const clusterId = founder?.state.clusterId;
       assert.ok(clusterId);
@@ -199,10 +199,10 @@ describe("Membership", () => {
       await directory.join(clusterId);
       await directory.close();
       n4.start();
-      await asksToBeAdded(cluster, n4);
+      await waitForJoinHint(cluster, n4);
       assert.match((await readiness(n4.api)).reasons, /not in the group any more: add this node/);
       assert.equal((await addNode(cluster, leader.id, n4)).status, 202);
-      await becomes(cluster, "n4", "voter");
+      await waitForMembership(cluster, "n4", "voter");
     });
   });
 
@@ -211,16 +211,16 @@ describe("Membership", () => {
     const client = await cluster.registerClient();
     const away = cluster.node("n1");
     await away.stop();
-    const [n4, n5] = [await cluster.newcomer("n4"), await cluster.newcomer("n5")];
+    const [n4, n5] = [await cluster.createSpareNode("n4"), await cluster.createSpareNode("n5")];
     for (const member of [n4, n5]) {
       member.start();
-      await asksToBeAdded(cluster, member);
+      await waitForJoinHint(cluster, member);
       assert.equal((await addNode(cluster, "n3", member)).status, 202);
-      await becomes(cluster, member.id, "voter");
+      await waitForMembership(cluster, member.id, "voter");
     }
     await cluster.waitConnected();
     const removed = cluster.node("n2");
-    removed.expectEnd();
+    removed.expectExit();
     assert.equal((await removeNode(cluster, "n3", "n2")).status, 202);
     await endsAsRemoved(removed);
     await client.deposit("n4", "f", "while it was away", { replicas: 2 });

@@ -26,9 +26,9 @@ async function connectTo(
   cluster: Cluster,
   words: { readonly host: string; readonly port: string },
 ) {
-  await terminal.see(`? ${words.host}`);
+  await terminal.waitFor(`? ${words.host}`);
   terminal.press("enter");
-  await terminal.see(`? ${words.port}`);
+  await terminal.waitFor(`? ${words.port}`);
   terminal.press("backspace", "backspace", "backspace", "backspace");
   terminal.enter(new URL(cluster.node(0).api).port);
 }
@@ -49,60 +49,60 @@ describe("Menu", () => {
     writeFileSync(join(folder, "letter.txt"), bytes);
 
     const terminal = Terminal.open(t, [], personIn(folder, "en_US.UTF-8"));
-    await terminal.see("? Take part as");
+    await terminal.waitFor("? Take part as");
     terminal.press("down", "enter");
     await connectTo(terminal, cluster, { host: "Host", port: "Port" });
-    await terminal.see("? Client identifier, to reconnect");
+    await terminal.waitFor("? Client identifier, to reconnect");
     terminal.press("enter");
-    const clientId = await terminal.see(/You are client ([0-9a-f-]{36})/);
+    const clientId = await terminal.waitFor(/You are client ([0-9a-f-]{36})/);
 
-    await terminal.see("? What next?");
+    await terminal.waitFor("? What next?");
     terminal.press("enter");
-    await terminal.see("? Path of the file");
+    await terminal.waitFor("? Path of the file");
     terminal.enter("nothing.txt");
-    await terminal.see("There is no such file here");
+    await terminal.waitFor("There is no such file here");
     terminal.press(...Array.from("nothing.txt", () => "backspace" as const));
     terminal.enter("letter.txt");
-    await terminal.see("? Name of the file (letter.txt)");
+    await terminal.waitFor("? Name of the file (letter.txt)");
     terminal.press("enter");
-    await terminal.see("? Number of replicas (2)");
+    await terminal.waitFor("? Number of replicas (2)");
     terminal.enter("4");
-    await terminal.see("A whole number from 1 to 3");
+    await terminal.waitFor("A whole number from 1 to 3");
     terminal.press("backspace", "enter");
-    await terminal.see(/Size 18\.6 KiB, hash [0-9a-f]{64}/);
-    await terminal.see("created  letter.txt  2 replicas");
+    await terminal.waitFor(/Size 18\.6 KiB, hash [0-9a-f]{64}/);
+    await terminal.waitFor("created  letter.txt  2 replicas");
 
-    await terminal.see(/replicas\n\? What next\?/);
+    await terminal.waitFor(/replicas\n\? What next\?/);
     terminal.press("down", "down", "enter");
-    await terminal.see("? Name of the file (empty: back)");
+    await terminal.waitFor("? Name of the file (empty: back)");
     terminal.enter("letter.txt");
-    await terminal.see("? Number of replicas (2)");
+    await terminal.waitFor("? Number of replicas (2)");
     terminal.enter("3");
-    await terminal.see("letter.txt  3 replicas");
+    await terminal.waitFor("letter.txt  3 replicas");
 
     rmSync(join(folder, "letter.txt"));
-    await terminal.see(/letter\.txt {2}3 replicas\n\? What next\?/);
+    await terminal.waitFor(/letter\.txt {2}3 replicas\n\? What next\?/);
     terminal.press("down", "enter");
-    await terminal.see("? Name of the file (empty: back)");
+    await terminal.waitFor("? Name of the file (empty: back)");
     terminal.enter("letter.txt");
-    await terminal.see("retrieved  ./letter.txt");
+    await terminal.waitFor("retrieved  ./letter.txt");
     assert.equal(readFileSync(join(folder, "letter.txt"), "utf8"), bytes);
 
-    await terminal.see(/KiB\n\? What next\?/);
+    await terminal.waitFor(/KiB\n\? What next\?/);
     terminal.press("up", "enter");
     assert.equal(await terminal.exited, 0, terminal.text);
 
     const again = Terminal.open(t, [], personIn(folder, "pt_BR.UTF-8"));
-    await again.see("? Participar como");
+    await again.waitFor("? Participar como");
     again.press("down", "enter");
     await connectTo(again, cluster, { host: "Host", port: "Porta" });
-    await again.see("? Identificador do cliente, para reconectar");
+    await again.waitFor("? Identificador do cliente, para reconectar");
     again.enter(clientId);
-    await again.see(`Bem-vindo de volta, cliente ${clientId}`);
-    await again.see("? E agora?");
+    await again.waitFor(`Bem-vindo de volta, cliente ${clientId}`);
+    await again.waitFor("? E agora?");
     again.press("down", "down", "down", "enter");
-    await again.see(/18,6 KiB +3\/3 +letter\.txt/);
-    await again.see(/letter\.txt\n\? E agora\?/);
+    await again.waitFor(/18,6 KiB +3\/3 +letter\.txt/);
+    await again.waitFor(/letter\.txt\n\? E agora\?/);
     again.press("ctrl-c");
     assert.equal(await again.exited, 130, again.text);
   });
@@ -111,11 +111,11 @@ describe("Menu", () => {
     const folder = temporaryFolder(t);
     const port = await freeServerPort();
     const terminal = Terminal.open(t, [], personIn(folder, "pt_BR.UTF-8"));
-    await terminal.see("? Participar como");
+    await terminal.waitFor("? Participar como");
     terminal.press("enter");
-    await terminal.see("? Porta (4001)");
+    await terminal.waitFor("? Porta (4001)");
     terminal.enter(String(port));
-    await terminal.see(`O servidor responde em http://127.0.0.1:${port}`);
+    await terminal.waitFor(`O servidor responde em http://127.0.0.1:${port}`);
     const answer = await fetch(`http://127.0.0.1:${port}/readyz`);
     assert.equal(answer.status, 200);
     const secrets = join(folder, "data", "deposito", `server-${port}`, "secrets.env");
@@ -134,7 +134,7 @@ describe("Menu", () => {
     mkdirSync(dirname(profiles), { recursive: true });
     writeFileSync(profiles, JSON.stringify({ current: "dev", profiles: { dev } }));
     const terminal = Terminal.open(t, args, personIn(folder, "C"));
-    await terminal.see("Ctrl-C stops the cluster.");
+    await terminal.waitFor("Ctrl-C stops the cluster.");
     terminal.press("ctrl-c");
     assert.equal(await terminal.exited, 0, terminal.text);
     const kept = Object.values<{ readonly secret: string }>(JSON.parse(readFileSync(profiles, "utf8")).profiles);

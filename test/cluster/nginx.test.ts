@@ -23,7 +23,7 @@ test("Proxies: nginx as the manual has it passes on a user's day", { skip }, asy
   const [api = 0, s3 = 0] = proxies;
   const cluster = await startCluster(t, {
     nodes: 1,
-    shape: (nodes) => nodes.map((node) => ({ ...node, s3: { host: "127.0.0.1", port: s3Port } })),
+    mapNodes: (nodes) => nodes.map((node) => ({ ...node, s3: { host: "127.0.0.1", port: s3Port } })),
   });
   const apiPort = Number(new URL(cluster.node("n1").api).port);
   const folder = join(cluster.folder, "nginx");

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ApiClient } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
-import { bothWays, type Direction } from "../support/proxy.ts";
+import { bothDirections, type Direction } from "../support/proxy.ts";
 
 // That such cuts cause no election, and which one leads, test/raft/partition.test.ts shows in virtual time.
 
@@ -12,15 +12,15 @@ const deposits = 20;
 /** What is cut between a leader and a follower, and the third node. */
 const cuts: Readonly<Record<string, (leader: string, follower: string, third: string) => readonly Direction[]>> = {
   "a node is cut off from all others": (leader, follower, third) => [
-    ...bothWays(follower, leader),
-    ...bothWays(follower, third),
+    ...bothDirections(follower, leader),
+    ...bothDirections(follower, third),
   ],
-  "a node and the leader are cut off from each other": (leader, follower) => bothWays(leader, follower),
+  "a node and the leader are cut off from each other": (leader, follower) => bothDirections(leader, follower),
   "a node does not hear the leader": (leader, follower) => [[leader, follower]],
   "the leader does not hear a node": (leader, follower) => [[follower, leader]],
   "the leader is cut off from all others": (leader, follower, third) => [
-    ...bothWays(leader, follower),
-    ...bothWays(leader, third),
+    ...bothDirections(leader, follower),
+    ...bothDirections(leader, third),
   ],
 };
 
@@ -33,7 +33,7 @@ test("Partition: deposits go on, and the node that was cut off lists them all af
       const leader = await cluster.waitForLeader();
       const [follower, third] = cluster.members.filter((member) => member !== leader) as [ClusterMember, ClusterMember];
       const isLeaderAway = where.startsWith("the leader is cut off");
-      const heal = cluster.network.disturb(waysOf(leader.id, follower.id, third.id), { isCut: true });
+      const heal = cluster.network.injectFault(waysOf(leader.id, follower.id, third.id), { isCut: true });
       try {
         await assertWrites(cluster, client, where, isLeaderAway ? [follower, third] : [leader, third]);
       } finally {
@@ -51,11 +51,16 @@ test("Partition: deposits go on, and the node that was cut off lists them all af
 });
 
 /** Deposits through these nodes in turn. The one replica stays at the door: only the log must find its way. */
-async function assertWrites(cluster: Cluster, client: ApiClient, prefix: string, doors: readonly ClusterMember[]) {
+async function assertWrites(
+  cluster: Cluster,
+  client: ApiClient,
+  prefix: string,
+  coordinators: readonly ClusterMember[],
+) {
   for (let file = 0; file < deposits; file++)
     await cluster.eventually("it is deposited", async () => {
-      const door = doors[file % doors.length]?.id ?? "n1";
-      const { status, slug } = await client.deposit(door, `${prefix}/${file}`, "bytes", { replicas: 1 });
+      const coordinator = coordinators[file % coordinators.length]?.id ?? "n1";
+      const { status, slug } = await client.deposit(coordinator, `${prefix}/${file}`, "bytes", { replicas: 1 });
       // Without a leader for a moment, as after a cut, a node says so.
       if (slug !== "no-quorum") assert.ok([200, 201].includes(status), `${status} ${slug}`);
       return slug === undefined ? true : undefined;

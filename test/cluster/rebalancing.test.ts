@@ -5,9 +5,9 @@ import type { RecordBody } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
 import { metricValue } from "../support/metric-value.ts";
-import { addNode, asksToBeAdded, becomes } from "../support/operator.ts";
+import { addNode, waitForJoinHint, waitForMembership } from "../support/operator.ts";
 import { preloading } from "../support/preloads.ts";
-import { readOn } from "../support/read-load.ts";
+import { startReadLoad } from "../support/read-load.ts";
 
 const founders = ["n1", "n2", "n3"];
 const replicas = 2;
@@ -29,17 +29,17 @@ test("Cluster: replicas move to a node that was added, while no file is short, n
     const { record } = await client.deposit("n1", `even/${file}`, randomBytes(sizeBytes), { replicas });
     digests.set(record.name, record.sha256);
   }
-  await cluster.waitWhole();
+  await cluster.waitFullyReplicated();
   const load = new DepositLoad({ client, nodes: founders, writers: 2, replicas, sizeBytes: 2000 });
   t.after(() => load.stop());
-  const reads = readOn(client, founders, digests);
+  const reads = startReadLoad(client, founders, digests);
   t.after(() => reads.stop());
 
-  const newcomer = await cluster.newcomer("n4");
+  const newcomer = await cluster.createSpareNode("n4");
   newcomer.start();
-  await asksToBeAdded(cluster, newcomer);
+  await waitForJoinHint(cluster, newcomer);
   assert.equal((await addNode(cluster, "n1", newcomer)).status, 202);
-  await becomes(cluster, "n4", "voter");
+  await waitForMembership(cluster, "n4", "voter");
   let seen: readonly RecordBody[] = [];
   const fewest = new Map<string, number>();
   await cluster.eventually(
@@ -62,7 +62,7 @@ test("Cluster: replicas move to a node that was added, while no file is short, n
   await load.stop();
   assert.deepEqual([load.failed, load.lastFailure], [0, undefined]);
   assert.deepEqual([...fewest.values()], Array(files).fill(replicas), "the fewest present replicas of each file");
-  await cluster.waitWhole();
+  await cluster.waitFullyReplicated();
   const moved = await madeBy(cluster, "n4", "rebalance");
   assert.ok(moved >= files / 10, `${moved} replicas were moved to it`);
   assert.equal(await madeBy(cluster, "n4", "repair"), 0, "nothing was short");

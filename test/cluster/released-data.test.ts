@@ -81,7 +81,7 @@ test("Upgrade: data of level 3 gives the same answers before the level is raised
     {
       config: { cluster: "fixture" },
       secrets,
-      shape: (nodes) =>
+      mapNodes: (nodes) =>
         nodes.map((node, at) => ({ ...node, zone: "abc".charAt(at), s3: { host: "127.0.0.1", port: ports[at] ?? 0 } })),
     },
     async ({ folder }) =>
@@ -91,12 +91,12 @@ test("Upgrade: data of level 3 gives the same answers before the level is raised
   const { answers = [], objects = {}, clients } = expected;
   const [owner] = clients;
   assert.ok(owner && answers.length > 0);
-  const ask = async ({ door, as, method = "GET", path, query }: KeptRequest, at: number) => {
-    const port = (door === "s3" ? ports[at % 3] : cluster.members[at % 3]?.node.api.port) ?? 0;
+  const ask = async ({ door: coordinator, as, method = "GET", path, query }: KeptRequest, at: number) => {
+    const port = (coordinator === "s3" ? ports[at % 3] : cluster.members[at % 3]?.node.api.port) ?? 0;
     const url = query === undefined ? path : `${path}?${new URLSearchParams(query).toString()}`;
     const signed = as && { method, url, port, clientId: as.id, secret: as.secret, nowMs: Date.now() };
     const basic = as && { authorization: `Basic ${btoa(`${as.id}:${as.secret}`)}` };
-    const headers = (door === "s3" ? signed && signRequest(signed) : basic) ?? {};
+    const headers = (coordinator === "s3" ? signed && signRequest(signed) : basic) ?? {};
     const { statusCode, body } = await request(`http://127.0.0.1:${port}${url}`, { method, headers, reset: true });
     return { status: statusCode, bytes: Buffer.from(await body.arrayBuffer()) };
   };
@@ -115,7 +115,7 @@ test("Upgrade: data of level 3 gives the same answers before the level is raised
   await mustAnswer();
   assert.equal((await cluster.status())?.level, 3);
   await cluster.eventually("the level is raised", async () => {
-    await cluster.operate("n1", "POST", "/v1/cluster/level");
+    await cluster.adminRequest("n1", "POST", "/v1/cluster/level");
     return (await cluster.status())?.level === currentLevel ? true : undefined;
   });
   const hasFinished = ({ logFile }: ClusterMember) => readFileSync(logFile, "utf8").includes("level 4 is finished");

@@ -13,7 +13,7 @@ const zones: Readonly<Record<string, string>> = { n1: "a", n2: "a", n3: "b", n4:
 async function fiveNodes(t: Parameters<typeof startCluster>[0]) {
   const cluster = await startCluster(t, {
     nodes: 5,
-    shape: (nodes) => nodes.map((node) => ({ ...node, zone: zones[node.id] ?? "d" })),
+    mapNodes: (nodes) => nodes.map((node) => ({ ...node, zone: zones[node.id] ?? "d" })),
     config: { repair: { graceMs: 5000 } },
   });
   await cluster.waitConnected();
@@ -25,7 +25,7 @@ async function fiveNodes(t: Parameters<typeof startCluster>[0]) {
     assert.equal(reply.status, 201);
     digests.set(`file/${at}`, createHash("sha256").update(bytes).digest("hex"));
   }
-  await cluster.waitWhole();
+  await cluster.waitFullyReplicated();
   return { cluster, client, digests };
 }
 
@@ -37,7 +37,7 @@ async function recordsAt(client: ApiClient, node: string): Promise<readonly Reco
 async function emptied(cluster: Cluster, id: string): Promise<void> {
   const last = new Map<string, unknown>();
   const isEmpty = async () => {
-    for (const member of cluster.members.filter(({ isAwake }) => isAwake)) {
+    for (const member of cluster.members.filter(({ isResponsive }) => isResponsive)) {
       const status = await cluster.statusOf(member);
       const node = status?.nodes.find((each) => each.id === id);
       last.set(member.id, { of: node?.replicas, all: status?.replicas });

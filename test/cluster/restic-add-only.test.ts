@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { startCluster } from "../support/cluster.ts";
-import { hangsMs } from "../support/cluster-options.ts";
+import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
@@ -19,7 +19,7 @@ test("restic: with an add-only key it backs up, checks and restores, and leaves 
   const [port = 0] = await freePorts(1);
   const cluster = await startCluster(t, {
     nodes: 1,
-    shape: (nodes) => nodes.map((node) => ({ ...node, s3: { host: "127.0.0.1", port } })),
+    mapNodes: (nodes) => nodes.map((node) => ({ ...node, s3: { host: "127.0.0.1", port } })),
   });
   const client = await cluster.registerClient();
   const made = await client.send("n1", "POST", "/v1/keys", {
@@ -37,7 +37,7 @@ test("restic: with an add-only key it backs up, checks and restores, and leaves 
       RESTIC_PASSWORD: "of the test",
       RESTIC_REPOSITORY: `s3:http://127.0.0.1:${port}/backups`,
     };
-    return (await run("restic", ["--quiet", "--no-cache", ...args], { env, timeout: hangsMs })).stdout;
+    return (await run("restic", ["--quiet", "--no-cache", ...args], { env, timeout: hangTimeoutMs })).stdout;
   };
   const file = join(temporaryFolder(t), "notes.txt");
   writeFileSync(file, "to be kept");

@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { readiness } from "../../cli/local/cluster-api.ts";
 import type { ApiClient } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
-import { replicasIn, takeAway } from "../support/replicas-on-disk.ts";
+import { deleteReplica, replicasIn } from "../support/replicas-on-disk.ts";
 import { type Ran, runDeposito } from "../support/run-deposito.ts";
 
 /** A cluster, what was deposited in it, and the commands of an operator. */
@@ -22,12 +22,12 @@ class Drill {
     this.file = join(cluster.folder, "metadata.backup");
   }
 
-  async deposit(count: number, replicas: number, door = "n1"): Promise<void> {
+  async deposit(count: number, replicas: number, coordinator = "n1"): Promise<void> {
     const names = Array.from({ length: count }, (_, at) => `f${this.files.size + at}`);
     await Promise.all(
       names.map(async (name, at) => {
         const bytes = randomBytes(at % 4 === 0 ? 300_000 : 2000 + at);
-        const { record } = await this.client.deposit(door, name, bytes, { replicas });
+        const { record } = await this.client.deposit(coordinator, name, bytes, { replicas });
         this.files.set(name, { bytes, version: record.version });
       }),
     );
@@ -97,7 +97,7 @@ test("A group that lost the metadata of a majority is restored from a backup: ev
   const late = (await client.deposit("n1", "late", randomBytes(100), { replicas: 3 })).record;
   await d.killAll();
   for (const id of ["n1", "n2"]) d.destroyMetadata(id);
-  for (const { place } of lost) await takeAway(place);
+  for (const { location } of lost) await deleteReplica(location);
 
   await t.test("metadata that is still there is replaced only when that is said", async () => {
     const refused = await d.command("restore", "n3", "--from", file);
@@ -118,7 +118,7 @@ test("A group that lost the metadata of a majority is restored from a backup: ev
       for (const { sha256 } of lost) if (!(await cluster.replicasOnDisk(sha256)).includes("n3")) return undefined;
       return true;
     });
-    await cluster.waitWhole();
+    await cluster.waitFullyReplicated();
     assert.equal((await client.record("n2", "late")).slug, "file-not-found");
     const again = (await client.deposit("n2", "late", randomBytes(100), { replicas: 3 })).record;
     assert.ok(again.version > late.version, "no version is given twice");
@@ -165,7 +165,7 @@ test("A restored group and its former one never mix", async (t) => {
   await t.test("a restored node that meets a running one of the former group refuses to start", async () => {
     const member = cluster.node("n1");
     member.start();
-    member.expectEnd();
+    member.expectExit();
     assert.equal((await member.exited).code, 1);
     assert.match(member.stderr, /the group .* runs, and knows it by another data directory.*given up is stopped/);
   });

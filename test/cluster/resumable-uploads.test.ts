@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { test } from "node:test";
 import { basicAuth } from "../../cli/local/cluster-api.ts";
 import { startCluster } from "../support/cluster.ts";
-import { sendInParts } from "../support/send-in-parts.ts";
+import { tusUpload } from "../support/send-in-parts.ts";
 
 const MiB = 1024 * 1024;
 const patient = Array.from({ length: 100 }, (_, attempt) => Math.min(500, attempt * 50));
@@ -50,12 +50,12 @@ test("Cluster: a file sent in parts outlives broken connections, a killed node a
     const port = await openBreakingPort(cluster.node("n1").api, cuts);
     t.after(port.close);
     const methods: string[] = [];
-    const last = await sendInParts(bytes, {
+    const last = await tusUpload(bytes, {
       api: port.api,
       authorization,
       metadata: { name: "broken", replicas: "3", sha256 },
       retryDelaysMs: patient,
-      onAnswer: (method, answer) => methods.push(`${method} ${answer.getStatus()}`),
+      onResponse: (method, answer) => methods.push(`${method} ${answer.getStatus()}`),
     });
     assert.deepEqual(cuts, [], "every cut was met");
     assert.equal(last.getHeader("Deposito-Outcome"), "created");
@@ -66,12 +66,12 @@ test("Cluster: a file sent in parts outlives broken connections, a killed node a
   await t.test("its node is killed in the middle: another one goes on with it when it is back", async () => {
     let upload = "";
     const killed = Promise.withResolvers<void>();
-    const first = sendInParts(bytes, {
+    const first = tusUpload(bytes, {
       api: cluster.node("n1").api,
       authorization,
       metadata: { name: "killed", sha256 },
       partBytes: 5 * MiB,
-      onAnswer: (method, answer) => {
+      onResponse: (method, answer) => {
         upload = answer.getHeader("Location") ?? upload;
         if (method === "PATCH") cluster.node("n1").kill().then(killed.resolve, killed.reject);
       },
@@ -82,7 +82,7 @@ test("Cluster: a file sent in parts outlives broken connections, a killed node a
     const offset = await cluster.eventually("the upload is back", () => offsetAt("n2", upload));
     assert.ok(offset >= 5 * MiB, `${offset} of what was acknowledged`);
     const uploadUrl = `${cluster.node("n3").api}${upload}`;
-    await sendInParts(bytes, { api: cluster.node("n3").api, authorization, metadata: {}, uploadUrl });
+    await tusUpload(bytes, { api: cluster.node("n3").api, authorization, metadata: {}, uploadUrl });
     assert.ok(await retrieved("killed"));
   });
 
@@ -99,13 +99,13 @@ test("Cluster: a file sent in parts outlives broken connections, a killed node a
     const uploadUrl = `${cluster.node("n2").api}${begun.header("location")}`;
     const metadata = { name: "lost", sha256 };
     const answers: string[] = [];
-    await sendInParts(bytes, {
+    await tusUpload(bytes, {
       api: cluster.node("n2").api,
       authorization,
       metadata,
       uploadUrl,
       retryDelaysMs: patient,
-      onAnswer: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
+      onResponse: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
     });
     const [first, second] = answers.filter((answer) => answer !== "HEAD 423");
     assert.deepEqual([first, second], ["HEAD 404", "POST 201"], answers.join(", "));

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { DepositoClient, type FileRecordJson } from "../../client/index.ts";
 import { startCluster } from "../support/cluster.ts";
-import { hangsMs } from "../support/cluster-options.ts";
+import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { preloading } from "../support/preloads.ts";
 
 /** 10,000 for the long form. */
@@ -18,7 +18,7 @@ test(`Rules: what the dry run said of ${count} files is done once for each, thou
   const cluster = await startCluster(t, { nodes: 3, environment: preloading("moved-clock"), config });
   const endpoints = cluster.members.map(({ api }) => api);
   const { clientId, secret } = await DepositoClient.register({ endpoints });
-  const client = new DepositoClient({ endpoints, clientId, secret, retry: { limitMs: hangsMs } });
+  const client = new DepositoClient({ endpoints, clientId, secret, retry: { limitMs: hangTimeoutMs } });
   const records = () => Array.fromAsync(client.list({ prefix: "kept/" }));
   const bytesIn = (files: readonly FileRecordJson[]) => files.reduce((sum, { size }) => sum + size, 0);
 
@@ -30,7 +30,7 @@ test(`Rules: what the dry run said of ${count} files is done once for each, thou
     for await (const result of client.putMany(files, { isAskedFirst: false }))
       if ("error" in result) throw result.error;
   }
-  await cluster.waitWhole();
+  await cluster.waitFullyReplicated();
   const before = await records();
   const of = (age: keyof typeof ages) => before.filter(({ name }) => name.startsWith(`kept/${age}/`));
 
@@ -50,7 +50,7 @@ test(`Rules: what the dry run said of ${count} files is done once for each, thou
   const leader = await cluster.waitForLeader();
   const down = cluster.members.find((member) => member !== leader) ?? leader;
   await down.kill();
-  const beganMs = performance.now();
+  const startMs = performance.now();
   await client.rules.set(rule);
   await cluster.eventually("the rule is being carried out", async () => {
     return (await records()).length < before.length ? true : undefined;
@@ -63,11 +63,11 @@ test(`Rules: what the dry run said of ${count} files is done once for each, thou
     const now = await records();
     return now.every(isDone) ? now : undefined;
   };
-  const after = await cluster.eventually("the rule is carried out", findDone, undefined, hangsMs + 100 * count);
-  t.diagnostic(`carried out within ${Math.round((performance.now() - beganMs) / 1000)} s`);
+  const after = await cluster.eventually("the rule is carried out", findDone, undefined, hangTimeoutMs + 100 * count);
+  t.diagnostic(`carried out within ${Math.round((performance.now() - startMs) / 1000)} s`);
   down.start();
   await cluster.waitReady();
-  await cluster.waitWhole();
+  await cluster.waitFullyReplicated();
 
   const contentOf = ({ name, sha256 }: FileRecordJson) => `${name} ${sha256}`;
   const changeOf = ({ name, version, replicas }: FileRecordJson) => `${name} ${version} ${replicas}`;

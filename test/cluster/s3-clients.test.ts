@@ -11,7 +11,7 @@ import { signRequest } from "../api/s3/support/sign-request.ts";
 import { checkHistory, type Invocation } from "../linearizability/checker.ts";
 import type { ApiClient } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
-import { hangsMs } from "../support/cluster-options.ts";
+import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
 
 const run = promisify(execFile);
@@ -176,7 +176,7 @@ const programs: readonly Program[] = [
 test(`S3: programs bring ${fileCount} files and one of ${largeMiB} MiB in and out while nodes are killed`, async (t) => {
   const ports = await freePorts(3);
   const cluster = await startCluster(t, {
-    shape: (nodes) => nodes.map((node, at) => ({ ...node, s3: { host: "127.0.0.1", port: ports[at] ?? 0 } })),
+    mapNodes: (nodes) => nodes.map((node, at) => ({ ...node, s3: { host: "127.0.0.1", port: ports[at] ?? 0 } })),
   });
   const client = await cluster.registerClient();
   const folder = temporaryFolder(t);
@@ -240,7 +240,7 @@ test(`S3: programs bring ${fileCount} files and one of ${largeMiB} MiB in and ou
       if (!(await isThere(["python3", "-c", `import ${needed}`])))
         return sub.skip(`NOT RUN: there is no ${needed} here`);
       const bucket = `of-${needed.replace(", ", "-")}`;
-      await run("python3", ["-c", program, endpoint, bucket], { env: environment, timeout: 5 * hangsMs });
+      await run("python3", ["-c", program, endpoint, bucket], { env: environment, timeout: 5 * hangTimeoutMs });
     });
 
   await t.test("terraform: who applies has the lock at every node, and the state outlives one", async (sub) => {
@@ -252,7 +252,7 @@ test(`S3: programs bring ${fileCount} files and one of ${largeMiB} MiB in and ou
     await run("mkfifo", [gate]);
     const terraform = (at: number, ...args: readonly string[]) => {
       const env = { ...environment, AWS_ENDPOINT_URL_S3: `http://127.0.0.1:${ports[at]}`, CHECKPOINT_DISABLE: "1" };
-      return run("terraform", [`-chdir=${own}`, ...args], { env, timeout: 5 * hangsMs });
+      return run("terraform", [`-chdir=${own}`, ...args], { env, timeout: 5 * hangTimeoutMs });
     };
     await client.deposit("n1", "states/", "");
     await terraform(0, "init");
@@ -345,7 +345,7 @@ function environmentOf({ credentials }: ApiClient, endpoint: string): NodeJS.Pro
 }
 
 async function runAll(commands: readonly (readonly string[])[], env: NodeJS.ProcessEnv): Promise<void> {
-  for (const [command = "", ...args] of commands) await run(command, args, { env, timeout: 5 * hangsMs });
+  for (const [command = "", ...args] of commands) await run(command, args, { env, timeout: 5 * hangTimeoutMs });
 }
 
 /** Kills a node other than the door, the leader if it can be, as soon as a file has arrived; answers which. */

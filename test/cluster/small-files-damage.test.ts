@@ -3,11 +3,17 @@ import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { type Cluster, startCluster } from "../support/cluster.ts";
-import { damage, flipBits, levelFiles } from "../support/disk-faults.ts";
+import { damage, flipBits, levelDbFiles } from "../support/disk-faults.ts";
 import { preloading } from "../support/preloads.ts";
-import { flipIn, placesIn, replicasIn, segmentIndexOf, segmentsIn } from "../support/replicas-on-disk.ts";
+import {
+  flipReplicaByte,
+  locateReplicas,
+  replicasIn,
+  segmentIndexOf,
+  segmentsIn,
+} from "../support/replicas-on-disk.ts";
 import { seededRandom } from "../support/seeded-random.ts";
-import { lostBy, SmallFiles } from "../support/small-files.ts";
+import { lostReplicaCount, SmallFiles } from "../support/small-files.ts";
 
 const nodeIds = ["n1", "n2", "n3"] as const;
 
@@ -26,11 +32,11 @@ test("Small files: whatever is damaged of the files that they share, none is ser
   const cluster = await startCluster(t, { environment: preloading("quick-collection") });
   const files = new SmallFiles(cluster, await cluster.registerClient());
   await files.deposit(100);
-  await files.removeEach(5);
+  await files.removeEvery(5);
   await files.waitExact(nodeIds);
   const again = async () => {
     await files.deposit(30);
-    await files.removeEach(7);
+    await files.removeEvery(7);
   };
 
   /**
@@ -47,40 +53,40 @@ test("Small files: whatever is damaged of the files that they share, none is ser
     await depositAfterStart(24);
     await depositAfterStart(7);
     const bytesIn = new Map<string, number>();
-    for (const { place } of await placesIn(cluster.node("n2").dataDir))
-      bytesIn.set(place.path, (bytesIn.get(place.path) ?? 0) + place.lengthBytes);
+    for (const { location } of await locateReplicas(cluster.node("n2").dataDir))
+      bytesIn.set(location.path, (bytesIn.get(location.path) ?? 0) + location.lengthBytes);
     return [...bytesIn].toSorted(([, one], [, other]) => other - one)[0]?.[0] ?? assert.fail("there is none");
   };
 
   await t.test("a file that they share was removed by hand while its node was down", async () => {
     const segment = await fillSegment();
     await strike(cluster, files, () => rmSync(segment));
-    assert.ok((await lostBy(cluster, "n2")) > 0, "it had lost some");
+    assert.ok((await lostReplicaCount(cluster, "n2")) > 0, "it had lost some");
   });
 
   await t.test("a file that they share is removed by hand while its node runs", async () => {
     rmSync(await fillSegment());
     await files.waitExact(["n2"]);
     await files.assertServedBy("n2");
-    assert.ok((await lostBy(cluster, "n2")) > 0, "it has lost some");
+    assert.ok((await lostReplicaCount(cluster, "n2")) > 0, "it has lost some");
   });
 
   await t.test("the index was removed: nothing is lost, and nothing comes back for long", async () => {
     await again();
     await strike(cluster, files, (dataDir) => rmSync(segmentIndexOf(dataDir), { recursive: true }));
-    assert.equal(await lostBy(cluster, "n2"), 0);
+    assert.equal(await lostReplicaCount(cluster, "n2"), 0);
   });
 
   await t.test("CURRENT of the index was removed: nothing is lost", async () => {
     await again();
     await strike(cluster, files, (dataDir) => rmSync(join(segmentIndexOf(dataDir), "CURRENT")));
-    assert.equal(await lostBy(cluster, "n2"), 0);
+    assert.equal(await lostReplicaCount(cluster, "n2"), 0);
   });
 
   await t.test("bits of the index flipped", async (sub) => {
     await again();
     await strike(cluster, files, (dataDir) => {
-      const flipped = flipBits(levelFiles(segmentIndexOf(dataDir)), 3, seededRandom(1));
+      const flipped = flipBits(levelDbFiles(segmentIndexOf(dataDir)), 3, seededRandom(1));
       for (const where of flipped) sub.diagnostic(where.slice(dataDir.length));
     });
   });
@@ -91,11 +97,11 @@ test("Small files: whatever is damaged of the files that they share, none is ser
       const replicas = (await replicasIn(dataDir)).filter(({ sizeBytes }) => sizeBytes > 2);
       const parts = [3, 9, 14, 20, 40, 66, 71, 78, 81, 86, 98, 110, 126, 128, -1, -4, -5];
       for (const [at, part] of parts.entries()) {
-        const { place } = replicas[Math.floor((at * replicas.length) / parts.length)] ?? assert.fail("too few");
-        flipIn(place, part < 0 ? place.lengthBytes + part : part, 1 << (at % 8));
+        const { location } = replicas[Math.floor((at * replicas.length) / parts.length)] ?? assert.fail("too few");
+        flipReplicaByte(location, part < 0 ? location.lengthBytes + part : part, 1 << (at % 8));
       }
     });
-    assert.ok((await lostBy(cluster, "n2")) > 0);
+    assert.ok((await lostReplicaCount(cluster, "n2")) > 0);
   });
 
   await t.test("a bit in the first kilobyte of each shared file, of each in another place", async () => {

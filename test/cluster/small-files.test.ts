@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
 import { preloading } from "../support/preloads.ts";
-import { lackingOn, lostBy } from "../support/small-files.ts";
+import { lostReplicaCount, missingOn } from "../support/small-files.ts";
 
 test("Small files: a node killed under a load of them has every replica that a record places there, and serves it", async (t) => {
   const cluster = await startCluster(t, { environment: preloading("quick-collection") });
@@ -18,13 +18,13 @@ test("Small files: a node killed under a load of them has every replica that a r
     );
     await member.kill();
     // Deposits go on meanwhile: a record that places one here is of one that this node had synced.
-    assert.deepEqual(await lackingOn(member, await client.allRecords("n1")), [], `round ${round}`);
+    assert.deepEqual(await missingOn(member, await client.allRecords("n1")), [], `round ${round}`);
     member.start();
     await cluster.waitReady();
     await load.stop();
-    assert.equal(await lostBy(cluster, "n2"), 0, "it found everything that it is said to have");
+    assert.equal(await lostReplicaCount(cluster, "n2"), 0, "it found everything that it is said to have");
   }
   t.diagnostic(`${loads.reduce((sum, { acknowledged }) => sum + acknowledged.size, 0)} acknowledged`);
-  await cluster.waitWhole();
+  await cluster.waitFullyReplicated();
   for (const load of loads) assert.deepEqual(await load.lostFrom("n2"), []);
 });

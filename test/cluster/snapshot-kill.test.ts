@@ -7,7 +7,7 @@ import type { ClusterMember } from "../support/cluster-member.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
 import { filledName, fillMembers, newOwner } from "../support/filled-nodes.ts";
 import { metricValue } from "../support/metric-value.ts";
-import { addNode, asksToBeAdded, becomes } from "../support/operator.ts";
+import { addNode, waitForJoinHint, waitForMembership } from "../support/operator.ts";
 
 const files = 10_000;
 /** Each chunk of the catalog takes twice as long at least, so that there is a middle to be met. */
@@ -17,7 +17,7 @@ const askEveryMs = 10;
 
 test("A receiver that is killed in the middle of a snapshot begins anew, ends whole, and never shows half a catalog", async (t) => {
   const owner = newOwner();
-  const cluster = await startCluster(t, { proxied: true, newcomers: 1 }, ({ members }) =>
+  const cluster = await startCluster(t, { proxied: true, spareNodes: 1 }, ({ members }) =>
     fillMembers(members, { owner, files, replicas: 3 }),
   );
   const founders = [...cluster.members];
@@ -25,10 +25,10 @@ test("A receiver that is killed in the middle of a snapshot begins anew, ends wh
   const nodes = founders.map(({ id }) => id);
   const load = new DepositLoad({ client, nodes, writers: 2, replicas: 2, sizeBytes: 1000 });
   t.after(() => load.stop());
-  const newcomer = await cluster.newcomer("n4");
+  const newcomer = await cluster.createSpareNode("n4");
   const slow = founders.map(({ id }) => cluster.network.delay(id, newcomer.id, delayMs));
   newcomer.start();
-  await asksToBeAdded(cluster, newcomer);
+  await waitForJoinHint(cluster, newcomer);
   assert.equal((await addNode(cluster, "n1", newcomer)).status, 202);
 
   const served = watchOwner(cluster, owner, newcomer);
@@ -41,7 +41,7 @@ test("A receiver that is killed in the middle of a snapshot begins anew, ends wh
   assert.equal(catalogsOf(newcomer).length, 1, "half a catalog lies there");
   newcomer.start();
   for (const heal of slow) heal();
-  await becomes(cluster, newcomer.id, "voter");
+  await waitForMembership(cluster, newcomer.id, "voter");
   await cluster.waitReady();
   const before = load.acknowledged.size;
   await cluster.eventually("deposits go on", async () => (load.acknowledged.size > before + 5 ? true : undefined));

@@ -9,11 +9,11 @@ import { type ClusterNode, localNodes, newSecrets } from "../../cli/local/cluste
 import { apiUrl } from "../../cli/profile/api-url.ts";
 import { Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
-import { hangsMs } from "../support/cluster-options.ts";
+import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { stagesIn } from "../support/replicas-on-disk.ts";
-import { type Refusal, refusalOf, serve, temporaryFolder, writeConfig } from "../support/serve.ts";
+import { type StartupFailure, serve, startupFailureOf, temporaryFolder, writeConfig } from "../support/serve.ts";
 
 const secrets = newSecrets();
 const nodeIds = ["n1", "n2", "n3"] as const;
@@ -29,7 +29,7 @@ async function nodesIn(folder: string, count: number): Promise<readonly ClusterN
   });
 }
 
-function assertClear({ code, stderr }: Refusal, ...parts: readonly (string | RegExp)[]): void {
+function assertClear({ code, stderr }: StartupFailure, ...parts: readonly (string | RegExp)[]): void {
   assert.equal(code, 1, stderr);
   assert.equal(stderr.split("\n").length, 1, `one line, not: ${stderr}`);
   assert.match(stderr, /^deposito: /);
@@ -54,7 +54,7 @@ async function occupy(t: TestContext, port: number): Promise<void> {
 }
 
 async function until(what: string, ask: () => boolean | Promise<boolean>): Promise<void> {
-  const giveUpAt = performance.now() + hangsMs;
+  const giveUpAt = performance.now() + hangTimeoutMs;
   while (!(await ask())) {
     if (performance.now() > giveUpAt) throw new Error(`it seems never to be so: ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 20));
@@ -81,7 +81,7 @@ describe("Start refusals: one line that says why, and exit code 1", () => {
       limits: { uploadIdleMs: "soon" },
     };
     writeFileSync(configFile, JSON.stringify(wrong));
-    const refusal = await refusalOf(t, { id: "n1", configFile, environment: {} });
+    const refusal = await startupFailureOf(t, { id: "n1", configFile, environment: {} });
     const paths = ["cluster", "secret", "adminToken", "defaultReplicas", "colour", "limits.uploadIdleMs"];
     assertClear(refusal, ...paths.map((path) => `${path}: `), "nodes[1].role: ", "nodes[1].api.port: ");
     assert.ok(!refusal.stderr.includes("short"), "a secret is not repeated");
@@ -90,7 +90,7 @@ describe("Start refusals: one line that says why, and exit code 1", () => {
   test("a node that the configuration does not name: the line names those it has", async (t) => {
     const folder = temporaryFolder(t);
     const configFile = writeConfig(folder, await nodesIn(folder, 3), secrets);
-    assertClear(await refusalOf(t, { id: "n4", configFile, environment: {} }), "n1, n2, n3");
+    assertClear(await startupFailureOf(t, { id: "n4", configFile, environment: {} }), "n1, n2, n3");
   });
 
   test("a folder of other things, given as the data directory by mistake: nothing in it is changed", async (t) => {
@@ -101,7 +101,10 @@ describe("Start refusals: one line that says why, and exit code 1", () => {
     writeFileSync(script, "");
     const paths = [join(folder, "n1"), join(script, ".."), script];
     for (const path of paths) chmodSync(path, 0o755);
-    assertClear(await refusalOf(t, { id: "n1", configFile, environment: {} }), "holds bin but no hard-state file");
+    assertClear(
+      await startupFailureOf(t, { id: "n1", configFile, environment: {} }),
+      "holds bin but no hard-state file",
+    );
     assert.deepEqual(
       paths.map((path) => statSync(path).mode & 0o777),
       [0o755, 0o755, 0o755],
@@ -115,7 +118,7 @@ describe("Start refusals: one line that says why, and exit code 1", () => {
       const port = nodes[0]?.[kind].port ?? 0;
       await occupy(t, port);
       const configFile = writeConfig(folder, nodes, secrets);
-      assertClear(await refusalOf(t, { id: "n1", configFile, environment: {} }), String(port), "in use");
+      assertClear(await startupFailureOf(t, { id: "n1", configFile, environment: {} }), String(port), "in use");
       // Else a node that was started on the wrong machine would keep the directory from the right one.
       if (kind === "api") assert.ok(!existsSync(join(folder, "n1", "hard-state")), "the directory is claimed");
     });
@@ -125,7 +128,7 @@ describe("Start refusals: one line that says why, and exit code 1", () => {
     const seed = (await startCluster(t, { nodes: 1, config: { defaultReplicas: 1 } })).node("n1").node;
     const folder = temporaryFolder(t);
     const configFile = writeConfig(folder, [seed, ...(await nodesIn(folder, 2)).slice(1)], secrets);
-    assertClear(await refusalOf(t, { id: "n2", configFile, environment: {} }), "is the cluster secret the same");
+    assertClear(await startupFailureOf(t, { id: "n2", configFile, environment: {} }), "is the cluster secret the same");
   });
 
   test("SIGTERM while it waits for the other seeds: it ends with 0, and can be started again", async (t) => {
@@ -135,7 +138,7 @@ describe("Start refusals: one line that says why, and exit code 1", () => {
     for (let round = 0; round < 2; round++) {
       const node = serve(t, { id: "n1", configFile, environment: {} });
       await until("the peer port is open", () => listening(nodes[0]?.peer.port ?? 0));
-      const exit = await node.stop(hangsMs);
+      const exit = await node.stop(hangTimeoutMs);
       assert.deepEqual(exit, { code: 0, signal: null, forced: false }, node.stderr);
     }
   });
@@ -159,14 +162,14 @@ test("A single node", async (t) => {
     async (sub) => {
       const { pid } = cluster.node("n1");
       const environment = { ...cluster.secrets };
-      const refusal = await refusalOf(sub, { id: "n1", configFile: cluster.configFile, environment });
+      const refusal = await startupFailureOf(sub, { id: "n1", configFile: cluster.configFile, environment });
       assertClear(refusal, "in use by another process: end that one first");
       const folder = temporaryFolder(sub);
       const [elsewhere] = await nodesIn(folder, 1);
       assert.ok(elsewhere !== undefined);
       for (const id of ["n1", "n9"]) {
         const configFile = writeConfig(folder, [{ ...elsewhere, id, dataDir: node.dataDir }], cluster.secrets);
-        assertClear(await refusalOf(sub, { id, configFile, environment }), node.dataDir);
+        assertClear(await startupFailureOf(sub, { id, configFile, environment }), node.dataDir);
       }
       assert.equal((await client.deposit("n1", "g", "still here")).status, 201);
       assert.equal(cluster.node("n1").pid, pid);
@@ -176,7 +179,7 @@ test("A single node", async (t) => {
   await t.test("its data directory is refused to another node, and stays as it is", async (sub) => {
     assert.deepEqual(await cluster.node("n1").stop(), { code: 0, signal: null, forced: false });
     const configFile = writeConfig(temporaryFolder(sub), [{ ...node, id: "n2" }], cluster.secrets);
-    assertClear(await refusalOf(sub, { id: "n2", configFile, environment: {} }), node.dataDir, "n1");
+    assertClear(await startupFailureOf(sub, { id: "n2", configFile, environment: {} }), node.dataDir, "n1");
     await cluster.start();
     assert.equal((await client.retrieve("n1", "g")).bytes.toString(), "still here");
   });
@@ -187,7 +190,7 @@ async function onOtherPorts(t: TestContext, cluster: Cluster, moved: (id: string
   const other = await Cluster.create({
     nodes: cluster.members.length,
     secrets: cluster.secrets,
-    shape: (fresh) => fresh.map((node, index) => movedNode(node, cluster.node(index), moved)),
+    mapNodes: (fresh) => fresh.map((node, index) => movedNode(node, cluster.node(index), moved)),
   });
   t.after(() => other.close());
   return other;
@@ -225,7 +228,7 @@ describe("A node of a group of three", () => {
       await wrong.exited;
       n3.start();
       await cluster.waitReady();
-      await cluster.waitWhole();
+      await cluster.waitFullyReplicated();
       assert.equal((await client.retrieve("n3", "f1")).bytes.toString(), "bytes");
     });
 
@@ -236,7 +239,7 @@ describe("A node of a group of three", () => {
       for (const member of emptied) {
         empty(member.dataDir);
         member.start();
-        member.expectEnd();
+        member.expectExit();
       }
       // The two of them would be a majority, if an emptied node could vote or found.
       await until("both peer ports are open", async () =>
@@ -275,7 +278,7 @@ describe("A node of a group of three", () => {
     }
     await third.waitReady(third.members);
     const { record } = await third.clientOf(credentials).deposit("n3", "g", "through the moved node", { replicas: 3 });
-    await third.waitWhole();
+    await third.waitFullyReplicated();
     assert.equal((await third.replicasOnDisk(record.sha256)).length, 3);
     assert.equal((await third.clientOf(credentials).retrieve("n1", "while n2 moves")).bytes.toString(), "bytes");
     assert.deepEqual([...second.crashes, ...third.crashes], []);
@@ -336,7 +339,7 @@ describe("Five nodes, two of which only store", () => {
   test("five replicas; storing nodes are no majority, voters without them are", async (t) => {
     const cluster = await startCluster(t, {
       nodes: 5,
-      shape: (nodes) => nodes.map((node, index) => ({ ...node, role: index < 3 ? "voter" : "storage" })),
+      mapNodes: (nodes) => nodes.map((node, index) => ({ ...node, role: index < 3 ? "voter" : "storage" })),
     });
     const client = await cluster.registerClient("n5");
     const { record } = await client.deposit("n4", "f", "everywhere", { replicas: 5 });
@@ -357,7 +360,7 @@ describe("Five nodes, two of which only store", () => {
     assert.equal((await client.deposit("n4", "i", late)).slug, "no-quorum");
     for (const id of ["n2", "n3"]) cluster.node(id).start();
     await cluster.waitReady();
-    await cluster.waitWhole();
+    await cluster.waitFullyReplicated();
     assert.equal((await client.retrieve("n4", "g")).bytes.toString(), "voters only");
     // The voter may have taken it for its log before it knew that it is alone.
     const { slug, bytes } = await client.retrieve("n3", "i");

@@ -12,7 +12,7 @@ import { Recorder } from "../linearizability/recorder.ts";
 import { startCluster } from "../support/cluster.ts";
 import { testTimings } from "../support/cluster-options.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
-import { installedFile } from "../support/installed-file.ts";
+import { upgradeMarkerFile } from "../support/installed-file.ts";
 import { preloading } from "../support/preloads.ts";
 
 const limitMs = 30_000;
@@ -30,24 +30,32 @@ test("Upgrade: five nodes get a newer release one by one; clients notice nothing
   assert.deepEqual([early.status, early.slug], [503, "no-quorum"], "a name that the older release does not know");
 
   /** As a load balancer has them: a node is taken out before it is stopped. */
-  const doors = cluster.members.map(({ id }) => id);
-  const load = new DepositLoad({ client, nodes: doors, writers: 2, replicas: 3, sizeBytes: 500 });
+  const coordinators = cluster.members.map(({ id }) => id);
+  const load = new DepositLoad({ client, nodes: coordinators, writers: 2, replicas: 3, sizeBytes: 500 });
   const recorder = new Recorder(client, limitMs);
-  const names = new NamePool({ prefix: "shared", width: 3, maxOperations: 300, maxUnknown: 12 });
+  const names = new NamePool({ prefix: "shared", activeNames: 3, maxOperations: 300, maxUnknown: 12 });
   const end = new AbortController();
-  const clients = runClients({ recorder, names, tag: "u", count: 3, nodes: () => doors, seed: 1, end: end.signal });
+  const clients = runClients({
+    recorder,
+    names,
+    tag: "u",
+    count: 3,
+    nodes: () => coordinators,
+    seed: 1,
+    end: end.signal,
+  });
   for (const [at, member] of cluster.members.entries()) {
     assert.equal(await level(), firstLevel, "one of the older release is left");
-    doors.splice(doors.indexOf(member.id), 1);
+    coordinators.splice(coordinators.indexOf(member.id), 1);
     // What was sent to it before has reached it when a later deposit is answered.
     const removedMs = performance.now();
     await cluster.eventually("deposits go on through the others", async () => load.firstAfter(removedMs));
     await member.stop();
-    writeFileSync(installedFile(cluster.configFile, member.id), "");
+    writeFileSync(upgradeMarkerFile(cluster.configFile, member.id), "");
     member.start();
     await cluster.waitReady();
-    await cluster.waitWhole();
-    doors.push(member.id);
+    await cluster.waitFullyReplicated();
+    coordinators.push(member.id);
     const older = cluster.members.slice(at + 1).map(({ id }) => id);
     await cluster.eventually("the status names those that hold the group up", async () => {
       const status = await cluster.status();
@@ -62,7 +70,7 @@ test("Upgrade: five nodes get a newer release one by one; clients notice nothing
 
   t.diagnostic(`${load.acknowledged.size} deposits acknowledged, ${recorder.history.length} operations judged`);
   assert.equal(load.failed, 0, load.lastFailure ?? "");
-  assert.deepEqual(recorder.surprises, []);
+  assert.deepEqual(recorder.unexpectedResponses, []);
   assert.deepEqual(auditHistory(recorder.history).violations, []);
   assert.deepEqual(new LogReader().violations(cluster.members), []);
   for (const { id } of cluster.members) assert.deepEqual(await load.lostFrom(id), []);

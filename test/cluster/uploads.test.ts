@@ -57,13 +57,13 @@ test("A deposit under way when a node ends", async (t) => {
   // A death at each of them costs one replica: test/service/deposit/deposit-failures.test.ts.
   for (const tenth of [5, 10]) {
     await t.test(`a holder killed after ${tenth} tenths of 20 MiB: the deposit succeeds`, async () => {
-      const [door, victim] = [nodeIds[tenth % 3] ?? "n1", nodeIds[(tenth + 1) % 3] ?? "n1"];
+      const [coordinator, victim] = [nodeIds[tenth % 3] ?? "n1", nodeIds[(tenth + 1) % 3] ?? "n1"];
       const [name, own] = [`tenth/${tenth}`, Buffer.concat([Buffer.from(`${tenth}`), bytes])];
       const body = tenths(own, tenth, async () => {
         await waitStaged(cluster, victim, (tenth - 1) * 2 * MiB);
         await cluster.node(victim).kill();
       });
-      const reply = await client.deposit(door, name, body, { replicas: 3 });
+      const reply = await client.deposit(coordinator, name, body, { replicas: 3 });
       cluster.node(victim).start();
       await cluster.waitReady();
       await cluster.waitConnected();
@@ -75,7 +75,7 @@ test("A deposit under way when a node ends", async (t) => {
   }
 
   await t.test("all of them are whole afterwards", async () => {
-    await cluster.waitWhole();
+    await cluster.waitFullyReplicated();
     const onDisk = await cluster.allReplicasOnDisk();
     for (const [name, own] of deposited) {
       const isThere = (node: string) =>
@@ -89,16 +89,16 @@ test("A deposit under way when a node ends", async (t) => {
   await t.test(
     "the door killed in the middle: nothing is visible, nothing is left, and another door takes it",
     async () => {
-      const door = await cluster.waitForLeader();
+      const coordinator = await cluster.waitForLeader();
       const body = tenths(bytes, 5, async () => {
         for (const node of nodeIds) await waitStaged(cluster, node, 6 * MiB);
-        await door.kill();
+        await coordinator.kill();
       });
-      await assert.rejects(client.deposit(door.id, "door", body, { replicas: 3 }));
-      const other = (await cluster.waitForLeader(door)).id;
+      await assert.rejects(client.deposit(coordinator.id, "door", body, { replicas: 3 }));
+      const other = (await cluster.waitForLeader(coordinator)).id;
       assert.equal((await client.record(other, "door")).slug, "file-not-found");
       assert.deepEqual(((await client.list(other, { prefix: "door" })).json() as { records: unknown[] }).records, []);
-      door.start();
+      coordinator.start();
       await cluster.waitReady();
       await assertNoLitter(cluster, sha256Of(bytes));
       assert.equal((await client.deposit(other, "door", bytes, { replicas: 3 })).status, 201);
@@ -111,17 +111,17 @@ test("A deposit under way when a node ends", async (t) => {
     async (sub) => {
       const outcomes: string[] = [];
       await client.deposit("n1", "retry", randomBytes(20_000), { replicas: 3 });
-      const beganMs = performance.now();
+      const startMs = performance.now();
       await client.deposit("n2", "retry", randomBytes(20_000), { replicas: 3 });
-      const usualMs = performance.now() - beganMs;
+      const usualMs = performance.now() - startMs;
       for (let round = 0; round < 3; round++) {
-        const door = nodeIds[round % 3] ?? "n1";
+        const coordinator = nodeIds[round % 3] ?? "n1";
         const other = nodeIds[(round + 1) % 3] ?? "n1";
         const [name, own] = [`retry/${round}`, randomBytes(20_000)];
-        const lost = client.deposit(door, name, own, { replicas: 3 }).catch(() => undefined);
+        const lost = client.deposit(coordinator, name, own, { replicas: 3 }).catch(() => undefined);
         // Anywhere from the first byte to a little after the usual answer.
         await new Promise((resolve) => setTimeout(resolve, (round / 2) * usualMs));
-        await cluster.node(door).kill();
+        await cluster.node(coordinator).kill();
         const answer = await lost;
         await cluster.waitForLeader();
         const again = await client.deposit(other, name, own, { replicas: 3 });
@@ -129,10 +129,10 @@ test("A deposit under way when a node ends", async (t) => {
         assert.match(again.record.outcome ?? "", answer === undefined ? /^(created|unchanged)$/ : /^unchanged$/);
         outcomes.push(`${answer?.status ?? "lost"} → ${again.record.outcome}`);
         assert.ok((await client.retrieve(other, name)).bytes.equals(own));
-        cluster.node(door).start();
+        cluster.node(coordinator).start();
         await cluster.waitReady();
       }
-      await cluster.waitWhole();
+      await cluster.waitFullyReplicated();
       sub.diagnostic(outcomes.join(", "));
     },
   );
@@ -228,12 +228,12 @@ test("Uploads and downloads on a whole cluster", async (t) => {
         const bytes = randomBytes(40 * MiB);
         const { record } = await client.deposit("n1", `download/${how}`, bytes, { replicas: 2 });
         const [source, other] = presentOf(record).map((id) => cluster.node(id));
-        const door = cluster.members.find((member) => member !== source && member !== other);
-        assert.ok(source !== undefined && other !== undefined && door !== undefined);
+        const coordinator = cluster.members.find((member) => member !== source && member !== other);
+        assert.ok(source !== undefined && other !== undefined && coordinator !== undefined);
         // With the other one away it can come from nowhere else.
         await other.kill();
         await cluster.waitForLeader(other);
-        const { body, statusCode } = await request(`${door.api}/v1/files/download/${how}`, {
+        const { body, statusCode } = await request(`${coordinator.api}/v1/files/download/${how}`, {
           headers: { authorization: basicAuth(client.credentials) },
         });
         assert.equal(statusCode, 200);

@@ -19,7 +19,7 @@ import { systemNetwork } from "../../node/startup/network.ts";
 import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { ManualClock } from "../support/manual-clock.ts";
-import { recordedLog } from "../support/recorded-log.ts";
+import { recordingLogger } from "../support/recorded-log.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 const folder = temporaryFolder({ after });
@@ -34,7 +34,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     const files = { certificate: join(place, "fullchain.pem"), key: join(place, "privkey.pem") };
     copyFileSync(first.certificate, files.certificate);
     copyFileSync(first.key, files.key);
-    const { logger, said } = recordedLog("warn");
+    const { logger, messages } = recordingLogger("warn");
     const clock = Object.assign(new ManualClock(), { wallMs: () => Date.now() });
     const certificate = new CertificateWatcher({ files, clock, logger });
     t.after(() => certificate.close());
@@ -64,7 +64,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
       await text(answer);
       return serialNumber;
     };
-    return { files, certificate, said, port, close, ask, clock };
+    return { files, certificate, said: messages, port, close, ask, clock };
   }
 
   test("a client that knows the root alone is served, because the chain is sent", async (t) => {

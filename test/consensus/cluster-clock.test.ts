@@ -96,14 +96,14 @@ test("Clocks: with one node down and one clock 40 days behind, a new file has th
   const fortyDaysMs = 40 * 86_400_000;
   group.clockOffsets.set(node.id, 0).set(behind.id, -fortyDaysMs);
   const clientId = await register(node);
-  const beganMs = group.clock.wallMs();
-  const at = beganMs - fortyDaysMs;
+  const startMs = group.clock.wallMs();
+  const at = startMs - fortyDaysMs;
   const inBatch = deposit("b", 2, [node.id], { clientId, name: "b", at }) as FileCommand;
   await node.replicated.propose(deposit("a", 1, [node.id], { clientId, name: "a", at }));
   await node.replicated.propose({ type: "batch", commands: [inBatch] });
   for (const name of ["a", "b"].map(parseFileName)) {
     const { createdAt = 0 } = readFile(node.replicated.catalog, clientId, name) ?? {};
-    assert.ok(createdAt >= beganMs, `${name} is ${beganMs - createdAt} ms old`);
+    assert.ok(createdAt >= startMs, `${name} is ${startMs - createdAt} ms old`);
   }
 });
 

@@ -4,15 +4,15 @@ import { hasCode } from "../../node/base/errors.ts";
 import type { Sha256 } from "../../node/base/ids.ts";
 import { currentLevel, firstLevel } from "../../node/catalog/model/level.ts";
 import { readClient, readLevel } from "../../node/catalog/tables/read-rows.ts";
-import { releasedFounding } from "../support/released-founding.ts";
+import { firstReleaseFounding } from "../support/released-founding.ts";
 import { register } from "./support/clients.ts";
-import { hasty, ReplicationGroup } from "./support/replication-group.ts";
+import { fastTimings, ReplicationGroup } from "./support/replication-group.ts";
 
 const hourMs = 3_600_000;
 
 test("Level: while nodes are upgraded one by one nothing new comes into the log, and all of them take it afterwards", async (t) => {
-  const group = await ReplicationGroup.start(t, 3, {}, hasty, hourMs, (mixed) => {
-    mixed.found = releasedFounding;
+  const group = await ReplicationGroup.start(t, 3, {}, fastTimings, hourMs, (mixed) => {
+    mixed.createWrites = firstReleaseFounding;
     for (const id of mixed.ids) mixed.levels.set(id, firstLevel);
   });
   const { id: leader } = await group.leader();

@@ -46,7 +46,7 @@ describe("replicated catalog: three nodes", () => {
 
   test("a node that has caught up is not ready before most of the others know it", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
-    group.acquainted = false;
+    group.isGossipEnabled = false;
     const [{ id }] = group.nodes as [RunningNode];
     await group.stop(id);
     const { replicated } = await group.startNode(id);
@@ -56,7 +56,7 @@ describe("replicated catalog: three nodes", () => {
       "it says why",
       () => replicated.readiness().reasons.join() === "too few other nodes are connected",
     );
-    group.acquainted = true;
+    group.isGossipEnabled = true;
     await group.until("it is ready", () => replicated.readiness().ready);
   });
 
@@ -73,17 +73,17 @@ describe("replicated catalog: three nodes", () => {
   test("exactly once: proposals that arrive twice and late are applied once, with one outcome", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
-    const [door] = others(group, leader.id);
-    assert.ok(door);
+    const [coordinator] = others(group, leader.id);
+    assert.ok(coordinator);
     let sent = 0;
     // The late copies arrive in the opposite order: the first rotation's comes last of all.
-    group.onWire = (_from, _to, { type }) => (type === "proposals" ? [0, 0, 800 - 150 * sent++] : [0]);
+    group.deliveryDelays = (_from, _to, { type }) => (type === "proposals" ? [0, 0, 800 - 150 * sent++] : [0]);
     const start = leader.replicated.applied;
     const outcomes: Outcome[] = [];
     const clientId = newClientId();
     // A second registration of the same client would be refused, so the outcome tells whether it happened twice.
-    outcomes.push(await door.replicated.propose(registerClient(clientId)));
-    for (const digit of ["1", "2", "3"]) outcomes.push(await door.replicated.propose(rotate(clientId, digit)));
+    outcomes.push(await coordinator.replicated.propose(registerClient(clientId)));
+    for (const digit of ["1", "2", "3"]) outcomes.push(await coordinator.replicated.propose(rotate(clientId, digit)));
     await group.until("the late copies are applied, too", () => leader.replicated.applied >= start + 3 * sent);
     await group.caughtUp(leader.id);
     assert.deepEqual(
@@ -100,13 +100,13 @@ describe("replicated catalog: three nodes", () => {
   test("a proposal whose frame is lost arrives when it is submitted again", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
-    const [door] = others(group, leader.id);
-    assert.ok(door);
+    const [coordinator] = others(group, leader.id);
+    assert.ok(coordinator);
     let lost = 0;
-    group.onWire = (_from, _to, { type }) => (type === "proposals" && lost++ === 0 ? [] : [0]);
-    const outcome = door.replicated.propose(registerClient());
+    group.deliveryDelays = (_from, _to, { type }) => (type === "proposals" && lost++ === 0 ? [] : [0]);
+    const outcome = coordinator.replicated.propose(registerClient());
     await group.until("the frame is lost", () => lost === 1);
-    door.replicated.peerConnected(leader.id);
+    coordinator.replicated.peerConnected(leader.id);
     assert.equal((await outcome).type, "done");
     assert.equal(lost, 2);
   });
@@ -114,10 +114,10 @@ describe("replicated catalog: three nodes", () => {
   test("proposals that cannot be decoded are dropped, and harm neither leader nor log", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
-    const [door] = others(group, leader.id);
-    assert.ok(door);
-    leader.replicated.receive(door.id, { type: "proposals", proposals: [Buffer.from("nonsense")] });
-    await register(door);
+    const [coordinator] = others(group, leader.id);
+    assert.ok(coordinator);
+    leader.replicated.receive(coordinator.id, { type: "proposals", proposals: [Buffer.from("nonsense")] });
+    await register(coordinator);
     assert.deepEqual(
       group.nodes.flatMap(({ fatal }) => fatal),
       [],
@@ -128,13 +128,13 @@ describe("replicated catalog: three nodes", () => {
     const group = await ReplicationGroup.start(t, 3, { quorumTimeoutMs: 2000 });
     const old = await group.leader();
     const clientId = await register(old);
-    group.cut(old.id);
+    group.disconnect(old.id);
     const stale = assert.rejects(old.replicated.barrier(), (error) => hasCode(error, "no-quorum"));
     const [other] = others(group, old.id);
     assert.ok(other);
     assert.equal((await other.replicated.propose(rotate(clientId, "1"))).type, "done");
     await stale;
-    group.mend(old.id);
+    group.reconnect(old.id);
     await old.replicated.barrier();
     assert.equal(readClient(old.replicated.catalog, clientId)?.secretHash, "1".repeat(64));
   });
@@ -151,12 +151,12 @@ describe("replicated catalog: three nodes", () => {
   test("a node that was restarted has everything, and catches up with what it missed", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
-    const [down, door] = others(group, leader.id);
-    assert.ok(down && door);
-    const before = await register(door);
-    await group.caughtUp(door.id);
+    const [down, coordinator] = others(group, leader.id);
+    assert.ok(down && coordinator);
+    const before = await register(coordinator);
+    await group.caughtUp(coordinator.id);
     await group.stop(down.id);
-    const meanwhile = await register(door);
+    const meanwhile = await register(coordinator);
     const back = await group.startNode(down.id);
     assert.ok(readClient(back.replicated.catalog, before));
     await back.replicated.barrier();
@@ -179,7 +179,7 @@ describe("replicated catalog: three nodes", () => {
   test("stopping answers every request that waits: nothing hangs until its deadline", async (t) => {
     const group = await ReplicationGroup.start(t, 3, { quorumTimeoutMs: hourMs });
     const leader = await group.leader();
-    for (const { id } of others(group, leader.id)) group.cut(id);
+    for (const { id } of others(group, leader.id)) group.disconnect(id);
     const waiting = [leader.replicated.propose(registerClient()), leader.replicated.barrier()];
     const ends = waiting.map((each) => assert.rejects(each, (error) => hasCode(error, "no-quorum")));
     await group.stop(leader.id);

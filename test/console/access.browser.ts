@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/visitor.ts";
 
 test("Console: a client makes a key and removes it, an operator a client with its files, and both see what a node is needed for", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
   const client = await cluster.registerClient();
   await client.deposit("n1", "photos/one.jpg", "one", { replicas: 1 });
   const browser = await openBrowser(t);
-  const visitor = await Visitor.come(browser, cluster.node("n1").api);
+  const visitor = await ConsoleUser.open(browser, cluster.node("n1").api);
   const { page } = visitor;
   const { clientId } = client.credentials;
   await visitor.signInAsClient(client.credentials);
@@ -45,7 +45,7 @@ test("Console: a client makes a key and removes it, an operator a client with it
   });
 
   await t.test("the operator reads what goes before it does", async () => {
-    const other = await Visitor.come(browser, cluster.node("n1").api, { viewport: { width: 360, height: 700 } });
+    const other = await ConsoleUser.open(browser, cluster.node("n1").api, { viewport: { width: 360, height: 700 } });
     await other.signInAsOperator(cluster.secrets.DEPOSITO_ADMIN_TOKEN);
     await other.page.getByRole("link", { name: "Access" }).click();
     await other.page

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { startLoneNode } from "./support/single-node.ts";
-import { Visitor } from "./support/visitor.ts";
+import { startSingleNode } from "./support/single-node.ts";
+import { ConsoleUser } from "./support/visitor.ts";
 
 test("Console: many files and folders at once", async (t) => {
-  const { browser, api, credentials, client } = await startLoneNode(t);
+  const { browser, api, credentials, client } = await startSingleNode(t);
   const names = ["docs/a.txt", "docs/old/b.txt", "docs/old/c.txt", "keep.txt"];
   for (const name of names) await client.put(name, name, { replicas: 1 });
   const left = async () => (await client.page()).records.map(({ name }) => name);
-  const visitor = await Visitor.come(browser, api, {}, "/console#/files/docs/");
+  const visitor = await ConsoleUser.open(browser, api, {}, "/console#/files/docs/");
   await visitor.signInAsClient(credentials);
   const { page } = visitor;
   const dialog = page.getByRole("dialog");
@@ -78,7 +78,7 @@ test("Console: many files and folders at once", async (t) => {
     await page.getByRole("button", { name: "Undo" }).click();
     await page.getByText("1 of 2 brought back").waitFor();
     await page.getByRole("list", { name: "Not brought back" }).getByText("docs/old/c.txt").waitFor();
-    for (const complaint of visitor.complaints.splice(0)) assert.match(complaint, /status of 404/);
+    for (const complaint of visitor.errors.splice(0)) assert.match(complaint, /status of 404/);
   });
 
   await t.test("show their moves and deletions in the history", async () => {
@@ -100,5 +100,5 @@ test("Console: many files and folders at once", async (t) => {
     assert.equal(await page.locator("a.name").count(), 1);
   });
 
-  visitor.assertQuiet();
+  visitor.assertNoErrors();
 });

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Page, until } from "./support/page.ts";
+import { FakePage, until } from "./support/page.ts";
 
 test("Console: something happens to several files at once", async (t) => {
-  const page = await Page.open();
+  const page = await FakePage.open();
   const { signInClient, signOut } = await import("../../console/state/session.ts");
   const { readListing, rows } = await import("../../console/state/files/listing.ts");
   const { setSelection, selectRangeTo, selectedEntries, moveCursor } = await import(

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterStatusJson } from "../../client/index.ts";
-import { Page, until } from "./support/page.ts";
+import { FakePage, until } from "./support/page.ts";
 
 test("Console: a tab that nobody sees keeps no connection, and tells afterwards what became another meanwhile", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
-  const page = await Page.open();
+  const page = await FakePage.open();
   const { signInClient, signOut } = await import("../../console/state/session.ts");
   const { connection, followCluster } = await import("../../console/state/cluster.ts");
   const { eventLog } = await import("../../console/state/events.ts");
@@ -29,7 +29,7 @@ test("Console: a tab that nobody sees keeps no connection, and tells afterwards 
     [true, "lost"],
     [false, "live"],
   ] as const) {
-    page.isCutOff = isCutOff;
+    page.isOffline = isCutOff;
     t.mock.timers.tick(30_000);
     await until(() => connection.value === seen); // the title of the tab says so
   }

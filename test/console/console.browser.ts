@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/visitor.ts";
 
 /** A name that would be an element, if it were ever taken for anything but text. */
 const hostileName = "<img src=x onerror=alert(1)>";
@@ -16,8 +16,8 @@ test("Console: files are dropped, watched, changed, retrieved and deleted, and a
   await cluster.waitConnected();
   const { credentials } = await cluster.registerClient();
   const browser = await openBrowser(t);
-  const door = cluster.node("n1");
-  const visitor = await Visitor.come(browser, door.api);
+  const coordinator = cluster.node("n1");
+  const visitor = await ConsoleUser.open(browser, coordinator.api);
   const { page } = visitor;
   const large = randomBytes(3_000_000);
 
@@ -47,7 +47,7 @@ test("Console: files are dropped, watched, changed, retrieved and deleted, and a
   });
 
   await t.test("a file of the same name is replaced only where a person says so", async () => {
-    const before = visitor.complaints.length;
+    const before = visitor.errors.length;
     await visitor.drop([{ name: "words.txt", type: "text/plain", bytes: Buffer.from("in other words") }]);
     await page.getByRole("button", { name: "Replace it: words.txt" }).click();
     await page.getByText("1 file deposited").waitFor();
@@ -55,7 +55,7 @@ test("Console: files are dropped, watched, changed, retrieved and deleted, and a
     await page.getByText("in other words").waitFor();
     await page.getByText("text/plain; charset=utf-8").waitFor();
     // The browser itself reports the refusal that the question came from.
-    const [refusal, ...others] = visitor.complaints.splice(before);
+    const [refusal, ...others] = visitor.errors.splice(before);
     assert.match(refusal ?? "", /412/);
     assert.deepEqual(others, []);
   });
@@ -191,20 +191,20 @@ test("Console: files are dropped, watched, changed, retrieved and deleted, and a
   });
 
   await t.test("all that time the browser had nothing to complain of, and only the node was asked", () =>
-    visitor.assertQuiet(),
+    visitor.assertNoErrors(),
   );
 
   await t.test(
     "when its own node dies too, the page asks the last one, and says that this reaches no majority",
     async () => {
-      await door.kill();
+      await coordinator.kill();
       await page.getByRole("alert").getByText("No majority of voters can be reached").waitFor();
     },
   );
 
   await t.test("it says so to whoever signs in there", async () => {
     const left = cluster.members.find(({ isRunning }) => isRunning);
-    const late = await Visitor.come(browser, left?.api ?? "");
+    const late = await ConsoleUser.open(browser, left?.api ?? "");
     await late.page.getByLabel("Client id").fill(credentials.clientId);
     await late.page.getByLabel("Secret").fill(credentials.secret);
     await late.page.getByRole("button", { name: "Sign in" }).first().click();

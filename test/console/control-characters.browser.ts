@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Browser } from "playwright-core";
-import { startLoneNode } from "./support/single-node.ts";
-import { Visitor } from "./support/visitor.ts";
+import { startSingleNode } from "./support/single-node.ts";
+import { ConsoleUser } from "./support/visitor.ts";
 
 test("Console: marks and control characters in names and labels are seen as what they are, everywhere", async (t) => {
-  const { browser, api, credentials, client } = await startLoneNode(t, { label: "me\u001b[31m\u202eadmin" });
+  const { browser, api, credentials, client } = await startSingleNode(t, { label: "me\u001b[31m\u202eadmin" });
   const [folder, file] = ["year\u202e6202", "photo\u202egnp.exe"];
   await client.put(`${folder}/${file}`, "not a picture", { replicas: 1 });
   const { page } = await signedIn(browser, api, credentials);
@@ -33,7 +33,7 @@ test("Console: marks and control characters in names and labels are seen as what
 });
 
 test("Console: a folder that an S3 program has made is empty until a file is in it", async (t) => {
-  const { browser, api, credentials, client } = await startLoneNode(t);
+  const { browser, api, credentials, client } = await startSingleNode(t);
   await client.put("made/", "", { replicas: 1 });
   const { page } = await signedIn(browser, api, credentials);
   await page.getByRole("link", { name: "made/" }).click();
@@ -46,9 +46,9 @@ test("Console: a folder that an S3 program has made is empty until a file is in 
 async function signedIn(
   browser: Browser,
   api: string,
-  credentials: Parameters<Visitor["signInAsClient"]>[0],
-): Promise<Visitor> {
-  const visitor = await Visitor.come(browser, api);
+  credentials: Parameters<ConsoleUser["signInAsClient"]>[0],
+): Promise<ConsoleUser> {
+  const visitor = await ConsoleUser.open(browser, api);
   await visitor.signInAsClient(credentials);
   await visitor.page.keyboard.press("2");
   return visitor;

@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import type { BrowserContext } from "playwright-core";
 import { startCluster } from "../support/cluster.ts";
 import { freePorts } from "../support/free-ports.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/visitor.ts";
 
 /** Tells as which origin it ran, wherever it may. */
 const script = "document.documentElement.setAttribute('data-ran-as', String(self.origin))";
@@ -41,7 +41,7 @@ test("Foreign pages: neither a deposited file nor another site's page acts as th
       const reply = await fetch(`${origin}/v1/files/${name}`, { method: "PUT", headers, body: bytes });
       assert.equal(reply.status, 201);
     }
-    const visitor = await Visitor.come(browser, origin);
+    const visitor = await ConsoleUser.open(browser, origin);
     const { page } = visitor;
     await visitor.signInAsClient(credentials);
     await page.keyboard.press("2");
@@ -56,7 +56,7 @@ test("Foreign pages: neither a deposited file nor another site's page acts as th
   });
 
   await t.test("the console runs no deposited file as a script, whoever makes it ask for one", async () => {
-    const { page } = await Visitor.come(browser, origin);
+    const { page } = await ConsoleUser.open(browser, origin);
     // As if the browser added credentials by itself.
     await page.route("**/v1/files/*", (route) => route.fulfill({ contentType: "text/javascript", body: script }));
     const run = page.evaluate((address) => import(address), `${origin}/v1/files/script.js`);
@@ -66,7 +66,7 @@ test("Foreign pages: neither a deposited file nor another site's page acts as th
   await t.test(
     "no form of another site changes a client's secret, though the browser adds the credentials",
     async () => {
-      const { page } = await Visitor.come(browser, origin);
+      const { page } = await ConsoleUser.open(browser, origin);
       await page.goto(`${known}/v1/clients/me`);
       await page.goto(`${origin}/v1/clients/me`);
       assert.match((await page.textContent("body")) ?? "", new RegExp(clientId), "the browser kept no credentials");
@@ -91,7 +91,7 @@ test("Foreign pages: neither a deposited file nor another site's page acts as th
         passed.on("error", () => response.destroy());
         request.pipe(passed);
       });
-      const visitor = await Visitor.come(browser, proxy);
+      const visitor = await ConsoleUser.open(browser, proxy);
       await visitor.signInAsClient(credentials);
       await visitor.page.keyboard.press("2");
       await visitor.drop([{ name: "a.txt", type: "text/plain", bytes: Buffer.from("through a proxy") }]);

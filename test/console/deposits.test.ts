@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Page, until } from "./support/page.ts";
+import { FakePage, until } from "./support/page.ts";
 
 test("Console: deposits", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
-  const page = await Page.open();
+  const page = await FakePage.open();
   const { signInClient, signOut, hasExpired } = await import("../../console/state/session.ts");
   const { deposits, depositFiles, finished, retry, stop } = await import("../../console/state/transfers/deposits.ts");
   const { listing, readListing } = await import("../../console/state/files/listing.ts");
@@ -98,7 +98,7 @@ test("Console: deposits", async (t) => {
     "replicas that nobody told of are seen all the same, and those of a deleted file are not waited for",
     async () => {
       deposits.value = [];
-      page.presentAtFirst = 1;
+      page.initialReplicas = 1;
       depositFiles([given("seen"), given("deleted")]);
       await until(() => stages().join() === "replicating,replicating");
       assert.equal(finished.value.length, 2, "they are deposited, and can be dismissed");

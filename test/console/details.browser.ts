@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startLoneNode } from "./support/single-node.ts";
-import { Visitor } from "./support/visitor.ts";
+import { startSingleNode } from "./support/single-node.ts";
+import { ConsoleUser } from "./support/visitor.ts";
 
 test("Console: the details of a file stay inside the window, at the end of a long list and on a phone", async (t) => {
-  const { browser, api, credentials, client } = await startLoneNode(t);
+  const { browser, api, credentials, client } = await startSingleNode(t);
   const names = Array.from({ length: 40 }, (_, at) => `file-${10 + at}`);
   await Promise.all(names.map((name) => client.put(name, "text\n".repeat(100), { replicas: 1 })));
   for (const [width, height] of [
     [1280, 600],
     [390, 600],
   ] as const) {
-    const visitor = await Visitor.come(browser, api, { viewport: { width, height } });
+    const visitor = await ConsoleUser.open(browser, api, { viewport: { width, height } });
     await visitor.signInAsClient(credentials);
     const { page } = visitor;
     await page.keyboard.press("2");

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
-import { startLoneNode } from "./support/single-node.ts";
+import { startSingleNode } from "./support/single-node.ts";
 
 test("Files at their own address: a browser plays, shows and reads them as what they are", async (t) => {
-  const { browser, api, credentials } = await startLoneNode(t);
+  const { browser, api, credentials } = await startSingleNode(t);
   const { clientId, secret } = credentials;
   const authorization = `Basic ${Buffer.from(`${clientId}:${secret}`).toString("base64")}`;
   const page = await browser.newPage({ httpCredentials: { username: clientId, password: secret } });

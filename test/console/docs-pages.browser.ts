@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/visitor.ts";
 
 test("Pages to read: the browser refuses nothing of them, they fit narrow screens, and everybody can read them", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
@@ -9,14 +9,19 @@ test("Pages to read: the browser refuses nothing of them, they fit narrow screen
   const browser = await openBrowser(t);
   for (const colorScheme of ["light", "dark"] as const) {
     for (const width of [1280, 360]) {
-      const visitor = await Visitor.come(browser, origin, { colorScheme, viewport: { width, height: 800 } }, "/docs");
+      const visitor = await ConsoleUser.open(
+        browser,
+        origin,
+        { colorScheme, viewport: { width, height: 800 } },
+        "/docs",
+      );
       for (const path of ["/docs", "/problems", "/problems/no-quorum"]) {
         await visitor.page.goto(`${origin}${path}`);
         const contentWidth = await visitor.page.evaluate(() => document.documentElement.scrollWidth);
         assert.equal(contentWidth, width, `${path} must be scrolled sideways`);
         await visitor.assertAccessible();
       }
-      visitor.assertQuiet();
+      visitor.assertNoErrors();
       await visitor.page.context().close();
     }
   }

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Page } from "./support/page.ts";
+import { FakePage } from "./support/page.ts";
 
 test("Console: a download goes on, and says how it ended, when its file is not looked at any more", async (t) => {
-  const page = await Page.open();
+  const page = await FakePage.open();
   const saved: string[] = [];
   const link = { download: "", click: () => saved.push(link.download) };
   Object.assign(page.document, { createElement: () => link });

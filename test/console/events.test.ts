@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Page, until } from "./support/page.ts";
+import { FakePage, until } from "./support/page.ts";
 
 test("Console: thousands of files that change take one line, so that the node that died stays in sight", async () => {
-  const page = await Page.open();
+  const page = await FakePage.open();
   const { signInClient } = await import("../../console/state/session.ts");
   const { followEvents, eventLog } = await import("../../console/state/events.ts");
   await signInClient({ clientId: "ann", secret: page.secret });

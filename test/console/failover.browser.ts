@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/visitor.ts";
 
 test("Console: when its own node dies, the page and its uploads go on at another one, without a new sign-in", async (t) => {
   const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
   const cluster = await startCluster(t, { nodes: 3 });
   await cluster.waitConnected();
   const client = await cluster.registerClient();
-  const visitor = await Visitor.come(browser, cluster.node("n1").api);
+  const visitor = await ConsoleUser.open(browser, cluster.node("n1").api);
   const { page } = visitor;
   await visitor.signInAsClient(client.credentials);
   const film = randomBytes(12_000_000);
@@ -24,7 +24,7 @@ test("Console: when its own node dies, the page and its uploads go on at another
   await limitUploads(2_000_000);
   await visitor.drop([{ name: "film", type: "", bytes: film }]);
   await page.getByText(/^[1-9]\d?%, /).waitFor();
-  visitor.assertQuiet();
+  visitor.assertNoErrors();
   await cluster.node("n1").kill();
   await limitUploads(-1);
   await page.getByText("1 file deposited").waitFor();

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Page, until } from "./support/page.ts";
+import { FakePage, until } from "./support/page.ts";
 
 test("Console: the list of a folder", async (t) => {
-  const page = await Page.open();
+  const page = await FakePage.open();
   const { signInClient } = await import("../../console/state/session.ts");
   const { listing, applyChange, sortOrder, readListing, rows, search } = await import(
     "../../console/state/files/listing.ts"

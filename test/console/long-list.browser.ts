@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
-import { startLoneNode } from "./support/single-node.ts";
-import { Visitor } from "./support/visitor.ts";
+import { startSingleNode } from "./support/single-node.ts";
+import { ConsoleUser } from "./support/visitor.ts";
 
 const files = 20_000;
 const folders = 5000;
 
 test("Console: a folder with thousands of files and folders", async (t) => {
-  const { browser, api, credentials } = await startLoneNode(t);
-  const visitor = await Visitor.come(browser, api, {}, "/console#/files/");
+  const { browser, api, credentials } = await startSingleNode(t);
+  const visitor = await ConsoleUser.open(browser, api, {}, "/console#/files/");
   const { page } = visitor;
   await answerLists(page);
   await visitor.signInAsClient(credentials);
@@ -49,7 +49,7 @@ test("Console: a folder with thousands of files and folders", async (t) => {
     await page.getByText(`${(2 * folders + files - 2).toLocaleString("en-GB")} files chosen`).waitFor();
   });
 
-  visitor.assertQuiet();
+  visitor.assertNoErrors();
 });
 
 /** Answers for the node, with a folder that it would take minutes to deposit: `f-0.txt` and so on, and folders of two files each. */

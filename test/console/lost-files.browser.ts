@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/visitor.ts";
 
 test("Console: what holds up a drain, and a lost file, are told with what helps, and a drop brings the file back", async (t) => {
   const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
@@ -15,16 +15,16 @@ test("Console: what holds up a drain, and a lost file, are told with what helps,
   await client.deposit("n1", "three.txt", "on every node", { replicas: 3 });
 
   await t.test("an operator sees which files hold up a drain, and that a node is lacking", async () => {
-    const visitor = await Visitor.come(browser, origin);
+    const visitor = await ConsoleUser.open(browser, origin);
     await visitor.signInAsOperator(cluster.secrets.DEPOSITO_ADMIN_TOKEN);
-    assert.equal((await cluster.operate("n1", "POST", "/v1/cluster/nodes/n3/drain")).status, 202);
+    assert.equal((await cluster.adminRequest("n1", "POST", "/v1/cluster/nodes/n3/drain")).status, 202);
     const held = visitor.page.getByRole("table", { name: "n3 keeps what no other node can take" });
     await held.getByText(client.credentials.clientId).waitFor();
     await visitor.page.getByText("Too few nodes can take replicas: add one").waitFor();
     assert.equal(await held.getByText("three.txt").count(), 0, "names are the clients' own");
     await visitor.assertAccessible();
-    visitor.assertQuiet();
-    assert.equal((await cluster.operate("n1", "DELETE", "/v1/cluster/nodes/n3/drain")).status, 202);
+    visitor.assertNoErrors();
+    assert.equal((await cluster.adminRequest("n1", "DELETE", "/v1/cluster/nodes/n3/drain")).status, 202);
     await held.waitFor({ state: "detached" });
     await visitor.page.context().close();
   });
@@ -38,10 +38,10 @@ test("Console: what holds up a drain, and a lost file, are told with what helps,
     });
     await member.kill();
     await rm(member.dataDir, { recursive: true });
-    cluster.leave(member);
-    const removal = await cluster.operate("n1", "DELETE", "/v1/cluster/nodes/n3?accept-data-loss");
+    cluster.untrack(member);
+    const removal = await cluster.adminRequest("n1", "DELETE", "/v1/cluster/nodes/n3?accept-data-loss");
     assert.equal(removal.status, 202, JSON.stringify(removal.body));
-    const portuguese = await Visitor.come(browser, origin, { locale: "pt-BR" });
+    const portuguese = await ConsoleUser.open(browser, origin, { locale: "pt-BR" });
     await portuguese.page.getByLabel("Identificador do cliente").fill(client.credentials.clientId);
     await portuguese.page.getByLabel("Segredo").fill(client.credentials.secret);
     await portuguese.page.getByRole("button", { name: "Entrar" }).first().click();
@@ -50,7 +50,7 @@ test("Console: what holds up a drain, and a lost file, are told with what helps,
     await portuguese.page.context().close();
   });
 
-  const visitor = await Visitor.come(browser, origin);
+  const visitor = await ConsoleUser.open(browser, origin);
   const { page } = visitor;
   await visitor.signInAsClient(client.credentials);
 

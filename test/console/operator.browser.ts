@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/visitor.ts";
 
 test("Console: an operator moves leadership and drains a node, in the dark, on a phone and in Portuguese", async (t) => {
   const cluster = await startCluster(t, { nodes: 3, config: { registration: "admin" } });
@@ -9,7 +9,7 @@ test("Console: an operator moves leadership and drains a node, in the dark, on a
   const client = await cluster.registerClient();
   await client.deposit("n1", "photos/one.jpg", "one", { replicas: 2 });
   const browser = await openBrowser(t);
-  const visitor = await Visitor.come(browser, cluster.node("n1").api, { colorScheme: "dark" });
+  const visitor = await ConsoleUser.open(browser, cluster.node("n1").api, { colorScheme: "dark" });
   const { page } = visitor;
   await visitor.signInAsOperator(cluster.secrets.DEPOSITO_ADMIN_TOKEN);
 
@@ -51,7 +51,7 @@ test("Console: an operator moves leadership and drains a node, in the dark, on a
 
   await t.test("in Portuguese, and as narrow as a phone, nothing is cut off", async () => {
     const options = { locale: "pt-BR", viewport: { width: 360, height: 700 } };
-    const narrow = await Visitor.come(browser, cluster.node("n2").api, options);
+    const narrow = await ConsoleUser.open(browser, cluster.node("n2").api, options);
     const { clientId, secret } = client.credentials;
     await narrow.page.getByLabel("Identificador do cliente").fill(clientId);
     await narrow.page.getByLabel("Segredo").fill(secret);
@@ -66,12 +66,12 @@ test("Console: an operator moves leadership and drains a node, in the dark, on a
       assert.ok(overflow <= 0, `${hash} is ${overflow} px too wide`);
       await narrow.assertAccessible();
     }
-    narrow.assertQuiet();
+    narrow.assertNoErrors();
   });
 
   await t.test("whoever's secret is replaced is signed out, and told so", async () => {
     const other = await cluster.registerClient();
-    const guest = await Visitor.come(browser, cluster.node("n2").api);
+    const guest = await ConsoleUser.open(browser, cluster.node("n2").api);
     await guest.signInAsClient(other.credentials);
     await guest.page.evaluate(async ({ clientId, secret }) => {
       const authorization = `Basic ${btoa(`${clientId}:${secret}`)}`;
@@ -94,5 +94,5 @@ test("Console: an operator moves leadership and drains a node, in the dark, on a
     await page.getByRole("log").getByText("n3 left the cluster").waitFor();
   });
 
-  await t.test("the browser had nothing to complain of, and only the node was asked", () => visitor.assertQuiet());
+  await t.test("the browser had nothing to complain of, and only the node was asked", () => visitor.assertNoErrors());
 });

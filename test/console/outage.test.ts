@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { Page } from "./support/page.ts";
+import { FakePage } from "./support/page.ts";
 
 test("Console: deposits outlast an outage", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval", "setTimeout"] });
-  const page = await Page.open();
+  const page = await FakePage.open();
   const { signInClient, signOut } = await import("../../console/state/session.ts");
   const { deposits, depositFiles, stop } = await import("../../console/state/transfers/deposits.ts");
   const stages = () => deposits.value.map(({ stage }) => stage.type).join();
@@ -21,14 +21,14 @@ test("Console: deposits outlast an outage", async (t) => {
   await signInClient({ clientId: "ann", secret: page.secret });
 
   await t.test("none fails for the network, and all go on by themselves when it is back", async () => {
-    page.isCutOff = true;
+    page.isOffline = true;
     drop();
     await until(() => stages() === "cut-off,cut-off,cut-off,waiting,waiting");
     const asked: string[] = [];
     page.before = (method) => void asked.push(method);
     await until(() => asked.length === 100);
     assert.ok(!asked.includes("PUT"), "no bytes are sent in vain");
-    page.isCutOff = false;
+    page.isOffline = false;
     await until(() => stages() === "done,done,done,done,done");
     assert.equal(page.files.size, names.length);
   });
@@ -40,7 +40,7 @@ test("Console: deposits outlast an outage", async (t) => {
     page.before = (method, path) => {
       if (method === "PATCH" && path.startsWith("/v1/uploads/")) sent.push(1);
     };
-    page.cutsOffAtBytes = film.length / 2;
+    page.offlineAtBytes = film.length / 2;
     depositFiles([{ path: "film", file: new File([film], "film") }]);
     const stage = () => deposits.value[0]?.stage;
     const isTold = () => {
@@ -51,8 +51,8 @@ test("Console: deposits outlast an outage", async (t) => {
     let ticks = 0;
     await until(() => ++ticks === 1200);
     assert.ok(isTold());
-    page.cutsOffAtBytes = Number.POSITIVE_INFINITY;
-    page.isCutOff = false;
+    page.offlineAtBytes = Number.POSITIVE_INFINITY;
+    page.isOffline = false;
     await until(() => stage()?.type === "done");
     assert.equal(page.files.get("ann film")?.bytes, film);
     assert.deepEqual(sent, [1, 1], "and only the rest was sent again");
@@ -62,12 +62,12 @@ test("Console: deposits outlast an outage", async (t) => {
     deposits.value = [];
     page.files.clear();
     page.before = (method, path) => {
-      page.isCutOff = method === "PUT" && path.endsWith("/2");
+      page.isOffline = method === "PUT" && path.endsWith("/2");
     };
     drop();
     await until(() => stages() === "done,failed,done,done,done");
     page.before = () => {
-      page.isCutOff = true;
+      page.isOffline = true;
     };
     deposits.value = [];
     drop();

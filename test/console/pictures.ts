@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { ApiClient } from "../support/api-client.ts";
 import { startCluster } from "../support/cluster.ts";
-import { openBrowser, Visitor } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/visitor.ts";
 
 // Not a test: `npm run test:console -- --pictures` makes the pictures of the documentation with it, of a cluster that really runs.
 
@@ -16,38 +16,38 @@ test("Pictures: the cluster, light and dark", async (t) => {
   const client = await cluster.registerClient();
   const browser = await openBrowser(t);
 
-  const visitors = new Map<string, Visitor>();
+  const users = new Map<string, ConsoleUser>();
   for (const colorScheme of ["light", "dark"] as const) {
     const options = { colorScheme, viewport: { width: 1280, height: 1010 }, deviceScaleFactor: 1.5 };
-    const visitor = await Visitor.come(browser, cluster.node("n1").api, options);
-    await visitor.signInAsClient(client.credentials);
-    visitors.set(colorScheme, visitor);
+    const user = await ConsoleUser.open(browser, cluster.node("n1").api, options);
+    await user.signInAsClient(client.credentials);
+    users.set(colorScheme, user);
   }
-  const traffic = visitFor(trafficMs, ["n1", "n2", "n3"], client);
+  const traffic = generateTraffic(trafficMs, ["n1", "n2", "n3"], client);
   // Something happens in the meantime, so that there is something to read.
   await cluster.node("n5").restart();
   await cluster.waitConnected();
   await traffic;
-  await cluster.waitWhole();
+  await cluster.waitFullyReplicated();
 
   mkdirSync(folder, { recursive: true });
-  for (const [colorScheme, { page }] of visitors) {
+  for (const [colorScheme, { page }] of users) {
     await page.getByRole("heading", { name: /^All .* files have all their replicas/ }).waitFor();
     await page.screenshot({ path: join(folder, `console-cluster-${colorScheme}.png`) });
   }
 });
 
 /** Clients come and go: more and less in waves, so that there is something to see. */
-async function visitFor(ms: number, doors: readonly string[], client: ApiClient): Promise<void> {
+async function generateTraffic(ms: number, coordinators: readonly string[], client: ApiClient): Promise<void> {
   const endMs = performance.now() + ms;
-  const visit = async (door: string): Promise<void> => {
+  const runClient = async (coordinator: string): Promise<void> => {
     while (performance.now() < endMs) {
       const tide = 0.6 + 0.4 * Math.sin(performance.now() / 9000);
-      const name = `logs/${door}/${Math.floor(performance.now())}.json`;
-      await client.deposit(door, name, `{"tide":${tide}}`, { replicas: 2 });
-      for (let count = 0; count < 3; count += 1) await client.retrieve(door, name);
+      const name = `logs/${coordinator}/${Math.floor(performance.now())}.json`;
+      await client.deposit(coordinator, name, `{"tide":${tide}}`, { replicas: 2 });
+      for (let count = 0; count < 3; count += 1) await client.retrieve(coordinator, name);
       await new Promise((resolve) => setTimeout(resolve, 60 * (1.2 - tide)));
     }
   };
-  await Promise.all(doors.map(visit));
+  await Promise.all(coordinators.map(runClient));
 }

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startLoneNode } from "./support/single-node.ts";
-import { Visitor } from "./support/visitor.ts";
+import { startSingleNode } from "./support/single-node.ts";
+import { ConsoleUser } from "./support/visitor.ts";
 
 test("Console: by plain HTTP and a host name, where browsers give pages less, everything can be copied", async (t) => {
-  const { browser, api, s3Port, credentials, client } = await startLoneNode(t, { speaksS3: true });
+  const { browser, api, s3Port, credentials, client } = await startSingleNode(t, { withS3: true });
   await client.put("a.txt", "for others, too", { replicas: 1 });
-  const visitor = await Visitor.come(browser, `http://depot.test:${new URL(api).port}`);
+  const visitor = await ConsoleUser.open(browser, `http://depot.test:${new URL(api).port}`);
   const { page } = visitor;
   assert.equal(await page.evaluate(() => isSecureContext), false);
   await visitor.signInAsClient(credentials);
@@ -32,7 +32,7 @@ test("Console: by plain HTTP and a host name, where browsers give pages less, ev
     await page.getByRole("button", { name: "Copy: Address" }).click();
     await page.keyboard.press("Escape");
     assert.equal(await pasted(), link);
-    assert.deepEqual(visitor.strayRequests, []);
+    assert.deepEqual(visitor.externalRequests, []);
     await page.goto(link);
     assert.equal(await page.textContent("body"), "for others, too");
   });

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startLoneNode } from "./support/single-node.ts";
-import { Visitor } from "./support/visitor.ts";
+import { startSingleNode } from "./support/single-node.ts";
+import { ConsoleUser } from "./support/visitor.ts";
 
 test("Console: a folder is shown to everyone, and to nobody else any more", async (t) => {
-  const { browser, api, s3Port, credentials, client } = await startLoneNode(t, { speaksS3: true });
+  const { browser, api, s3Port, credentials, client } = await startSingleNode(t, { withS3: true });
   for (const name of ["My site/index.html", "My site/old/a.txt", "photos/cat.jpg"])
     await client.put(name, `<h1>${name}</h1>`, { replicas: 1, contentType: "text/html" });
-  const visitor = await Visitor.come(browser, api, {}, "/console#/files/My site/");
+  const visitor = await ConsoleUser.open(browser, api, {}, "/console#/files/My site/");
   await visitor.signInAsClient(credentials);
   const { page } = visitor;
   const dialog = page.getByRole("dialog");
@@ -59,11 +59,11 @@ test("Console: a folder is shown to everyone, and to nobody else any more", asyn
     assert.equal((await fetch(address)).status, 403);
   });
 
-  assert.deepEqual(visitor.strayRequests, []);
+  assert.deepEqual(visitor.externalRequests, []);
 
   await t.test("a key for some files is told that it cannot", async () => {
     const { keyId, secret } = await client.addKey({ can: "write", folder: "photos/" });
-    const other = await Visitor.come(browser, api, {}, "/console#/files/photos/");
+    const other = await ConsoleUser.open(browser, api, {}, "/console#/files/photos/");
     await other.signInAsClient({ clientId: keyId, secret });
     await other.page.getByRole("button", { name: "Publish" }).click();
     await other.page.getByText("This key may not publish folders.").waitFor();

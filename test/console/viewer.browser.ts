@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startLoneNode } from "./support/single-node.ts";
-import { Visitor } from "./support/visitor.ts";
+import { startSingleNode } from "./support/single-node.ts";
+import { ConsoleUser } from "./support/visitor.ts";
 
 /** One empty page. */
 const pdf = `%PDF-1.4
@@ -12,14 +12,14 @@ trailer <</Root 1 0 R>>
 %%EOF`;
 
 test("Console: files are viewed one after the other, and what is played or read comes from another origin", async (t) => {
-  const { browser, api, s3Port, credentials, client } = await startLoneNode(t, { speaksS3: true });
+  const { browser, api, s3Port, credentials, client } = await startSingleNode(t, { withS3: true });
   const s3 = `http://127.0.0.1:${s3Port}`;
   const put = (name: string, bytes: string | Uint8Array, contentType: string) =>
     client.put(name, bytes, { replicas: 1, contentType });
   await put("1.txt", "the first", "text/plain");
   await put("2.wav", wav(40 * 1024 * 1024), "audio/wav");
   await put("3.pdf", pdf, "application/pdf");
-  const visitor = await Visitor.come(browser, api, {}, "/console#/files/1.txt");
+  const visitor = await ConsoleUser.open(browser, api, {}, "/console#/files/1.txt");
   await visitor.signInAsClient(credentials);
   const { page } = visitor;
   const viewer = page.getByRole("dialog");
@@ -69,7 +69,7 @@ test("Console: files are viewed one after the other, and what is played or read 
     await visitor.assertAccessible();
   });
 
-  assert.deepEqual(visitor.complaints, []);
+  assert.deepEqual(visitor.errors, []);
 });
 
 /** Silence, of 8,000 samples of a byte each second. */

@@ -9,7 +9,7 @@ import { Account } from "./support/account.ts";
 import { documentedRoutes } from "./support/api-document.ts";
 import { chooseCases } from "./support/cases.ts";
 import { elementsInSource, fieldsInSource, s3Operations } from "./support/source-names.ts";
-import { type Case, Subject } from "./support/subject.ts";
+import { type Case, RequestUnderTest } from "./support/subject.ts";
 import { maxStallMs, WatchedNode } from "./support/watched-node.ts";
 
 const { DEPOSITO_TEST_SEED: seed = "1", DEPOSITO_TEST_CASE: oneCase, DEPOSITO_TEST_FIELDS: pattern } = process.env;
@@ -18,7 +18,7 @@ const counts =
     ? { perField: examples(0, 3), pattern: /./, perKey: examples(1, 3) }
     : { perField: Number.POSITIVE_INFINITY, pattern: new RegExp(pattern), perKey: 0 };
 
-function casesOf(subjects: readonly Subject[]): ReadonlyMap<Subject, readonly Case[]> {
+function casesOf(subjects: readonly RequestUnderTest[]): ReadonlyMap<RequestUnderTest, readonly Case[]> {
   if (oneCase === undefined) return chooseCases(subjects, counts, seededRandom(Number(seed)));
   const one = JSON.parse(oneCase) as Case;
   return new Map(subjects.filter(({ name }) => name === one.request).map((each) => [each, [one]]));
@@ -34,18 +34,18 @@ test("Inputs: no bad value in any field, with any key, makes a node exit, fail o
   });
 
   const documented = await documentedRoutes(await Account.create(node));
-  const subjects: Subject[] = [];
+  const subjects: RequestUnderTest[] = [];
   await t.test("each valid request succeeds, and has a value for each header field that the node reads", async () => {
     const failures: string[] = [];
     for (const scenario of [...httpScenarios, ...bucketScenarios, ...objectScenarios])
-      await Subject.learn(node, scenario, documented).then(
+      await RequestUnderTest.discover(node, scenario, documented).then(
         (subject) => subjects.push(subject),
         (error: Error) => failures.push(error.message),
       );
     assert.deepEqual(failures, []);
   });
 
-  const fieldsOf = (some: readonly Subject[]) => new Set(some.flatMap(({ fields }) => [...fields.keys()]));
+  const fieldsOf = (some: readonly RequestUnderTest[]) => new Set(some.flatMap(({ fields }) => [...fields.keys()]));
   const ofRoute = (route: string) => subjects.filter((subject) => subject.route === route);
 
   await t.test("each route and each S3 operation has a valid request", () => {

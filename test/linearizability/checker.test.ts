@@ -10,7 +10,7 @@ import type { State } from "./model.ts";
 
 let clients = 0;
 
-function at(calledAt: number, returnedAt: number, operation: FileOperation, result: FileResult): Invocation {
+function completed(calledAt: number, returnedAt: number, operation: FileOperation, result: FileResult): Invocation {
   return { process: `c${clients++}`, name: "file", operation, calledAt, outcome: { returnedAt, result } };
 }
 
@@ -39,94 +39,127 @@ function rejects(...history: Invocation[]): void {
 }
 
 test("Checker: overlapping operations may be ordered either way", () => {
-  accepts(at(0, 10, deposit("a"), created), at(1, 9, retrieve, missing), at(2, 8, retrieve, found("a")));
-  accepts(at(0, 10, deposit("a"), replaced), at(0, 10, deposit("b"), created), at(11, 12, retrieve, found("a")));
+  accepts(
+    completed(0, 10, deposit("a"), created),
+    completed(1, 9, retrieve, missing),
+    completed(2, 8, retrieve, found("a")),
+  );
+  accepts(
+    completed(0, 10, deposit("a"), replaced),
+    completed(0, 10, deposit("b"), created),
+    completed(11, 12, retrieve, found("a")),
+  );
 });
 
 test("Checker: a stale read after an acknowledged deposit is rejected", () => {
-  rejects(at(0, 1, deposit("a"), created), at(2, 3, deposit("b"), replaced), at(4, 5, retrieve, found("a")));
+  rejects(
+    completed(0, 1, deposit("a"), created),
+    completed(2, 3, deposit("b"), replaced),
+    completed(4, 5, retrieve, found("a")),
+  );
 });
 
 test("Checker: two reads that see two overlapping deposits in turn and back are rejected", () => {
   rejects(
-    at(0, 1, deposit("a"), created),
-    at(2, 20, deposit("b"), replaced),
-    at(3, 4, retrieve, found("b")),
-    at(5, 6, retrieve, found("a")),
+    completed(0, 1, deposit("a"), created),
+    completed(2, 20, deposit("b"), replaced),
+    completed(3, 4, retrieve, found("b")),
+    completed(5, 6, retrieve, found("a")),
   );
 });
 
 test("Checker: a lost update is rejected", () => {
-  rejects(at(0, 1, deposit("a"), created), at(2, 10, swap("a", "b"), replaced), at(2, 10, swap("a", "c"), replaced));
+  rejects(
+    completed(0, 1, deposit("a"), created),
+    completed(2, 10, swap("a", "b"), replaced),
+    completed(2, 10, swap("a", "c"), replaced),
+  );
 });
 
 test("Checker: two winners of create-only are rejected", () => {
-  rejects(at(0, 10, create("a"), created), at(0, 10, create("b"), created));
-  accepts(at(0, 10, create("a"), created), at(0, 10, create("b"), refused));
-  accepts(at(0, 10, create("a"), created), at(0, 10, create("b"), created), at(0, 10, remove, deleted));
+  rejects(completed(0, 10, create("a"), created), completed(0, 10, create("b"), created));
+  accepts(completed(0, 10, create("a"), created), completed(0, 10, create("b"), refused));
+  accepts(
+    completed(0, 10, create("a"), created),
+    completed(0, 10, create("b"), created),
+    completed(0, 10, remove, deleted),
+  );
 });
 
 test("Checker: a create-only refused while nothing stood there is rejected", () => {
-  rejects(at(0, 1, create("a"), refused));
+  rejects(completed(0, 1, create("a"), refused));
 });
 
 test("Checker: a value that was never deposited is rejected", () => {
-  rejects(at(0, 1, deposit("a"), created), at(0, 5, retrieve, found("z")));
+  rejects(completed(0, 1, deposit("a"), created), completed(0, 5, retrieve, found("z")));
 });
 
 test("Checker: a value read before its deposit was called is rejected", () => {
-  rejects(at(0, 1, retrieve, found("a")), at(2, 3, deposit("a"), created));
+  rejects(completed(0, 1, retrieve, found("a")), completed(2, 3, deposit("a"), created));
 });
 
 test("Checker: a deleted file that comes back is rejected", () => {
-  rejects(at(0, 1, deposit("a"), created), at(2, 3, remove, deleted), at(4, 5, retrieve, found("a")));
+  rejects(
+    completed(0, 1, deposit("a"), created),
+    completed(2, 3, remove, deleted),
+    completed(4, 5, retrieve, found("a")),
+  );
 });
 
 test("Checker: an acknowledged file that is gone is rejected", () => {
-  rejects(at(0, 1, deposit("a"), created), at(2, 3, retrieve, missing));
+  rejects(completed(0, 1, deposit("a"), created), completed(2, 3, retrieve, missing));
 });
 
 test("Checker: a file deleted twice is rejected", () => {
-  rejects(at(0, 1, deposit("a"), created), at(2, 9, remove, deleted), at(2, 9, remove, deleted));
+  rejects(completed(0, 1, deposit("a"), created), completed(2, 9, remove, deleted), completed(2, 9, remove, deleted));
 });
 
 test("Checker: a compare-and-set that succeeds on a wrong tag is rejected", () => {
-  rejects(at(0, 1, deposit("a"), created), at(2, 3, swap("x", "b"), replaced));
+  rejects(completed(0, 1, deposit("a"), created), completed(2, 3, swap("x", "b"), replaced));
 });
 
 test("Checker: a compare-and-set refused on the right tag is rejected", () => {
-  rejects(at(0, 1, deposit("a"), created), at(2, 3, swap("a", "b"), refused));
+  rejects(completed(0, 1, deposit("a"), created), completed(2, 3, swap("a", "b"), refused));
 });
 
 test("Checker: deposits that were acknowledged one after the other are not reordered", () => {
-  rejects(at(0, 1, deposit("a"), created), at(2, 3, deposit("b"), replaced), at(4, 5, swap("a", "c"), replaced));
+  rejects(
+    completed(0, 1, deposit("a"), created),
+    completed(2, 3, deposit("b"), replaced),
+    completed(4, 5, swap("a", "c"), replaced),
+  );
 });
 
 test("Checker: created where something stood, or replaced where nothing did, is rejected", () => {
-  rejects(at(0, 1, deposit("a"), created), at(2, 3, deposit("b"), created));
-  rejects(at(0, 1, deposit("a"), replaced));
+  rejects(completed(0, 1, deposit("a"), created), completed(2, 3, deposit("b"), created));
+  rejects(completed(0, 1, deposit("a"), replaced));
 });
 
 test("Checker: an unknown deposit may have happened, at any later time, or never", () => {
-  accepts(unknown(0, deposit("a")), at(1, 2, retrieve, missing), at(3, 4, retrieve, found("a")));
-  accepts(unknown(0, deposit("a")), at(1, 2, retrieve, missing), at(3, 4, create("b"), created));
-  accepts(unknown(0, deposit("a")), at(1, 2, create("b"), refused));
+  accepts(unknown(0, deposit("a")), completed(1, 2, retrieve, missing), completed(3, 4, retrieve, found("a")));
+  accepts(unknown(0, deposit("a")), completed(1, 2, retrieve, missing), completed(3, 4, create("b"), created));
+  accepts(unknown(0, deposit("a")), completed(1, 2, create("b"), refused));
 });
 
 test("Checker: an unknown deposit does not take effect before it was called, nor twice", () => {
-  rejects(at(0, 1, retrieve, found("a")), unknown(2, deposit("a")));
+  rejects(completed(0, 1, retrieve, found("a")), unknown(2, deposit("a")));
   rejects(
     unknown(0, deposit("a")),
-    at(1, 2, retrieve, found("a")),
-    at(3, 4, deposit("b"), replaced),
-    at(5, 6, retrieve, found("a")),
+    completed(1, 2, retrieve, found("a")),
+    completed(3, 4, deposit("b"), replaced),
+    completed(5, 6, retrieve, found("a")),
   );
 });
 
 test("Checker: unknown operations may need each other", () => {
-  accepts(unknown(0, deposit("a")), unknown(0, swap("a", "b")), at(1, 2, retrieve, found("b")));
-  accepts(at(0, 1, deposit("a"), created), unknown(2, remove), unknown(2, create("b")), at(5, 6, retrieve, found("b")));
-  rejects(at(0, 1, deposit("a"), created), unknown(2, create("b")), at(5, 6, retrieve, found("b")));
+  accepts(unknown(0, deposit("a")), unknown(0, swap("a", "b")), completed(1, 2, retrieve, found("b")));
+  accepts(
+    completed(0, 1, deposit("a"), created),
+    unknown(2, remove),
+    unknown(2, create("b")),
+    completed(5, 6, retrieve, found("b")),
+  );
+  rejects(completed(0, 1, deposit("a"), created), unknown(2, create("b")), completed(5, 6, retrieve, found("b")));
 });
 
 test("Checker: many writes with unknown outcomes cost no steps where none of them can help", () => {
@@ -135,30 +168,34 @@ test("Checker: many writes with unknown outcomes cost no steps where none of the
     ...lost,
     unknown(20, remove),
     unknown(21, create("lost, too")),
-    at(30, 31, deposit("a"), created),
-    at(40, 60, swap("a", "b"), replaced),
-    at(41, 50, deposit("c"), replaced), // returns first, and yet comes last
-    at(70, 71, retrieve, found("c")),
+    completed(30, 31, deposit("a"), created),
+    completed(40, 60, swap("a", "b"), replaced),
+    completed(41, 50, deposit("c"), replaced), // returns first, and yet comes last
+    completed(70, 71, retrieve, found("c")),
   ]);
   assert.equal(type, "linearizable");
   assert.ok(steps < 100, `${steps} steps`);
 });
 
 test("Checker: names do not mix, and the violation says which one", () => {
-  const other = { ...at(0, 1, deposit("a"), created), name: "other" };
-  accepts(other, at(2, 3, retrieve, missing));
+  const other = { ...completed(0, 1, deposit("a"), created), name: "other" };
+  accepts(other, completed(2, 3, retrieve, missing));
   const verdict = checkHistory([
     other,
-    { ...at(2, 3, retrieve, missing), name: "other" },
-    at(0, 1, create("b"), created),
+    { ...completed(2, 3, retrieve, missing), name: "other" },
+    completed(0, 1, create("b"), created),
   ]);
   assert.equal(verdict.type === "violation" && verdict.name, "other");
 });
 
 test("Checker: a limit that is reached is neither yes nor no", () => {
   // Twelve writers and a value that was not written: every order of the writers would have to be tried.
-  const writers = Array.from({ length: 12 }, (_, index) => at(0, 100, deposit(`v${index}`), replaced));
-  const history = [at(0, 0, deposit("first"), created), ...writers, at(101, 102, retrieve, found("never"))];
+  const writers = Array.from({ length: 12 }, (_, index) => completed(0, 100, deposit(`v${index}`), replaced));
+  const history = [
+    completed(0, 0, deposit("first"), created),
+    ...writers,
+    completed(101, 102, retrieve, found("never")),
+  ];
   assert.equal(checkHistory(history, 50).type, "undecided");
   assert.equal(checkHistory(history).type, "violation");
 });
@@ -191,9 +228,9 @@ const step: fc.Arbitrary<Step> = fc.record({
 });
 
 /** A correct history: operation k takes effect at 10 k, is called up to 40 earlier and returns up to 40 later, or never. */
-function correctHistory(made: readonly Step[], lostShare: number): Invocation[] {
+function correctHistory(sequence: readonly Step[], lostShare: number): Invocation[] {
   let state: State;
-  return made.map(({ operation, before, after, isLost, happens }, index) => {
+  return sequence.map(({ operation, before, after, isLost, happens }, index) => {
     const unanswered = isLost && index % lostShare === 0;
     const performed = fileModel.perform(state, operation);
     if (!unanswered || happens) state = performed.state;
@@ -210,9 +247,13 @@ function correctHistory(made: readonly Step[], lostShare: number): Invocation[] 
 
 test("Checker: every history of a correct file is accepted, also with lost responses", () => {
   fc.assert(
-    fc.property(fc.array(step, { minLength: 1, maxLength: 40 }), fc.integer({ min: 1, max: 5 }), (made, lostShare) => {
-      assert.equal(checkHistory(correctHistory(made, lostShare)).type, "linearizable");
-    }),
+    fc.property(
+      fc.array(step, { minLength: 1, maxLength: 40 }),
+      fc.integer({ min: 1, max: 5 }),
+      (sequence, lostShare) => {
+        assert.equal(checkHistory(correctHistory(sequence, lostShare)).type, "linearizable");
+      },
+    ),
     { numRuns: 500 },
   );
 });
@@ -229,25 +270,30 @@ test("Checker: on small histories with false results it says what trying every o
   );
   const verdicts = { linearizable: 0, violation: 0 };
   fc.assert(
-    fc.property(fc.array(step, { minLength: 2, maxLength: 7 }), fc.nat(6), results, (made, which, result) => {
-      const history = correctHistory(made, 2).map((invocation, index) =>
-        index === which && invocation.outcome !== undefined
-          ? { ...invocation, outcome: { ...invocation.outcome, result } }
-          : invocation,
-      );
-      const expected = fitsSomeOrder(fileModel, history) ? "linearizable" : "violation";
-      verdicts[expected]++;
-      assert.equal(checkHistory(history).type, expected);
-    }),
+    fc.property(
+      fc.array(step, { minLength: 2, maxLength: 7 }),
+      fc.nat(6),
+      results,
+      (sequence, corruptedIndex, result) => {
+        const history = correctHistory(sequence, 2).map((invocation, index) =>
+          index === corruptedIndex && invocation.outcome !== undefined
+            ? { ...invocation, outcome: { ...invocation.outcome, result } }
+            : invocation,
+        );
+        const expected = fitsSomeOrder(fileModel, history) ? "linearizable" : "violation";
+        verdicts[expected]++;
+        assert.equal(checkHistory(history).type, expected);
+      },
+    ),
     { numRuns: 1000 },
   );
   assert.ok(verdicts.linearizable > 50 && verdicts.violation > 50, JSON.stringify(verdicts));
 });
 
 test("Checker: a long history with many clients and lost responses is decided in a few steps for each operation", () => {
-  const [made] = fc.sample(fc.array(step, { minLength: 2000, maxLength: 2000 }), { seed: 7, numRuns: 1 });
-  assert.ok(made);
-  const verdict = checkHistory(correctHistory(made, 4));
+  const [sequence] = fc.sample(fc.array(step, { minLength: 2000, maxLength: 2000 }), { seed: 7, numRuns: 1 });
+  assert.ok(sequence);
+  const verdict = checkHistory(correctHistory(sequence, 4));
   assert.equal(verdict.type, "linearizable");
-  assert.ok(verdict.steps < 10 * made.length, `${verdict.steps} steps`);
+  assert.ok(verdict.steps < 10 * sequence.length, `${verdict.steps} steps`);
 });

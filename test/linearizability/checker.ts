@@ -26,26 +26,26 @@ export interface Invocation<Operation = FileOperation, Result = FileResult> {
   readonly outcome: { readonly returnedAt: number; readonly result: Result } | undefined;
 }
 
-export type Verdict<Each = Invocation> =
+export type Verdict<Item = Invocation> =
   | { readonly type: "linearizable"; readonly steps: number }
   /** `placed`: the longest order that was possible; `stuck`: what could come next, and did not fit. */
   | {
       readonly type: "violation";
       readonly name: string;
       readonly steps: number;
-      readonly placed: readonly Each[];
-      readonly stuck: readonly Each[];
+      readonly placed: readonly Item[];
+      readonly stuck: readonly Item[];
     }
   /** The limit was reached first: neither proved nor refuted. */
   | { readonly type: "undecided"; readonly name: string; readonly steps: number };
 
-const mostSteps = 2_000_000;
+const defaultMaxSteps = 2_000_000;
 
 /**
  * Checks each name of the history of files; the first violation decides, else an undecided name, else it is linearizable.
  * `maxSteps`: how many operations may be tried, over all names.
  */
-export function checkHistory(history: readonly Invocation[], maxSteps = mostSteps): Verdict {
+export function checkHistory(history: readonly Invocation[], maxSteps = defaultMaxSteps): Verdict {
   return checkHistoryOf(fileModel, history, maxSteps);
 }
 
@@ -53,7 +53,7 @@ export function checkHistory(history: readonly Invocation[], maxSteps = mostStep
 export function checkHistoryOf<Operation, Result>(
   model: Model<Operation, Result>,
   history: readonly Invocation<Operation, Result>[],
-  maxSteps = mostSteps,
+  maxSteps = defaultMaxSteps,
 ): Verdict<Invocation<Operation, Result>> {
   const budget: Budget = { steps: 0, maxSteps };
   let undecided: Verdict<Invocation<Operation, Result>> | undefined;
@@ -71,7 +71,7 @@ interface Budget {
 }
 
 /** What was done under one name. */
-interface Searched<Operation, Result> {
+interface SearchInput<Operation, Result> {
   readonly model: Model<Operation, Result>;
   readonly name: string;
   readonly invocations: readonly Invocation<Operation, Result>[];
@@ -80,7 +80,7 @@ interface Searched<Operation, Result> {
 
 /** One way to go on: what is placed next, and what stands under the name then. */
 interface Candidate {
-  readonly at: number;
+  readonly index: number;
   readonly state: State;
 }
 
@@ -100,20 +100,20 @@ class Search<Operation, Result> {
   readonly #budget: Budget;
   readonly #isPlaced: Uint8Array;
   /** For known operations placed and a state at their end: the sets of unknown ones that led there, a bit for each. */
-  readonly #tried = new Map<string, bigint[]>();
+  readonly #visited = new Map<string, bigint[]>();
   readonly #order: number[] = [];
   #knownPlaced = 0;
   /** A bit for each. */
   #unknownPlaced = 0n;
   /** Every operation with an outcome before it is placed. */
-  #firstOpen = 0;
+  #firstUnplaced = 0;
   #longest: { readonly order: readonly number[]; readonly stuck: readonly number[] } = { order: [], stuck: [] };
 
-  constructor({ model, name, invocations, budget }: Searched<Operation, Result>) {
+  constructor({ model, name, invocations, budget }: SearchInput<Operation, Result>) {
     const byCall = invocations.toSorted((one, other) => one.calledAt - other.calledAt);
     const known = byCall.filter(({ outcome }) => outcome !== undefined);
     // An unknown look tells nothing and changes nothing.
-    const unknown = byCall.filter(({ outcome, operation }) => outcome === undefined && !model.isLook(operation));
+    const unknown = byCall.filter(({ outcome, operation }) => outcome === undefined && !model.isReadOnly(operation));
     this.#model = model;
     this.#name = name;
     this.#operations = [...known, ...unknown];
@@ -125,7 +125,7 @@ class Search<Operation, Result> {
   run(): Verdict<Invocation<Operation, Result>> {
     const branches: Branch[] = [];
     let state: State;
-    let placed = this.#placeUndisputed(state);
+    let placed = this.#placeReadOnly(state);
     for (;;) {
       if (this.#knownPlaced === this.#knownCount) return { type: "linearizable", steps: this.#budget.steps };
       if (this.#budget.steps > this.#budget.maxSteps)
@@ -134,9 +134,9 @@ class Search<Operation, Result> {
 
       const next = this.#backtrack(branches);
       if (next === undefined) return this.#violation();
-      this.#place(next.at);
+      this.#place(next.index);
       state = next.state;
-      placed = [next.at, ...this.#placeUndisputed(state)];
+      placed = [next.index, ...this.#placeReadOnly(state)];
     }
   }
 
@@ -145,7 +145,7 @@ class Search<Operation, Result> {
     for (let branch = branches.at(-1); branch !== undefined; branch = branches.at(-1)) {
       const next = branch.candidates.pop();
       if (next !== undefined) return next;
-      for (const at of branch.placed.toReversed()) this.#unplace(at);
+      for (const index of branch.placed.toReversed()) this.#unplace(index);
       branches.pop();
     }
     return undefined;
@@ -155,33 +155,33 @@ class Search<Operation, Result> {
    * Places every known operation that may come next, fits, and changes nothing wherever it fits: whatever order is found with it
    * later is also one with it here, so there is nothing to come back for. One that changes nothing only here may be needed later.
    */
-  #placeUndisputed(state: State): number[] {
+  #placeReadOnly(state: State): number[] {
     const placed: number[] = [];
     for (;;) {
-      const at = this.#nexts().known.find((next) => {
+      const index = this.#eligible().known.find((next) => {
         const { outcome } = this.#operation(next);
         const isNoChange = outcome !== undefined && this.#model.provesNoChange(outcome.result);
-        return isNoChange && this.#fit(next, state) !== undefined;
+        return isNoChange && this.#tryApply(next, state) !== undefined;
       });
-      if (at === undefined) return placed;
-      this.#place(at);
-      placed.push(at);
+      if (index === undefined) return placed;
+      this.#place(index);
+      placed.push(index);
     }
   }
 
   /** What may come next and fits, to be tried from the end: the one that returned first, unknown ones after all others. */
   #candidates(state: State): Candidate[] {
-    const { known, unknown } = this.#nexts();
+    const { known, unknown } = this.#eligible();
     if (this.#order.length >= this.#longest.order.length) this.#longest = { order: [...this.#order], stuck: known };
-    const fitting = (places: readonly number[]) =>
-      places.flatMap((at) => {
-        const after = this.#fit(at, state);
-        return after === undefined ? [] : [{ at, state: after.state }];
+    const fitting = (indexes: readonly number[]) =>
+      indexes.flatMap((index) => {
+        const after = this.#tryApply(index, state);
+        return after === undefined ? [] : [{ index, state: after.state }];
       });
-    const nexts = [...known, ...unknown];
+    const eligible = [...known, ...unknown];
     return [
-      ...fitting(unknown).filter((candidate) => this.#isNeeded(candidate, state, nexts)),
-      ...fitting(known).toSorted((one, other) => this.#returnOf(other.at) - this.#returnOf(one.at)),
+      ...fitting(unknown).filter((candidate) => this.#isNeeded(candidate, state, eligible)),
+      ...fitting(known).toSorted((one, other) => this.#returnTimeOf(other.index) - this.#returnTimeOf(one.index)),
     ];
   }
 
@@ -189,61 +189,61 @@ class Search<Operation, Result> {
    * Whether something may directly follow the unknown operation that would not come to the same without it. In an order with
    * as few unknown operations as can be, each is followed by such a one, or it could be left out.
    */
-  #isNeeded(candidate: Candidate, state: State, nexts: readonly number[]): boolean {
-    return nexts.some((at) => {
-      if (at === candidate.at) return false;
-      const after = this.#fit(at, candidate.state);
+  #isNeeded(candidate: Candidate, state: State, eligible: readonly number[]): boolean {
+    return eligible.some((index) => {
+      if (index === candidate.index) return false;
+      const after = this.#tryApply(index, candidate.state);
       if (after === undefined) return false;
       // An unknown one that changes nothing could be left out itself.
-      if (at >= this.#knownCount && after.state === candidate.state) return false;
-      const without = this.#fit(at, state);
+      if (index >= this.#knownCount && after.state === candidate.state) return false;
+      const without = this.#tryApply(index, state);
       return without === undefined || without.state !== after.state;
     });
   }
 
   /** What stands after the operation; undefined when its outcome does not fit. */
-  #fit(at: number, state: State): { readonly state: State } | undefined {
-    const { operation, outcome } = this.#operation(at);
+  #tryApply(index: number, state: State): { readonly state: State } | undefined {
+    const { operation, outcome } = this.#operation(index);
     const performed = this.#model.perform(state, operation);
     return outcome === undefined || this.#model.sameResult(performed.result, outcome.result) ? performed : undefined;
   }
 
   /** Operations not placed yet that were called before every known one not placed yet had returned. */
-  #nexts(): { readonly known: readonly number[]; readonly unknown: readonly number[] } {
+  #eligible(): { readonly known: readonly number[]; readonly unknown: readonly number[] } {
     const known: number[] = [];
     let earliestReturn = Number.POSITIVE_INFINITY;
-    for (let at = this.#firstOpen; at < this.#knownCount; at++) {
-      if (this.#isPlaced[at] === 1) continue;
-      if (this.#operation(at).calledAt > earliestReturn) break;
-      known.push(at);
-      earliestReturn = Math.min(earliestReturn, this.#returnOf(at));
+    for (let index = this.#firstUnplaced; index < this.#knownCount; index++) {
+      if (this.#isPlaced[index] === 1) continue;
+      if (this.#operation(index).calledAt > earliestReturn) break;
+      known.push(index);
+      earliestReturn = Math.min(earliestReturn, this.#returnTimeOf(index));
     }
     const unknown: number[] = [];
-    for (let at = this.#knownCount; at < this.#operations.length; at++) {
-      if (this.#operation(at).calledAt > earliestReturn) break;
-      if (this.#isPlaced[at] === 0) unknown.push(at);
+    for (let index = this.#knownCount; index < this.#operations.length; index++) {
+      if (this.#operation(index).calledAt > earliestReturn) break;
+      if (this.#isPlaced[index] === 0) unknown.push(index);
     }
     return { known, unknown };
   }
 
-  #place(at: number): void {
+  #place(index: number): void {
     this.#budget.steps++;
-    this.#isPlaced[at] = 1;
-    this.#order.push(at);
-    if (at < this.#knownCount) this.#knownPlaced++;
-    else this.#unknownPlaced |= 1n << BigInt(at - this.#knownCount);
-    while (this.#firstOpen < this.#knownCount && this.#isPlaced[this.#firstOpen] === 1) this.#firstOpen++;
+    this.#isPlaced[index] = 1;
+    this.#order.push(index);
+    if (index < this.#knownCount) this.#knownPlaced++;
+    else this.#unknownPlaced |= 1n << BigInt(index - this.#knownCount);
+    while (this.#firstUnplaced < this.#knownCount && this.#isPlaced[this.#firstUnplaced] === 1) this.#firstUnplaced++;
   }
 
-  #unplace(at: number): void {
-    this.#isPlaced[at] = 0;
+  #unplace(index: number): void {
+    this.#isPlaced[index] = 0;
     this.#order.pop();
-    if (at >= this.#knownCount) {
-      this.#unknownPlaced &= ~(1n << BigInt(at - this.#knownCount));
+    if (index >= this.#knownCount) {
+      this.#unknownPlaced &= ~(1n << BigInt(index - this.#knownCount));
       return;
     }
     this.#knownPlaced--;
-    this.#firstOpen = Math.min(this.#firstOpen, at);
+    this.#firstUnplaced = Math.min(this.#firstUnplaced, index);
   }
 
   /**
@@ -251,26 +251,26 @@ class Search<Operation, Result> {
    * was not needed now, too, all that could follow now could have followed then.
    */
   #isNew(state: State): boolean {
-    const key = `${this.#firstOpen}|${this.#knownBeyond().join(",")}|${state === undefined ? "" : `=${state}`}`;
-    const former = this.#tried.get(key) ?? [];
-    if (former.some((some) => (some & ~this.#unknownPlaced) === 0n)) return false;
-    this.#tried.set(key, [...former, this.#unknownPlaced]);
+    const key = `${this.#firstUnplaced}|${this.#knownBeyond().join(",")}|${state === undefined ? "" : `=${state}`}`;
+    const previous = this.#visited.get(key) ?? [];
+    if (previous.some((unknownSet) => (unknownSet & ~this.#unknownPlaced) === 0n)) return false;
+    this.#visited.set(key, [...previous, this.#unknownPlaced]);
     return true;
   }
 
-  /** Which known ones are placed besides everything before `#firstOpen`. */
+  /** Which known ones are placed besides everything before `#firstUnplaced`. */
   #knownBeyond(): number[] {
     const beyond: number[] = [];
-    const returnOfOpen = this.#returnOf(this.#firstOpen);
-    for (let at = this.#firstOpen + 1; at < this.#knownCount; at++) {
-      if (this.#operation(at).calledAt > returnOfOpen) break; // nothing later can be placed before it
-      if (this.#isPlaced[at] === 1) beyond.push(at);
+    const firstUnplacedReturn = this.#returnTimeOf(this.#firstUnplaced);
+    for (let index = this.#firstUnplaced + 1; index < this.#knownCount; index++) {
+      if (this.#operation(index).calledAt > firstUnplacedReturn) break; // nothing later can be placed before it
+      if (this.#isPlaced[index] === 1) beyond.push(index);
     }
     return beyond;
   }
 
   #violation(): Verdict<Invocation<Operation, Result>> {
-    const describe = (places: readonly number[]) => places.map((at) => this.#operation(at));
+    const describe = (indexes: readonly number[]) => indexes.map((index) => this.#operation(index));
     return {
       type: "violation",
       name: this.#name,
@@ -280,13 +280,13 @@ class Search<Operation, Result> {
     };
   }
 
-  #operation(at: number): Invocation<Operation, Result> {
-    const operation = this.#operations[at];
-    if (operation === undefined) throw new RangeError(`no operation ${at} of ${this.#operations.length}`);
+  #operation(index: number): Invocation<Operation, Result> {
+    const operation = this.#operations[index];
+    if (operation === undefined) throw new RangeError(`no operation ${index} of ${this.#operations.length}`);
     return operation;
   }
 
-  #returnOf(at: number): number {
-    return this.#operation(at).outcome?.returnedAt ?? Number.POSITIVE_INFINITY;
+  #returnTimeOf(index: number): number {
+    return this.#operation(index).outcome?.returnedAt ?? Number.POSITIVE_INFINITY;
   }
 }

@@ -17,7 +17,7 @@ export interface ClientsOptions {
 }
 
 /** After a node did not answer: else a client would do nothing but find it gone. */
-const refusedPauseMs = 50;
+const backoffMs = 50;
 
 /** Clients, each with one operation after the other on any name through any node, until `end`. */
 export async function runClients(options: ClientsOptions): Promise<void> {
@@ -34,11 +34,11 @@ async function runClient(process: string, random: Random, { recorder, names, nod
   for (let count = 0; !end.aborted; count++) {
     const name = names.pick(random);
     const operation = chooseOperation(`${process}-${count}`, seen.get(name), random);
-    const learned = await recorder.perform(process, pick(nodes(), random), name, operation);
-    names.note(name, learned.type === "unknown" && operation.type !== "retrieve");
-    if (learned.type !== "result") await delay(refusedPauseMs);
-    else if (learned.result.type === "found") seen.set(name, learned.result.value);
-    else if (learned.result.type === "deposited" && "value" in operation) seen.set(name, operation.value);
+    const observed = await recorder.perform(process, pick(nodes(), random), name, operation);
+    names.recordOperation(name, observed.type === "unknown" && operation.type !== "retrieve");
+    if (observed.type !== "result") await delay(backoffMs);
+    else if (observed.result.type === "found") seen.set(name, observed.result.value);
+    else if (observed.result.type === "deposited" && "value" in operation) seen.set(name, operation.value);
   }
 }
 

@@ -20,7 +20,7 @@ export type FileResult =
 export const fileModel: Model<FileOperation, FileResult> = {
   perform,
   sameResult,
-  isLook: ({ type }) => type === "retrieve",
+  isReadOnly: ({ type }) => type === "retrieve",
   provesNoChange: (result) => (result.type === "deposited" ? result.how === "unchanged" : result.type !== "deleted"),
 };
 

@@ -11,7 +11,7 @@ export interface LibraryClientOptions {
   readonly secret: () => string;
   readonly random: Random;
   /** The share of answers to changes that get lost on their way. */
-  readonly lostShare: number;
+  readonly responseLossRate: number;
 }
 
 /**
@@ -20,7 +20,7 @@ export interface LibraryClientOptions {
  */
 export class LibraryClient extends ApiClient {
   /** How many answers were lost. */
-  lost = 0;
+  lostResponses = 0;
   readonly #options: LibraryClientOptions;
 
   constructor(options: LibraryClientOptions) {
@@ -30,64 +30,64 @@ export class LibraryClient extends ApiClient {
 
   override deposit(node: string, name: string, body: Body, options: Partial<DepositOptions> = {}): Promise<Reply> {
     const { ifMatch, ifNoneMatch } = options;
-    return this.#ask(node, options, async (client, signal) => {
+    return this.#request(node, options, async (client, signal) => {
       const record = await client.put(name, body as Uint8Array<ArrayBuffer>, { ifMatch, ifNoneMatch, signal });
       return new Reply(record.outcome === "created" ? 201 : 200, {}, Buffer.from(JSON.stringify(record)));
     });
   }
 
-  override retrieve(node: string, name: string, options: { readonly limitMs?: number } = {}): Promise<Reply> {
-    return this.#ask(node, options, async (client, signal) => {
+  override retrieve(node: string, name: string, options: { readonly timeoutMs?: number } = {}): Promise<Reply> {
+    return this.#request(node, options, async (client, signal) => {
       const found = await client.get(name, { signal });
       return new Reply(200, {}, Buffer.from(await found.bytes()));
     });
   }
 
-  override remove(node: string, name: string, options: { readonly limitMs?: number } = {}): Promise<Reply> {
-    return this.#ask(node, options, async (client, signal, wasRepeated) => {
+  override remove(node: string, name: string, options: { readonly timeoutMs?: number } = {}): Promise<Reply> {
+    return this.#request(node, options, async (client, signal, wasRetried) => {
       await client.remove(name, { signal });
       // Whether there was a file to be removed, a repeated request is not told.
-      return wasRepeated() ? unknown : new Reply(204, {}, Buffer.alloc(0));
+      return wasRetried() ? unknownOutcome : new Reply(204, {}, Buffer.alloc(0));
     });
   }
 
-  async #ask(
+  async #request(
     node: string,
-    { limitMs = 15_000 }: { readonly limitMs?: number },
-    act: (client: DepositoClient, signal: AbortSignal, wasRepeated: () => boolean) => Promise<Reply>,
+    { timeoutMs = 15_000 }: { readonly timeoutMs?: number },
+    operation: (client: DepositoClient, signal: AbortSignal, wasRetried: () => boolean) => Promise<Reply>,
   ): Promise<Reply> {
     const { nodes, credentials, secret } = this.#options;
     const first = nodes.get(node) ?? "";
-    let isRepeated = false;
+    let isRetried = false;
     const client = new DepositoClient({
       endpoints: [first, ...nodes.values()],
       clientId: credentials.clientId,
       secret: secret(),
-      fetch: (...asked) => this.#fetch(...asked),
-      retry: { onRetry: () => (isRepeated = true) },
+      fetch: (...args) => this.#fetch(...args),
+      retry: { onRetry: () => (isRetried = true) },
     });
     try {
-      return await act(client, AbortSignal.timeout(limitMs), () => isRepeated);
+      return await operation(client, AbortSignal.timeout(timeoutMs), () => isRetried);
     } catch (error) {
       // Of a repeated request, a refusal says nothing of the first attempt.
-      if (!(error instanceof DepositoProblem) || (isRepeated && error.status !== 404)) return unknown;
+      if (!(error instanceof DepositoProblem) || (isRetried && error.status !== 404)) return unknownOutcome;
       // The secret was replaced since it began.
-      if (error.status === 401) return nothingDone;
+      if (error.status === 401) return tooManyRequests;
       return new Reply(error.status, {}, Buffer.from(error.detail));
     }
   }
 
-  async #fetch(...asked: Parameters<typeof fetch>): Promise<Response> {
-    const answer = await fetch(...asked);
-    const isChange = ["PUT", "DELETE"].includes(asked[1]?.method ?? "");
-    if (!isChange || this.#options.random() >= this.#options.lostShare) return answer;
-    await answer.body?.cancel();
-    this.lost += 1;
+  async #fetch(...args: Parameters<typeof fetch>): Promise<Response> {
+    const response = await fetch(...args);
+    const isChange = ["PUT", "DELETE"].includes(args[1]?.method ?? "");
+    if (!isChange || this.#options.random() >= this.#options.responseLossRate) return response;
+    await response.body?.cancel();
+    this.lostResponses += 1;
     throw new TypeError("the answer was lost");
   }
 }
 
 /** As of a node that has no majority. */
-const unknown = new Reply(503, {}, Buffer.alloc(0));
+const unknownOutcome = new Reply(503, {}, Buffer.alloc(0));
 /** As of a node that has too much to do. */
-const nothingDone = new Reply(429, {}, Buffer.alloc(0));
+const tooManyRequests = new Reply(429, {}, Buffer.alloc(0));

@@ -6,7 +6,7 @@ export interface Model<Operation, Result> {
   perform(state: State, operation: Operation): { readonly state: State; readonly result: Result };
   sameResult(one: Result, other: Result): boolean;
   /** Whether an operation never changes anything. */
-  isLook(operation: Operation): boolean;
+  isReadOnly(operation: Operation): boolean;
   /** Whether an operation with this result has changed nothing, in whichever state it was performed. */
   provesNoChange(result: Result): boolean;
 }

@@ -1,5 +1,5 @@
 /** What one client was shown of one file: its version, which grows with every change. Times are of one clock. */
-export interface Sighting {
+export interface VersionRead {
   readonly process: string;
   readonly name: string;
   readonly calledAt: number;
@@ -12,23 +12,23 @@ export interface Sighting {
  * a later one. Undefined: nothing did. It sees more than the linearizability of bytes does: a count that changes and comes
  * back leaves the same bytes under another version.
  */
-export function findStaleSighting(sightings: readonly Sighting[]): string | undefined {
-  for (const ofName of Map.groupBy(sightings, ({ name }) => name).values()) {
-    const byReturn = ofName.toSorted((one, other) => one.returnedAt - other.returnedAt);
-    let newest: Sighting | undefined;
+export function findStaleRead(reads: readonly VersionRead[]): string | undefined {
+  for (const readsOfName of Map.groupBy(reads, ({ name }) => name).values()) {
+    const byReturn = readsOfName.toSorted((one, other) => one.returnedAt - other.returnedAt);
+    let newest: VersionRead | undefined;
     let returned = 0;
-    for (const sighting of ofName.toSorted((one, other) => one.calledAt - other.calledAt)) {
+    for (const read of readsOfName.toSorted((one, other) => one.calledAt - other.calledAt)) {
       for (let next = byReturn[returned]; next !== undefined; next = byReturn[++returned]) {
-        if (next.returnedAt >= sighting.calledAt) break;
+        if (next.returnedAt >= read.calledAt) break;
         if (newest === undefined || next.version > newest.version) newest = next;
       }
-      if (newest !== undefined && sighting.version < newest.version) return wordsFor(sighting, newest);
+      if (newest !== undefined && read.version < newest.version) return describeStaleRead(read, newest);
     }
   }
   return undefined;
 }
 
-function wordsFor(stale: Sighting, newest: Sighting): string {
+function describeStaleRead(stale: VersionRead, newest: VersionRead): string {
   return (
     `${stale.name}: ${newest.process} was shown version ${newest.version} by ${newest.returnedAt.toFixed(1)}, and ` +
     `${stale.process}, who asked at ${stale.calledAt.toFixed(1)}, version ${stale.version}`

@@ -3,7 +3,7 @@ import { pick, type Random } from "../support/seeded-random.ts";
 export interface NamePoolOptions {
   readonly prefix: string;
   /** How many names are in use at a time: few, so that clients meet on them. */
-  readonly width: number;
+  readonly activeNames: number;
   /** A name retires after so many operations … */
   readonly maxOperations: number;
   /** … or so many with unknown outcome: each could take effect anywhere later, which is what makes a history hard to judge. */
@@ -19,7 +19,7 @@ export class NamePool {
 
   constructor(options: NamePoolOptions) {
     this.#options = options;
-    while (this.#inUse.length < options.width) this.#inUse.push(this.#make());
+    while (this.#inUse.length < options.activeNames) this.#inUse.push(this.#createName());
   }
 
   pick(random: Random): string {
@@ -27,17 +27,17 @@ export class NamePool {
   }
 
   /** An operation on the name has ended. */
-  note(name: string, isUnknown: boolean): void {
-    const place = this.#inUse.findIndex((entry) => entry.name === name);
-    const entry = this.#inUse[place];
+  recordOperation(name: string, isUnknown: boolean): void {
+    const index = this.#inUse.findIndex((entry) => entry.name === name);
+    const entry = this.#inUse[index];
     if (entry === undefined) return; // retired while the operation was under way
     entry.operations++;
     if (isUnknown) entry.unknown++;
     const { maxOperations, maxUnknown } = this.#options;
-    if (entry.operations >= maxOperations || entry.unknown >= maxUnknown) this.#inUse[place] = this.#make();
+    if (entry.operations >= maxOperations || entry.unknown >= maxUnknown) this.#inUse[index] = this.#createName();
   }
 
-  #make() {
+  #createName() {
     const name = `${this.#options.prefix}/é ${this.all.length}`;
     this.all.push(name);
     return { name, operations: 0, unknown: 0 };

@@ -7,23 +7,23 @@ import type { FileOperation, FileResult } from "./file-model.ts";
 /** Performs operations through the API and keeps the history that the checker judges. */
 export class Recorder {
   readonly #client: ApiClient;
-  readonly #limitMs: number;
+  readonly #timeoutMs: number;
   readonly #history: Invocation[] = [];
-  readonly #surprises: string[] = [];
+  readonly #unexpectedResponses: string[] = [];
   #withoutEffect = 0;
 
   /** Each operation ends within `limitMs`, by having an unknown outcome if need be. */
   constructor(client: ApiClient, limitMs: number) {
     this.#client = client;
-    this.#limitMs = limitMs;
+    this.#timeoutMs = limitMs;
   }
 
   get history(): readonly Invocation[] {
     return this.#history;
   }
   /** Answers that the contract does not allow, in words. */
-  get surprises(): readonly string[] {
-    return this.#surprises;
+  get unexpectedResponses(): readonly string[] {
+    return this.#unexpectedResponses;
   }
   /** How many were refused or not even sent: certainly without effect, so not in the history. */
   get withoutEffect(): number {
@@ -36,37 +36,38 @@ export class Recorder {
     node: string,
     name: string,
     operation: FileOperation,
-    limitMs: number = this.#limitMs,
-  ): Promise<Learned> {
+    limitMs: number = this.#timeoutMs,
+  ): Promise<Observation> {
     const calledAt = performance.now();
-    const learned = await this.#ask(node, name, operation, limitMs);
-    if (learned.type === "without-effect") {
+    const observed = await this.#execute(node, name, operation, limitMs);
+    if (observed.type === "without-effect") {
       this.#withoutEffect++;
-      return learned;
+      return observed;
     }
-    const outcome = learned.type === "unknown" ? undefined : { returnedAt: performance.now(), result: learned.result };
+    const outcome =
+      observed.type === "unknown" ? undefined : { returnedAt: performance.now(), result: observed.result };
     this.#history.push({ process, name, operation, calledAt, outcome });
-    return learned;
+    return observed;
   }
 
-  async #ask(node: string, name: string, operation: FileOperation, limitMs: number): Promise<Learned> {
+  async #execute(node: string, name: string, operation: FileOperation, limitMs: number): Promise<Observation> {
     let reply: Reply;
     try {
       reply = await this.#send(node, name, operation, limitMs);
     } catch (error) {
       return { type: wasNotSent(error) ? "without-effect" : "unknown" };
     }
-    const meaning = interpret(reply, operation);
-    if (meaning.type === "surprise") {
+    const interpretation = interpret(reply, operation);
+    if (interpretation.type === "surprise") {
       const text = reply.bytes.toString("utf8", 0, 300);
-      this.#surprises.push(`${operation.type} of ${name} through ${node}: ${reply.status} ${text}`);
+      this.#unexpectedResponses.push(`${operation.type} of ${name} through ${node}: ${reply.status} ${text}`);
       return { type: "unknown" };
     }
-    return meaning;
+    return interpretation;
   }
 
-  #send(node: string, name: string, operation: FileOperation, limitMs: number): Promise<Reply> {
-    const limit = { limitMs };
+  #send(node: string, name: string, operation: FileOperation, timeoutMs: number): Promise<Reply> {
+    const limit = { timeoutMs };
     switch (operation.type) {
       case "deposit":
         return this.#client.deposit(node, name, bytesOf(operation.value), limit);
@@ -86,14 +87,14 @@ export class Recorder {
 }
 
 /** What a client learned of one operation. */
-export type Learned =
+export type Observation =
   | { readonly type: "result"; readonly result: FileResult }
   | { readonly type: "unknown" }
   /** It certainly did not happen. */
   | { readonly type: "without-effect" };
 
 /** What an answer says of the file; a surprise is one that the contract does not allow here. */
-function interpret(reply: Reply, operation: FileOperation): Learned | { readonly type: "surprise" } {
+function interpret(reply: Reply, operation: FileOperation): Observation | { readonly type: "surprise" } {
   const { status } = reply;
   if (status === 503 || status === 408 || (status === 410 && operation.type === "retrieve")) return { type: "unknown" };
   if (status === 429 || status === 507) return { type: "without-effect" };
@@ -118,8 +119,8 @@ function interpret(reply: Reply, operation: FileOperation): Learned | { readonly
   }
 }
 
-function result(of: FileResult): Learned {
-  return { type: "result", result: of };
+function result(value: FileResult): Observation {
+  return { type: "result", result: value };
 }
 
 /** Whether the connection was refused or never made, so that the node never heard of the request. */

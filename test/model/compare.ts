@@ -29,9 +29,9 @@ export class Difference extends Error {
   }
 }
 
-function same(topic: string, of: string, actual: unknown, expected: unknown): void {
+function assertSame(topic: string, subject: string, actual: unknown, expected: unknown): void {
   const [server, model] = [JSON.stringify(actual), JSON.stringify(expected)];
-  if (server !== model) throw new Difference(topic, `${of}\n  server: ${server}\n  model:  ${model}`);
+  if (server !== model) throw new Difference(topic, `${subject}\n  server: ${server}\n  model:  ${model}`);
 }
 
 const texts = (xml: string, tag: string) =>
@@ -56,10 +56,10 @@ export class Comparison {
   }
 
   async #json<T>(path: string, otherwise?: T): Promise<T> {
-    const answer = await this.#server.send({ api: "http", method: "GET", path: `/v1/${path}` });
-    if (answer.status === 404 && otherwise !== undefined) return otherwise;
-    assert.equal(answer.status, 200, answer.text);
-    return JSON.parse(answer.text) as T;
+    const response = await this.#server.send({ api: "http", method: "GET", path: `/v1/${path}` });
+    if (response.status === 404 && otherwise !== undefined) return otherwise;
+    assert.equal(response.status, 200, response.text);
+    return JSON.parse(response.text) as T;
   }
 
   async noncurrent(): Promise<readonly FileVersion[]> {
@@ -107,13 +107,13 @@ export class Comparison {
   async #files(): Promise<void> {
     const { records } = await this.#json<RecordPage>("records");
     const files = names.flatMap((name) => this.#model.current(name) ?? []);
-    same(
+    assertSame(
       "files",
       "name, size, type",
       records.map(({ name, size, contentType }) => [name, size, contentType]),
       files.map(({ name, size, html }) => [name, size, typeOf(html)]),
     );
-    same(
+    assertSame(
       "replicas",
       "of the files",
       records.map(({ name, replicas }) => [name, replicas]),
@@ -123,9 +123,9 @@ export class Comparison {
 
   async #s3Versions(bucket: BucketName): Promise<void> {
     const model = this.#model;
-    const answer = await this.#s3(`${bucket}?versions`);
-    same("bucket exists", bucket, answer.status, model.exists(bucket) ? 200 : 404);
-    const listed = [...answer.text.matchAll(/<(Version|DeleteMarker)>(.*?)<\/\1>/gs)].map(([, tag, xml = ""]) => ({
+    const response = await this.#s3(`${bucket}?versions`);
+    assertSame("bucket exists", bucket, response.status, model.exists(bucket) ? 200 : 404);
+    const listed = [...response.text.matchAll(/<(Version|DeleteMarker)>(.*?)<\/\1>/gs)].map(([, tag, xml = ""]) => ({
       name: `${bucket}/${text(xml, "Key")}`,
       what: tag === "Version" ? Number(text(xml, "Size")) : "marker",
       id: text(xml, "VersionId"),
@@ -138,7 +138,7 @@ export class Comparison {
       const isNew = id !== "null" && model.s3Entries(entry.name).every((other) => other.id !== id);
       if (entry.s3 === "id" && isNew) entry.id ??= id;
     }
-    same(
+    assertSame(
       "S3 versions",
       "name, size, id, IsLatest",
       listed.map(({ name, what, id, isLatest }) => [name, what, id, isLatest]),
@@ -151,7 +151,7 @@ export class Comparison {
     );
     const times = entries.map((entry) => iso(entry.kind === "version" ? entry.modifiedAt : entry.since));
     if (!this.#server.isS3Only)
-      same(
+      assertSame(
         "LastModified",
         bucket,
         listed.map(({ at }) => at),
@@ -164,7 +164,7 @@ export class Comparison {
     const history = this.#model.history(name);
     const versions = history.filter((entry) => entry.kind === "version");
     for (const [at, version] of versions.entries()) version.number ??= page.versions[at]?.version;
-    same(
+    assertSame(
       "history",
       `${name}: number, size, digest, since, ended, endedAt`,
       page.versions.map((each) => [
@@ -184,7 +184,7 @@ export class Comparison {
         endedAt && iso(endedAt),
       ]),
     );
-    same(
+    assertSame(
       "moves",
       name,
       (page.events ?? []).filter(({ type }) => type === "moved").map(({ version }) => version),
@@ -197,7 +197,7 @@ export class Comparison {
     const ended = (name: Name) => model.versions().filter((each) => each.name === name && each.endedAt !== undefined);
     const listed = (list: readonly FileVersion[]) => list.map(({ name, version }) => [name, version]);
     const expected = (list: readonly Version[]) => list.map(({ name, number }) => [name, number]);
-    same("noncurrent versions", "name, number", listed(noncurrent), expected(names.flatMap(ended)));
+    assertSame("noncurrent versions", "name, number", listed(noncurrent), expected(names.flatMap(ended)));
     if (!isDue) return;
     const shown = (await this.#json<VersionPage>("versions?deleted=true")).versions;
     const trash = names.flatMap((name) => {
@@ -206,35 +206,35 @@ export class Comparison {
       // The manual leaves open whether a version is in the trash whose successor is gone for good.
       return last.ended === "deleted" || shown.some((each) => each.name === name) ? [last] : [];
     });
-    same("trash", "name, number", listed(shown), expected(trash));
+    assertSame("trash", "name, number", listed(shown), expected(trash));
   }
 
   async #version(version: Version): Promise<void> {
     const { name, size, html, color, tag, retention, hold = false, number } = version;
     const { isS3Only } = this.#server;
     if (version.s3 === undefined) {
-      const answer = await this.#server.send({
+      const response = await this.#server.send({
         api: "http",
         method: "GET",
         path: `/v1/files/${name}?version=${number}`,
       });
-      return same(
+      return assertSame(
         "undo version",
         `${name} ${number}`,
-        [answer.text, answer.headers["content-type"]],
+        [response.text, response.headers["content-type"]],
         [bytesOf(size), typeOf(html)],
       );
     }
     const path = `${name}?versionId=${idOf(version)}`;
     const { text: bytes, headers } = await this.#s3(version.endedAt === undefined ? name : path);
-    same(
+    assertSame(
       "bytes and metadata",
       path,
       [bytes, headers["content-type"], headers["x-amz-meta-color"]],
       [bytesOf(size), typeOf(html), color],
     );
     const until = headers["x-amz-object-lock-retain-until-date"];
-    same(
+    assertSame(
       "lock",
       path,
       [
@@ -245,28 +245,33 @@ export class Comparison {
       [retention?.mode, isS3Only || (retention && iso(retention.until)), hold],
     );
     const hasTags = headers["x-amz-tagging-count"] !== undefined;
-    same("tags", path, hasTags ? text((await this.#s3(`${path}&tagging`)).text, "Value") : undefined, tag);
+    assertSame("tags", path, hasTags ? text((await this.#s3(`${path}&tagging`)).text, "Value") : undefined, tag);
     if (isS3Only) return;
-    same("ETag is an MD5", path, !String(headers["etag"]).includes("-"), version.md5 === true);
-    same("storage class", path, headers["x-amz-storage-class"] ?? "REPLICAS_2", `REPLICAS_${version.replicas}`);
-    same("ACL", path, (await this.#s3(`${path}&acl`)).text.includes("AllUsers"), this.#model.hasPublicAcl(version));
+    assertSame("ETag is an MD5", path, !String(headers["etag"]).includes("-"), version.md5 === true);
+    assertSame("storage class", path, headers["x-amz-storage-class"] ?? "REPLICAS_2", `REPLICAS_${version.replicas}`);
+    assertSame(
+      "ACL",
+      path,
+      (await this.#s3(`${path}&acl`)).text.includes("AllUsers"),
+      this.#model.hasPublicAcl(version),
+    );
   }
 
   async #settings(bucket: BucketName): Promise<void> {
     if (!this.#model.exists(bucket)) return;
     const { status, lock, retain, ownership } = this.#model.bucket(bucket);
     const read = async (resource: string, ...tags: readonly string[]) => {
-      const answer = await this.#s3(`${bucket}?${resource}`);
-      return tags.map((tag) => text(answer.text, tag));
+      const response = await this.#s3(`${bucket}?${resource}`);
+      return tags.map((tag) => text(response.text, tag));
     };
-    same("versioning", bucket, await read("versioning", "Status"), [status]);
+    assertSame("versioning", bucket, await read("versioning", "Status"), [status]);
     const locks = [lock && "Enabled", retain?.mode, retain?.days.toString()];
-    same("object lock", bucket, await read("object-lock", "ObjectLockEnabled", "Mode", "Days"), locks);
+    assertSame("object lock", bucket, await read("object-lock", "ObjectLockEnabled", "Mode", "Days"), locks);
     const publication = this.#model.state.published[`${bucket}/`];
     const resource = /arn:aws:s3:::[^/"]*\/([^"]*)\*/.exec((await this.#s3(`${bucket}?policy`)).text)?.[1];
-    same("policy", bucket, resource, publication?.prefix);
+    assertSame("policy", bucket, resource, publication?.prefix);
     if (!this.#server.isS3Only)
-      same("ownership", bucket, await read("ownershipControls", "ObjectOwnership"), [ownership]);
+      assertSame("ownership", bucket, await read("ownershipControls", "ObjectOwnership"), [ownership]);
   }
 
   async #usage(): Promise<void> {
@@ -274,7 +279,7 @@ export class Comparison {
     const { files, bytes, replicaBytes, formerVersions } = await this.#json<ClientAccount>("clients/me");
     const current = model.versions().filter(({ endedAt }) => endedAt === undefined);
     const currentBytes = sum(current.map(({ size }) => size));
-    same(
+    assertSame(
       "usage",
       "files, bytes, replica bytes, noncurrent bytes",
       [files, bytes, replicaBytes, formerVersions?.bytes ?? 0],
@@ -295,7 +300,7 @@ export class Comparison {
       const rules = listed.find((each) => each["folder"] === folder);
       // A versioned bucket may show its default.
       const shown = kinds.map((kind) => (rules?.[kind] === 36_500 ? undefined : rules?.[kind]));
-      same(
+      assertSame(
         "rules",
         folder,
         shown,
@@ -309,18 +314,18 @@ export class Comparison {
     const inside = names.filter((name) => name.startsWith(folder));
     for (const name of inside.filter((each) => due.includes(each))) {
       const path = `${publicNames[folder]}/${name.slice(folder.length)}`;
-      const answer = await this.#s3(path, "anonymous");
-      const expected = model.shows(folder, name) ? bytesOf(Number(model.current(name)?.size)) : "refused";
-      same("anonymous read", path, [403, 404].includes(answer.status) ? "refused" : answer.text, expected);
+      const response = await this.#s3(path, "anonymous");
+      const expected = model.isPubliclyReadable(folder, name) ? bytesOf(Number(model.current(name)?.size)) : "refused";
+      assertSame("anonymous read", path, [403, 404].includes(response.status) ? "refused" : response.text, expected);
     }
     if (!lists) return;
-    const answer = await this.#s3(`${publicNames[folder]}?list-type=2`, "anonymous");
+    const response = await this.#s3(`${publicNames[folder]}?list-type=2`, "anonymous");
     const keys = inside.filter((name) => model.current(name) !== undefined).map((name) => name.slice(folder.length));
     const expected = model.state.published[folder]?.list === true ? keys : "refused";
-    same(
+    assertSame(
       "anonymous list",
       folder,
-      [403, 404].includes(answer.status) ? "refused" : texts(answer.text, "Key"),
+      [403, 404].includes(response.status) ? "refused" : texts(response.text, "Key"),
       expected,
     );
   }

@@ -15,22 +15,22 @@ import type { Step } from "./steps.ts";
 /** Where MinIO RELEASE.2025-01-20 differs from deposito; docs/s3.md lists these. */
 export function differsAtMinio(step: Step, model: Model): boolean {
   // It answers 409.
-  if (step.verb === "createBucket") return model.exists(step.bucket);
+  if (step.operation === "createBucket") return model.exists(step.bucket);
   // It accepts settings for a bucket that was deleted, and adds delete markers where versioning was only ever suspended.
-  if (step.verb === "versioning")
+  if (step.operation === "versioning")
     return !model.exists(step.bucket) || (step.status === "Suspended" && !model.bucket(step.bucket).versioned);
   // It gives no default retention to an object that comes with a legal hold.
-  if (step.verb === "s3Put")
+  if (step.operation === "s3Put")
     return step.hold === true && step.retain === undefined && model.bucket(step.name).retain !== undefined;
   // It turns object lock on only when a bucket is created.
-  if (step.verb === "lockBucket") return model.bucket(step.bucket).lock !== true;
+  if (step.operation === "lockBucket") return model.bucket(step.bucket).lock !== true;
   // It keeps the delete marker `null` that is deleted by its id while versioning is enabled.
-  if (step.verb === "s3Delete" && step.version !== undefined) {
+  if (step.operation === "s3Delete" && step.version !== undefined) {
     const entry = model.pick("s3", step.name, step.version);
     return entry?.kind === "marker" && entry.s3 === "null" && model.bucket(step.name).status === "Enabled";
   }
   // It adds a delete marker only to a name that has a current version.
-  return step.verb === "s3Delete" && model.current(step.name) === undefined;
+  return step.operation === "s3Delete" && model.current(step.name) === undefined;
 }
 
 /** Returns a function that gives each sequence buckets of its own. MinIO ends with the test. */
@@ -67,26 +67,26 @@ export async function startMinio(t: TestContext): Promise<() => Promise<Server>>
   let sequences = 0;
   return async () => {
     const suffix = ++sequences;
-    const own = (text: string) => text.replaceAll(/\b(alpha|beta|gamma)\b/g, `$1-${suffix}`);
+    const withSuffix = (text: string) => text.replaceAll(/\b(alpha|beta|gamma)\b/g, `$1-${suffix}`);
     const send = ({ path, headers = {}, body = "", by, ...request }: Request) => {
       // A policy names its bucket, so its digest would change.
-      const fields = Object.entries(headers).filter(([name]) => name !== "content-md5" || own(body) === body);
+      const fields = Object.entries(headers).filter(([name]) => name !== "content-md5" || withSuffix(body) === body);
       const renamed = {
-        path: own(path),
-        body: own(body),
-        headers: Object.fromEntries(fields.map(([name, value]) => [name, own(value)])),
+        path: withSuffix(path),
+        body: withSuffix(body),
+        headers: Object.fromEntries(fields.map(([name, value]) => [name, withSuffix(value)])),
       };
       return connection.send({ ...request, ...renamed }, by === "anonymous" ? undefined : root, Date.now());
     };
     let nowMs = Date.now();
-    const nothing = async () => undefined;
+    const noop = async () => undefined;
     return {
       isS3Only: true,
       clientId: root.clientId,
       send,
       advance: (ms) => (nowMs += ms),
-      maintain: nothing,
-      close: nothing,
+      maintain: noop,
+      close: noop,
     };
   };
 }

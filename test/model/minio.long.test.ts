@@ -2,9 +2,9 @@ import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { differsAtMinio, startMinio } from "./minio-server.ts";
 import { type Outcomes, runSeeds } from "./run.ts";
-import type { Step, Verb } from "./steps.ts";
+import type { Operation, Step } from "./steps.ts";
 
-const verbs: readonly Verb[] = [
+const operations: readonly Operation[] = [
   "s3Put",
   "s3Copy",
   "s3Delete",
@@ -31,7 +31,7 @@ test("Model: MinIO agrees with the S3 part of the reference model", async (t) =>
   await runSeeds(await startMinio(t), {
     first: 1,
     last: 40,
-    verbs,
+    operations,
     adapt,
     skips: differsAtMinio,
     outcomes,

@@ -1,5 +1,5 @@
 /** What each step does to the reference model, or why it is refused. */
-import { type RevertAnswer, restore, revert, type Snapshot, snapshotOf } from "./revert.ts";
+import { type RevertResponse, restore, revert, type Snapshot, snapshotOf } from "./revert.ts";
 import {
   type Actor,
   type BucketName,
@@ -13,11 +13,11 @@ import {
 import {
   bucketOf,
   type Content,
+  canAccess,
   dayMs,
   type Entry,
+  hasSameContent,
   Refusal,
-  reaches,
-  readAlike,
   refuseIf,
   Store,
   type Version,
@@ -35,13 +35,13 @@ export class Model extends Store {
 
   /** The revert of a folder stops at the first file for which the quota has no room. Which files are done by then is not defined. */
   isUndefined(step: Step): boolean {
-    if (step.verb !== "revertFolder") return false;
+    if (step.operation !== "revertFolder") return false;
     const { files } = this.snapshot(step.back);
     const changed = names.filter(
       (name) => name.startsWith(step.folder) && files[name]?.serial !== this.current(name)?.serial,
     );
-    const mostBytes = changed.reduce((sum, name) => sum + (files[name]?.size ?? 0), this.usedBytes(true));
-    return changed.length > 1 && mostBytes > this.state.quota;
+    const maxBytes = changed.reduce((sum, name) => sum + (files[name]?.size ?? 0), this.usedBytes(true));
+    return changed.length > 1 && maxBytes > this.state.quota;
   }
 
   takeSnapshot(): void {
@@ -51,17 +51,18 @@ export class Model extends Store {
   }
 
   /** Returns `ok`, `idle`, or why the step is refused. A refusal changes nothing, but a purge removes what is not locked. */
-  apply(step: Step, answer?: RevertAnswer): string {
-    const by = step.verb === "quota" ? "owner" : (step.by ?? "owner");
+  apply(step: Step, response?: RevertResponse): string {
+    const by = step.operation === "quota" ? "owner" : (step.by ?? "owner");
     const before = structuredClone(this.state);
     const usedBytes = this.usedBytes(by !== "owner");
     this.#outcome = "ok";
     try {
       this.#authorize(step, by);
-      this.#change(step, by, answer);
+      this.#change(step, by, response);
       if (by === "adder" && "name" in step) this.#refuseChange(before.entries);
       refuseIf(this.usedBytes(by !== "owner") > Math.max(usedBytes, this.state.quota), "quota");
-      const erases = step.verb.startsWith("purge") || (step.verb === "s3Delete" && step.version !== undefined);
+      const erases =
+        step.operation.startsWith("purge") || (step.operation === "s3Delete" && step.version !== undefined);
       // What is deleted for good is erased from the past too, so the snapshots do not describe that any more.
       if (erases && this.state.entries.length < before.entries.length) this.#snapshots.length = 0;
       return this.#outcome;
@@ -76,53 +77,57 @@ export class Model extends Store {
     if (by === "owner") return;
     // Programs create their bucket at every start. What is outside a key's folder looks as if it did not exist.
     const isIdle =
-      step.verb === "createBucket"
+      step.operation === "createBucket"
         ? this.exists(step.bucket) || (by === "folder" && bucketOf(keyFolder) === step.bucket)
-        : ["revertFile", "s3Delete"].includes(step.verb) && "name" in step && !reaches(by, step.name);
+        : ["revertFile", "s3Delete"].includes(step.operation) && "name" in step && !canAccess(by, step.name);
     refuseIf(isIdle, "idle");
-    if (step.verb === "policy")
+    if (step.operation === "policy")
       refuseIf((step.prefix ?? this.state.published[`${step.bucket}/`]) === undefined, "idle");
-    if (step.verb === "createBucket" && by === "adder") return refuseIf(step.lock, "rights");
-    const isOfFiles = "name" in step || step.verb === "revertFolder" || step.verb === "purgeFolder";
-    refuseIf(by === "anonymous" || !isOfFiles, "rights");
+    if (step.operation === "createBucket" && by === "adder") return refuseIf(step.lock, "rights");
+    const isFileOperation = "name" in step || step.operation === "revertFolder" || step.operation === "purgeFolder";
+    refuseIf(by === "anonymous" || !isFileOperation, "rights");
     // Programs ask for a public ACL also where a policy makes the object public already. Such a key sets none.
     if ("public" in step && step.public) refuseIf(!this.isPublished(`${bucketOf(step.name)}/`, step.name), "rights");
-    refuseIf(("name" in step && !reaches(by, step.name)) || ("to" in step && !reaches(by, step.to)), "rights");
+    refuseIf(("name" in step && !canAccess(by, step.name)) || ("to" in step && !canAccess(by, step.to)), "rights");
     if (by !== "adder") return;
     refuseIf(
-      !["put", "s3Put", "copy", "s3Copy", "edit", "acl", "tag", "hold", "retain", "move"].includes(step.verb),
+      !["put", "s3Put", "copy", "s3Copy", "edit", "acl", "tag", "hold", "retain", "move"].includes(step.operation),
       "rights",
     );
   }
 
   /** An add-only key changes no file. A request of it that would change nothing may be accepted. */
   #refuseChange(before: readonly Entry[]): void {
-    const facts = (entry: Entry | undefined) =>
+    const fingerprint = (entry: Entry | undefined) =>
       JSON.stringify({
         ...entry,
         modifiedAt: 0,
         depositedAt: 0,
-        asked: 0,
+        requestedReplicas: 0,
         hold: entry?.kind === "version" && entry.hold === true,
       });
     const files = before.filter((entry) => entry.kind === "version" && entry.endedAt === undefined);
     refuseIf(
-      files.some((file) => facts(file) !== facts(this.current(file.name))),
+      files.some((file) => fingerprint(file) !== fingerprint(this.current(file.name))),
       "rights",
     );
     refuseIf(this.state.entries[0]?.serial === before[0]?.serial, "idle");
   }
 
-  #change(step: Step, by: Actor, answer: RevertAnswer | undefined): void {
+  #change(step: Step, by: Actor, response: RevertResponse | undefined): void {
     const { state } = this;
-    switch (step.verb) {
+    switch (step.operation) {
       case "s3Put": {
-        const { name, size, html = false, color, tag, replicas: asked, retain, hold } = step;
+        const { name, size, html = false, color, tag, replicas: requestedReplicas, retain, hold } = step;
         const { lock } = this.#existing(name, by);
         refuseIf((retain ?? hold) !== undefined && !lock, "no object lock");
         const retention = retain && { mode: retain.mode, until: this.now + retain.days * dayMs };
         const publicIn = step.public && this.#epoch(name, by);
-        return this.#upload(name, { size, html, color, tag, md5: true, asked, retention, hold, publicIn }, by);
+        return this.#upload(
+          name,
+          { size, html, color, tag, md5: true, requestedReplicas, retention, hold, publicIn },
+          by,
+        );
       }
       case "s3Copy": {
         // As at Amazon, a copy does not get the storage class of its source.
@@ -183,10 +188,14 @@ export class Model extends Store {
         return;
       }
       case "put":
-        return this.#deposit(step.name, { size: step.size, html: step.html === true, asked: step.replicas }, by);
+        return this.#deposit(
+          step.name,
+          { size: step.size, html: step.html === true, requestedReplicas: step.replicas },
+          by,
+        );
       case "copy": {
-        const { size, html, color, tag, md5, asked } = this.#file(step.name);
-        return this.#deposit(step.to, { size, html, color, tag, asked, ...(md5 && { md5 }) }, by);
+        const { size, html, color, tag, md5, requestedReplicas } = this.#file(step.name);
+        return this.#deposit(step.to, { size, html, color, tag, requestedReplicas, ...(md5 && { md5 }) }, by);
       }
       case "move":
         return this.#move(this.#file(step.name), step.to);
@@ -196,13 +205,13 @@ export class Model extends Store {
         const file = this.#file(step.name);
         const html = step.html ?? file.html;
         refuseIf(this.isLocked(file) && (html !== file.html || (step.replicas ?? 3) < file.replicas), "locked");
-        return this.#edit(file, { html, asked: step.replicas });
+        return this.#edit(file, { html, requestedReplicas: step.replicas });
       }
       case "restore":
         return restore(this, step, by);
       case "revertFile":
       case "revertFolder":
-        return revert(this, step, this.snapshot(step.back), answer);
+        return revert(this, step, this.snapshot(step.back), response);
       case "purgeFile": {
         if (step.version === undefined) {
           const noncurrent = () => this.history(step.name).filter(({ endedAt }) => endedAt !== undefined);
@@ -217,7 +226,7 @@ export class Model extends Store {
         return entry && this.destroy(entry);
       }
       case "purgeFolder":
-        for (const name of names) if (name.startsWith(step.folder) && reaches(by, name)) this.#purge(name);
+        for (const name of names) if (name.startsWith(step.folder) && canAccess(by, name)) this.#purge(name);
         return;
       case "publish":
         state.published[step.folder] = { prefix: "", list: step.list === true };
@@ -266,9 +275,9 @@ export class Model extends Store {
     return bucket.epoch;
   }
 
-  #edit(file: Version, { asked, ...fields }: Partial<Content>): void {
-    if (!readAlike({ ...file, ...fields }, file)) file.modifiedAt = this.now;
-    Object.assign(file, fields, asked !== undefined && { asked, replicas: asked });
+  #edit(file: Version, { requestedReplicas, ...fields }: Partial<Content>): void {
+    if (!hasSameContent({ ...file, ...fields }, file)) file.modifiedAt = this.now;
+    Object.assign(file, fields, requestedReplicas !== undefined && { requestedReplicas, replicas: requestedReplicas });
   }
 
   #isS3Version(file: Version): boolean {
@@ -278,7 +287,8 @@ export class Model extends Store {
   /** By S3: a new object. The same bytes add nothing to the undo history. */
   #upload(name: Name, content: Content, by: Actor): void {
     const file = this.current(name);
-    if (file?.size !== content.size || this.#isS3Version(file)) return void this.arrive(name, content, by === "adder");
+    if (file?.size !== content.size || this.#isS3Version(file))
+      return void this.addVersion(name, content, by === "adder");
     this.#renew(file, { publicIn: undefined, ...content });
     file.modifiedAt = this.now;
   }
@@ -286,10 +296,11 @@ export class Model extends Store {
   /** By the HTTP API: the same bytes edit the version, unless that would change an S3 version or weaken a locked one. */
   #deposit(name: Name, content: Content, by: Actor): void {
     const file = this.current(name);
-    if (file?.size !== content.size) return void this.arrive(name, content, by === "adder");
+    if (file?.size !== content.size) return void this.addVersion(name, content, by === "adder");
     const edited = { ...file, ...content, publicIn: undefined, retention: undefined, hold: undefined };
-    const isWeaker = this.isLocked(file) && (content.asked ?? file.replicas) < file.replicas;
-    if (isWeaker || (!readAlike(edited, file) && this.#isS3Version(file))) return void this.arrive(name, edited);
+    const isWeaker = this.isLocked(file) && (content.requestedReplicas ?? file.replicas) < file.replicas;
+    if (isWeaker || (!hasSameContent(edited, file) && this.#isS3Version(file)))
+      return void this.addVersion(name, edited);
     this.#renew(file, content);
   }
 
@@ -303,10 +314,10 @@ export class Model extends Store {
     refuseIf(this.isLocked(file), "locked");
     const publicIn = this.hasPublicAcl(file) && this.hasAclsOn(to) ? this.bucket(to).epoch : undefined;
     // As a move by S3 does, it leaves an S3 version under a delete marker, and the new name gets a copy.
-    const pointer = this.#isS3Version(file) ? undefined : this.depart(file);
+    const pointer = this.#isS3Version(file) ? undefined : this.moveOut(file);
     this.remove(file.name);
     const content = { ...file, publicIn, retention: undefined, hold: undefined };
-    const { serial } = this.arrive(to, content, false, this.countAfterMove(file, to));
+    const { serial } = this.addVersion(to, content, false, this.countAfterMove(file, to));
     if (pointer !== undefined) pointer.to = serial;
   }
 

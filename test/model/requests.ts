@@ -33,7 +33,7 @@ function xml(path: string, ...content: readonly (string | number)[]): string {
   return path.split("/").reduceRight((inner, tag) => `<${tag}>${inner}</${tag}>`, content.join(""));
 }
 
-export function requestFor(step: Exclude<Step, { verb: "wait" }>, model: Model, clientId: string): Request {
+export function requestFor(step: Exclude<Step, { operation: "wait" }>, model: Model, clientId: string): Request {
   const object = ({ name, version }: { name: Name; version?: number }, resource?: string) => {
     const id = version === undefined ? undefined : `versionId=${idOf(model.pick("s3", name, version))}`;
     const query = [resource, id].filter((part) => part !== undefined).join("&");
@@ -42,7 +42,7 @@ export function requestFor(step: Exclude<Step, { verb: "wait" }>, model: Model, 
   const numberOf = (name: Name, version: number) => model.pick("http", name, version)?.number ?? 1;
   const until = (days: number) => iso(model.now + days * dayMs);
   const bypass = { "x-amz-bypass-governance-retention": "bypass" in step ? step.bypass : undefined };
-  switch (step.verb) {
+  switch (step.operation) {
     case "s3Put": {
       const headers = {
         "content-type": typeOf(step.html),

@@ -1,14 +1,14 @@
 /** Reverts in the reference model. The oracle is a snapshot of the files as they really were, not the history. */
 import assert from "node:assert/strict";
 import { type Actor, type Name, names, type Step } from "./steps.ts";
-import { Refusal, reaches, readAlike, refuseIf, type Store, type Version } from "./store.ts";
+import { canAccess, hasSameContent, Refusal, refuseIf, type Store, type Version } from "./store.ts";
 
 export interface Snapshot {
   readonly at: number;
   readonly files: Partial<Record<Name, { readonly serial: number; readonly size: number }>>;
 }
 
-export interface RevertAnswer {
+export interface RevertResponse {
   readonly lostNames?: readonly string[];
   readonly completeSince?: string;
 }
@@ -24,30 +24,30 @@ export function snapshotOf(store: Store): Snapshot {
 
 export function restore(store: Store, { name, version }: Step<"restore">, by: Actor): void {
   const source = store.follow(store.pick("http", name, version)?.serial);
-  if (source === undefined || !reaches(by, source.name)) throw new Refusal("no such version");
+  if (source === undefined || !canAccess(by, source.name)) throw new Refusal("no such version");
   if (source === store.current(name)) return;
   refuseIf(wouldDestroy(store, name), "the current bytes would not be kept");
-  bringBack(store, [{ name, source }], (each) => each === name);
+  applyChanges(store, [{ name, source }], (each) => each === name);
 }
 
 export function revert(
   store: Store,
   step: Step<"revertFile" | "revertFolder">,
   { at, files }: Snapshot,
-  answer: RevertAnswer | undefined,
+  response: RevertResponse | undefined,
 ): void {
   const { by = "owner" } = step;
   const isInside = (name: Name) =>
-    reaches(by, name) && ("name" in step ? name === step.name : name.startsWith(step.folder));
-  const isComplete = answer?.completeSince === undefined || Date.parse(answer.completeSince) <= at;
+    canAccess(by, name) && ("name" in step ? name === step.name : name.startsWith(step.folder));
+  const isComplete = response?.completeSince === undefined || Date.parse(response.completeSince) <= at;
   const changes: Change[] = [];
   for (const name of names.filter(isInside)) {
     const [then, file] = [files[name], store.current(name)];
     const found = store.follow(then?.serial);
-    const source = found !== undefined && reaches(by, found.name) ? found : undefined;
+    const source = found !== undefined && canAccess(by, found.name) ? found : undefined;
     const isGone = then !== undefined && source === undefined;
-    const isSame = !isGone && readAlike(source, file);
-    if (answer?.lostNames?.includes(name) === true) {
+    const isSame = !isGone && hasSameContent(source, file);
+    if (response?.lostNames?.includes(name) === true) {
       // Beyond the history, a name without a file cannot be told from one whose file left no trace.
       const isUnknown = then === undefined && (!isComplete || store.state.forgotten.has(name));
       assert.ok(
@@ -56,11 +56,11 @@ export function revert(
       );
       continue;
     }
-    if (answer !== undefined && isGone && then.size !== file?.size)
+    if (response !== undefined && isGone && then.size !== file?.size)
       assert.ok(!isComplete, `the content of ${name} is gone, but the revert reports that it is complete`);
     if (!isSame) changes.push({ name, source });
   }
-  bringBack(store, changes, isInside);
+  applyChanges(store, changes, isInside);
 }
 
 interface Change {
@@ -74,15 +74,15 @@ function wouldDestroy(store: Store, name: Name): boolean {
 }
 
 /** All changes happen at once, so files can swap their names. */
-function bringBack(store: Store, changes: readonly Change[], isInside: (name: Name) => boolean): void {
+function applyChanges(store: Store, changes: readonly Change[], isInside: (name: Name) => boolean): void {
   const planned = changes.map(({ name, source }) => {
     if (source === undefined) return { name };
     const publicIn = store.hasPublicAcl(source) && store.hasAclsOn(name) ? store.bucket(name).epoch : undefined;
-    const isOfS3 = source.s3 !== undefined && store.bucket(source.name).versioned === true;
+    const isS3Version = source.s3 !== undefined && store.bucket(source.name).versioned === true;
     const isNeeded = source.endedAt === undefined && changes.every((change) => change.name !== source.name);
-    const moves = isInside(source.name) && !isOfS3 && !isNeeded;
+    const moves = isInside(source.name) && !isS3Version && !isNeeded;
     const content = { ...source, publicIn, retention: undefined, hold: undefined };
-    return { name, content, pointer: moves ? store.depart(source) : undefined };
+    return { name, content, pointer: moves ? store.moveOut(source) : undefined };
   });
   for (const { name, content, pointer } of planned) {
     if (content === undefined && store.current(name) === undefined) continue;
@@ -90,7 +90,7 @@ function bringBack(store: Store, changes: readonly Change[], isInside: (name: Na
     if (content === undefined) store.remove(name, true);
     else
       Object.assign(pointer ?? {}, {
-        to: store.arrive(name, content, true, pointer && store.countAfterMove(content, name)).serial,
+        to: store.addVersion(name, content, true, pointer && store.countAfterMove(content, name)).serial,
       });
   }
 }

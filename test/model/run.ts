@@ -4,9 +4,9 @@ import fc from "fast-check";
 import { Comparison, Difference } from "./compare.ts";
 import { Model } from "./model.ts";
 import { requestFor } from "./requests.ts";
-import type { RevertAnswer } from "./revert.ts";
+import type { RevertResponse } from "./revert.ts";
 import type { Server } from "./server.ts";
-import { type Step, sequence, type Verb } from "./steps.ts";
+import { type Operation, type Step, sequence } from "./steps.ts";
 
 /** How often each outcome occurred: `move: ok`, `move: locked`. */
 export type Outcomes = Map<string, number>;
@@ -39,8 +39,8 @@ export async function run(
   try {
     for (const step of steps) {
       done += 1;
-      model.now = server.advance(1000 + (step.verb === "wait" ? step.hours * 3_600_000 : 0));
-      const outcome = `${step.verb}: ${model.isUndefined(step) || skips?.(step, model) === true ? "skipped" : await perform(step, server, model)}`;
+      model.now = server.advance(1000 + (step.operation === "wait" ? step.hours * 3_600_000 : 0));
+      const outcome = `${step.operation}: ${model.isUndefined(step) || skips?.(step, model) === true ? "skipped" : await perform(step, server, model)}`;
       outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
       await server.maintain();
       const noncurrent = await comparison.noncurrent();
@@ -50,8 +50,8 @@ export async function run(
     }
     return undefined;
   } catch (error) {
-    const isOfModel = error instanceof AssertionError;
-    const difference = isOfModel
+    const isModelAssertion = error instanceof AssertionError;
+    const difference = isModelAssertion
       ? new Difference(error.message.replaceAll(/(alpha|beta)\S*/g, "NAME"), error.message)
       : error;
     if (!(difference instanceof Difference)) throw error;
@@ -63,36 +63,36 @@ export async function run(
 
 /** Returns the outcome on which both agree. */
 async function perform(step: Step, server: Server, model: Model): Promise<string> {
-  if (step.verb === "wait") return "ok";
+  if (step.operation === "wait") return "ok";
   const { status, text } = await server.send({ by: step.by ?? "owner", ...requestFor(step, model, server.clientId) });
   const isAccepted = status < 300;
-  const isRevert = step.verb === "revertFile" || step.verb === "revertFolder";
-  const reason = model.apply(step, isRevert && isAccepted ? (JSON.parse(text) as RevertAnswer) : undefined);
+  const isRevert = step.operation === "revertFile" || step.operation === "revertFolder";
+  const reason = model.apply(step, isRevert && isAccepted ? (JSON.parse(text) as RevertResponse) : undefined);
   const isRefused = (status >= 400 && status < 500) || status === 507;
   if ((isAccepted && ["ok", "idle"].includes(reason)) || (isRefused && reason !== "ok")) return reason;
-  throw new Difference(`${step.verb} is answered ${status}, the model says ${reason}`, text);
+  throw new Difference(`${step.operation} is answered ${status}, the model says ${reason}`, text);
 }
 
 /** Leaves out steps, and then their optional fields, for as long as the same kind of difference remains. */
 export async function shrink(start: () => Promise<Server>, failure: Failure, { skips }: RunOptions): Promise<Failure> {
-  let least = failure;
+  let smallest = failure;
   const attempt = async (steps: readonly Step[]) => {
     const found = await run(start, steps, { readAllEvery: steps.length, ...(skips && { skips }) });
-    if (found?.difference.topic === failure.difference.topic) least = found;
+    if (found?.difference.topic === failure.difference.topic) smallest = found;
   };
   for (const width of [8, 4, 2, 1, 1]) {
-    for (let at = least.steps.length - 1 - width; at >= 0; at -= width) {
-      if (at < least.steps.length) await attempt(least.steps.toSpliced(at, width));
+    for (let at = smallest.steps.length - 1 - width; at >= 0; at -= width) {
+      if (at < smallest.steps.length) await attempt(smallest.steps.toSpliced(at, width));
     }
   }
-  for (let at = 0; at < least.steps.length; at += 1) {
+  for (let at = 0; at < smallest.steps.length; at += 1) {
     for (const field of ["by", "html", "replicas", "color", "public", "hold", "bypass", "lock", "retain"]) {
-      const step = least.steps[at];
+      const step = smallest.steps[at];
       if (step === undefined || !(field in step)) continue;
-      await attempt(least.steps.with(at, JSON.parse(JSON.stringify({ ...step, [field]: undefined })) as Step));
+      await attempt(smallest.steps.with(at, JSON.parse(JSON.stringify({ ...step, [field]: undefined })) as Step));
     }
   }
-  return least;
+  return smallest;
 }
 
 export function describe({ steps, difference }: Failure): string {
@@ -108,7 +108,7 @@ export function describe({ steps, difference }: Failure): string {
 export interface Seeds extends RunOptions {
   readonly first: number;
   readonly last: number;
-  readonly verbs: readonly Verb[];
+  readonly operations: readonly Operation[];
   /** Leaves out what the server does not support. */
   readonly adapt?: (steps: readonly Step[]) => readonly Step[];
 }
@@ -116,9 +116,9 @@ export interface Seeds extends RunOptions {
 /** Runs a sequence of 40 steps for each seed. @throws with the shrunk steps of the first one that fails */
 export async function runSeeds(
   start: () => Promise<Server>,
-  { first, last, verbs, adapt, ...options }: Seeds,
+  { first, last, operations, adapt, ...options }: Seeds,
 ): Promise<void> {
-  const arbitrary = sequence(40, verbs);
+  const arbitrary = sequence(40, operations);
   for (let seed = first; seed <= last; seed += 1) {
     const [steps = []] = fc.sample(arbitrary, { seed, numRuns: 1, unbiased: true });
     const failure = await run(start, adapt?.(steps) ?? steps, options);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { examples } from "../support/long-form.ts";
 import { type Outcomes, runSeeds } from "./run.ts";
 import { startNodes } from "./server.ts";
-import { verbs } from "./steps.ts";
+import { operations } from "./steps.ts";
 
 // DEPOSITO_MODEL_SEEDS=1001-2000 runs other sequences, so that processes can share a range.
 const [first = 1, last = first] = (process.env["DEPOSITO_MODEL_SEEDS"] ?? `1-${examples(24, 200)}`)
@@ -13,7 +13,7 @@ const readAllEvery = Number(process.env["DEPOSITO_MODEL_READ_ALL_EVERY"] ?? 20);
 
 test(`Model: a node agrees with the reference model on the sequences ${first} to ${last}`, async (t) => {
   const outcomes: Outcomes = new Map();
-  await runSeeds(startNodes, { first, last, verbs, outcomes, readAllEvery });
+  await runSeeds(startNodes, { first, last, operations, outcomes, readAllEvery });
   t.diagnostic(
     [...outcomes]
       .map(([outcome, count]) => `${outcome} ${count}`)
@@ -23,15 +23,15 @@ test(`Model: a node agrees with the reference model on the sequences ${first} to
   // Rare outcomes need many sequences.
   if (last - first + 1 < 200) return;
   const seen = [...outcomes.keys()];
-  const isRefused = (verb: string) =>
-    seen.some((outcome) => outcome.startsWith(`${verb}: `) && !/ok$|idle$|skipped$/.test(outcome));
+  const isRefused = (operation: string) =>
+    seen.some((outcome) => outcome.startsWith(`${operation}: `) && !/ok$|idle$|skipped$/.test(outcome));
   assert.deepEqual(
-    verbs.filter((verb) => !outcomes.has(`${verb}: ok`)),
+    operations.filter((operation) => !outcomes.has(`${operation}: ok`)),
     [],
     "never accepted",
   );
   assert.deepEqual(
-    verbs.filter((verb) => !isRefused(verb)),
+    operations.filter((operation) => !isRefused(operation)),
     ["quota", "wait"],
     "never refused",
   );

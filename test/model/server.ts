@@ -17,8 +17,8 @@ import { LifecycleScanner } from "../../node/maintenance/leader/lifecycle-scanne
 import { VersionExpiry } from "../../node/maintenance/leader/version-expiry.ts";
 import { RequestLatencies } from "../../node/service/cluster/request-latencies.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
-import { simulatedPlace } from "../storage/test-disks.ts";
-import { DepotCluster } from "../support/depot-cluster.ts";
+import { simulatedLocation } from "../storage/test-disks.ts";
+import { InProcessCluster } from "../support/depot-cluster.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { nodeStatus } from "../support/node-status.ts";
 import { type Actor, keyFolder } from "./steps.ts";
@@ -78,14 +78,14 @@ export class Connection {
       fields = { ...headers, authorization: `Basic ${btoa(`${as.clientId}:${as.secret}`)}` };
     if (as !== undefined && api === "s3")
       fields = signRequest({ ...as, method, url: path, headers, body, port: this.#port, nowMs });
-    const answer = await this.#client.request({
+    const response = await this.#client.request({
       method,
       path,
       headers: fields,
       body: body === "" ? null : body,
       reset: this.#reset,
     });
-    return { status: answer.statusCode, headers: answer.headers, text: await answer.body.text() };
+    return { status: response.statusCode, headers: response.headers, text: await response.body.text() };
   }
 
   close(): Promise<void> {
@@ -101,9 +101,9 @@ export async function startNodes(): Promise<Server> {
   const startMs = Date.parse("2030-01-01T12:00:00Z");
   let wallMs = startMs;
   const clock: Clock = Object.assign(new ManualClock(), { wallMs: () => wallMs, monotonicMs: () => wallMs - startMs });
-  const options = { nodes: 3, clusterSecret: "the secret of the cluster", clock, newPlace: simulatedPlace };
+  const options = { nodes: 3, clusterSecret: "the secret of the cluster", clock, newLocation: simulatedLocation };
   // `close` stops them: a hook of the test would keep thousands of clusters in memory.
-  const cluster = await DepotCluster.start(options, { after: () => undefined } as unknown as TestContext);
+  const cluster = await InProcessCluster.start(options, { after: () => undefined } as unknown as TestContext);
   const { id: self, service, replication } = cluster.node(0);
   const unused = () => assert.fail("no step uses it");
   const shared = {

@@ -42,7 +42,7 @@ interface Upload {
   readonly replicas?: number;
 }
 
-interface Verbs {
+interface Operations {
   s3Put: Upload & { color?: string; tag?: string; public?: true; retain?: Period; hold?: true };
   s3Copy: Target & { to: Name; color?: string };
   s3Delete: Target & { bypass?: true };
@@ -75,8 +75,10 @@ interface Verbs {
   wait: { hours: number };
 }
 
-export type Verb = keyof Verbs;
-export type Step<V extends Verb = Verb> = { [K in V]: Readonly<{ verb: K; by?: Actor } & Verbs[K]> }[V];
+export type Operation = keyof Operations;
+export type Step<V extends Operation = Operation> = {
+  [K in V]: Readonly<{ operation: K; by?: Actor } & Operations[K]>;
+}[V];
 
 /** A value in one of `times` cases. */
 function sometimes<T>(times: number, value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {
@@ -109,7 +111,7 @@ const topics = ["versions", "locks", "public", "history", "rules", "quota", "buc
 type Topic = (typeof topics)[number];
 type Kind = readonly [weight: number, topic: Topic | "files", fields: Record<string, fc.Arbitrary<unknown>>];
 
-function kinds(has: (topic: Topic) => boolean): Record<Verb, Kind> {
+function kinds(has: (topic: Topic) => boolean): Record<Operation, Kind> {
   const within = (topic: Topic, value: fc.Arbitrary<unknown>) => (has(topic) ? value : fc.constant(undefined));
   const s3Upload = {
     ...upload,
@@ -151,30 +153,30 @@ function kinds(has: (topic: Topic) => boolean): Record<Verb, Kind> {
   };
 }
 
-export const verbs = Object.keys(kinds(() => true)) as readonly Verb[];
+export const operations = Object.keys(kinds(() => true)) as readonly Operation[];
 
 /** Steps of the given verbs; the first few make buckets and turn versions on. */
-export function sequence(length: number, allowed: readonly Verb[] = verbs): fc.Arbitrary<readonly Step[]> {
+export function sequence(length: number, allowed: readonly Operation[] = operations): fc.Arbitrary<readonly Step[]> {
   const by = sometimes(5, one("folder", "folder", "adder", "adder", "anonymous"));
   return fc.tuple(...topics.map(() => one(true, true, false))).chain((drawn) => {
     const has = (topic: Topic | "files") => topic === "files" || drawn[topics.indexOf(topic)] === true;
     const choices = Object.entries(kinds(has))
-      .filter(([verb, [, topic]]) => has(topic) && allowed.includes(verb as Verb))
-      .map(([verb, [weight, , fields]]) => ({
-        arbitrary: fc.record({ verb: fc.constant(verb), ...fields, by }),
+      .filter(([operation, [, topic]]) => has(topic) && allowed.includes(operation as Operation))
+      .map(([operation, [weight, , fields]]) => ({
+        arbitrary: fc.record({ operation: fc.constant(operation), ...fields, by }),
         weight,
       }));
     const opening = [
-      { verb: one("rule"), folder: one(""), rules: fc.record({ keepVersionsDays: one(0, 2, 30, 30) }) },
-      { verb: one("createBucket"), bucket: one("alpha"), lock: has("locks") ? flag(2) : one(undefined) },
-      { verb: one("createBucket"), bucket: one("beta"), lock: has("locks") ? flag(2) : one(undefined) },
-      ...(has("versions") ? [{ verb: one("versioning"), bucket, status: one("Enabled") }] : []),
+      { operation: one("rule"), folder: one(""), rules: fc.record({ keepVersionsDays: one(0, 2, 30, 30) }) },
+      { operation: one("createBucket"), bucket: one("alpha"), lock: has("locks") ? flag(2) : one(undefined) },
+      { operation: one("createBucket"), bucket: one("beta"), lock: has("locks") ? flag(2) : one(undefined) },
+      ...(has("versions") ? [{ operation: one("versioning"), bucket, status: one("Enabled") }] : []),
     ].map((fields) => fc.record<Record<string, unknown>>(fields));
     const rest = fc.array(fc.oneof(...choices), { minLength: length, maxLength: length });
     return fc.tuple(fc.tuple(...opening), rest).map((parts) => {
       // The round trip drops the fields that are undefined.
       const steps = JSON.parse(JSON.stringify(parts.flat())) as readonly Step[];
-      return steps.filter(({ verb }) => allowed.includes(verb)).slice(0, length);
+      return steps.filter(({ operation }) => allowed.includes(operation)).slice(0, length);
     });
   });
 }

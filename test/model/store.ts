@@ -18,7 +18,7 @@ export interface Content {
   /** It came by S3, so its ETag is an MD5. */
   md5?: boolean | undefined;
   /** The replica count that a request asked for. */
-  asked?: number | undefined;
+  requestedReplicas?: number | undefined;
   /** The epoch of the bucket's ACLs in which it was made public. */
   publicIn?: number | undefined;
   retention?: { mode: Mode; until: number } | undefined;
@@ -45,7 +45,7 @@ export interface Version extends EntryBase, Content {
   ended?: "replaced" | "deleted" | undefined;
 }
 
-type Count = Pick<Version, "replicas" | "asked">;
+type ReplicaCounts = Pick<Version, "replicas" | "requestedReplicas">;
 
 export type Entry =
   | Version
@@ -70,7 +70,7 @@ export function refuseIf(condition: boolean | undefined, reason: string): void {
 }
 
 /** Whether readers get the same bytes and header fields. */
-export function readAlike(one: Content | undefined, other: Content | undefined): boolean {
+export function hasSameContent(one: Content | undefined, other: Content | undefined): boolean {
   return (["size", "html", "color", "md5"] as const).every((field) => one?.[field] === other?.[field]);
 }
 
@@ -78,7 +78,7 @@ export function bucketOf(path: string): BucketName {
   return path.split("/")[0] as BucketName;
 }
 
-export function reaches(by: Actor, path: string): boolean {
+export function canAccess(by: Actor, path: string): boolean {
   return by !== "folder" || path.startsWith(keyFolder);
 }
 
@@ -183,7 +183,7 @@ export class Store {
   }
 
   /** Whether everyone reads the file under the public name of `folder`. */
-  shows(folder: PublicFolder, name: Name): boolean {
+  isPubliclyReadable(folder: PublicFolder, name: Name): boolean {
     const file = this.current(name);
     return (
       file !== undefined &&
@@ -205,29 +205,34 @@ export class Store {
   }
 
   /** A count that nobody asked for does not outlast the rules that gave it. */
-  countAfterMove({ name, asked, replicas }: Version, to: Name): Count {
+  countAfterMove({ name, requestedReplicas, replicas }: Version, to: Name): ReplicaCounts {
     const isSame = this.rule(name, "replicas") === this.rule(to, "replicas") && this.rule(name, "later") === undefined;
-    return { asked, replicas: isSame ? replicas : defaultReplicas };
+    return { requestedReplicas, replicas: isSame ? replicas : defaultReplicas };
   }
 
   /** For a deposit that asks for none. A later count ends with it. */
-  #usualCount(name: Name, before: Count | undefined): number {
+  #defaultCount(name: Name, before: ReplicaCounts | undefined): number {
     const kept = this.rule(name, "later") === undefined ? before?.replicas : undefined;
     return this.rule(name, "replicas") ?? kept ?? defaultReplicas;
   }
 
-  /** A new version. `spares`: it must destroy no bytes. Unless a rule gives a count, it keeps that of `counted`. */
-  arrive(name: Name, content: Content, spares = false, counted: Count | undefined = this.current(name)): Version {
+  /** A new version. `preservesBytes`: it must destroy no bytes. Unless a rule gives a count, it keeps that of `counted`. */
+  addVersion(
+    name: Name,
+    content: Content,
+    preservesBytes = false,
+    counted: ReplicaCounts | undefined = this.current(name),
+  ): Version {
     const { size, html, color, tag, md5, publicIn, hold } = content;
     const { now } = this;
     const { retain } = this.bucket(name);
-    const asked = content.asked ?? counted?.asked;
-    const replicas = asked ?? this.#usualCount(name, counted);
+    const requestedReplicas = content.requestedReplicas ?? counted?.requestedReplicas;
+    const replicas = requestedReplicas ?? this.#defaultCount(name, counted);
     const retention = content.retention ?? (retain && { mode: retain.mode, until: now + retain.days * dayMs });
-    const fields = { size, html, color, tag, md5, publicIn, hold, asked, replicas, retention };
+    const fields = { size, html, color, tag, md5, publicIn, hold, requestedReplicas, replicas, retention };
     const version: Version = {
       kind: "version",
-      ...this.#succeed(name, "replaced", spares),
+      ...this.#endCurrent(name, "replaced", preservesBytes),
       ...fields,
       modifiedAt: now,
       depositedAt: now,
@@ -237,13 +242,13 @@ export class Store {
   }
 
   /** A deletion without a version id. */
-  remove(name: Name, spares = false): void {
-    const marker = this.#succeed(name, "deleted", spares);
+  remove(name: Name, preservesBytes = false): void {
+    const marker = this.#endCurrent(name, "deleted", preservesBytes);
     if (this.bucket(name).versioned) this.state.entries.unshift({ kind: "marker", ...marker, endedAt: this.now });
   }
 
   /** Takes a version out of its history, which keeps a pointer to the entry `to`. */
-  depart(version: Version): { to: number } {
+  moveOut(version: Version): { to: number } {
     const { serial, name, since, number, endedAt = this.now } = version;
     const isOfS3 = this.bucket(name).status === "Enabled";
     const moved = { kind: "moved" as const, serial, name, since, number, endedAt, s3: undefined, isOfS3, to: 0 };
@@ -252,7 +257,7 @@ export class Store {
   }
 
   /** Ends the current version for a new entry. Unless versioning is enabled, that one replaces the `null` entry. */
-  #succeed(name: Name, how: "replaced" | "deleted", spares: boolean): EntryBase {
+  #endCurrent(name: Name, how: "replaced" | "deleted", preservesBytes: boolean): EntryBase {
     const { status, versioned } = this.bucket(name);
     const before = this.current(name);
     if (before !== undefined) Object.assign(before, { endedAt: this.now, ended: how });
@@ -263,7 +268,7 @@ export class Store {
       if (!this.keepsUndo(name)) this.state.forgotten.add(name);
     } else if (replaced !== undefined) {
       if (this.keepsUndo(name)) replaced.s3 = undefined;
-      else if (spares && versioned) Object.assign(replaced, { s3: "id", id: undefined });
+      else if (preservesBytes && versioned) Object.assign(replaced, { s3: "id", id: undefined });
       else this.destroy(replaced);
     }
     // A rule of 0 days keeps nothing, so the quota is free at once.
@@ -304,7 +309,7 @@ export class Store {
     const [days = 0, later] = [this.rule(name, "deleteAfterDays"), this.rule(name, "later")];
     if (days > 0 && isOlder(days)) return this.remove(name);
     const wanted = later !== undefined && isOlder(later.afterDays) ? later.replicas : this.rule(name, "replicas");
-    if (wanted === undefined || file.asked !== undefined) return;
+    if (wanted === undefined || file.requestedReplicas !== undefined) return;
     if (wanted > file.replicas || !this.isLocked(file)) file.replicas = wanted;
   }
 }

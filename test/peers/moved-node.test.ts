@@ -6,7 +6,7 @@ import { MemberDirectory } from "../../node/consensus/membership/member-director
 import type { PeerDirectory } from "../../node/peers/peer-directory.ts";
 import { encodeStreamFrame } from "../../node/peers/streams/stream-frames.ts";
 import type { AddressBook } from "../../node/peers/transport/peer-authenticator.ts";
-import { Group, nodeId } from "./support/nodes.ts";
+import { nodeId, PeerCluster } from "./support/nodes.ts";
 import { start } from "./support/pair.ts";
 import { dial, heartbeat } from "./support/streams.ts";
 
@@ -41,18 +41,18 @@ test("Moved node: it is found where it told any member that it is, and a stale w
 });
 
 test("Moved node: members tell each other where nodes are with each connection, and strangers are not believed", async () => {
-  const group = new Group();
-  for (const name of ["n1", "n2", "n3"]) group.add(name);
+  const cluster = new PeerCluster();
+  for (const name of ["n1", "n2", "n3"]) cluster.add(name);
   const learned: unknown[] = [];
   const saying = (id: NodeId, port: number, changes = {}): PeerDirectory & AddressBook => ({
-    ...group.directory(id, changes),
+    ...cluster.directory(id, changes),
     announcedAddresses: () => [place(id, port)],
     learnAddresses: (from, places) => void learned.push([id, from, places]),
   });
-  const node = await start(group, "n2", { directory: saying(n2, 2) });
-  await assert.rejects(dial(group, node, saying(n3, 3, { incarnation: newIncarnation() })));
+  const node = await start(cluster, "n2", { directory: saying(n2, 2) });
+  await assert.rejects(dial(cluster, node, saying(n3, 3, { incarnation: newIncarnation() })));
   assert.deepEqual(learned, []);
-  const socket = await dial(group, node, saying(n1, 1));
+  const socket = await dial(cluster, node, saying(n1, 1));
   socket.write(Buffer.concat(encodeStreamFrame(heartbeat(1))));
   await node.events.until("frame");
   assert.deepEqual(learned, [

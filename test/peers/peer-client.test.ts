@@ -4,51 +4,54 @@ import { DepositoError, type ErrorCode } from "../../node/base/errors.ts";
 import { newBlobId, newClientId, newIncarnation, newUploadId, parseClusterId } from "../../node/base/ids.ts";
 import { InvariantError } from "../../node/base/invariant.ts";
 import { errorOfRefusal, refusalOf } from "../../node/peers/transport/refusal.ts";
-import { factsOf, Group, nodeId, ok } from "./support/nodes.ts";
+import { blobInfoOf, nodeId, ok, PeerCluster } from "./support/nodes.ts";
 import {
-  always,
-  answerInPlaceOf,
+  alwaysRespond,
   bytesOf,
   failsWith,
-  never,
-  OutlastingClock,
+  KeepAliveClock,
+  neverAborted,
   pair,
   rawServer,
   start,
+  startFakePeer,
 } from "./support/pair.ts";
 import { storeOne } from "./support/store-one.ts";
 
 test("hello: a node says who it is, to who only knows its address and the secret", async () => {
-  const { group, door, holder } = await pair();
-  const unknownNode = group.directory(door.id, { incarnation: newIncarnation(), clusterId: undefined });
-  const client = door.client({ directory: unknownNode });
-  const hello = await client.hello(ok(group.members.get(holder.id)).address);
-  assert.deepEqual(hello, { self: group.record(holder.id), roster: undefined });
+  const { cluster, coordinator, holder } = await pair();
+  const unknownNode = cluster.directory(coordinator.id, { incarnation: newIncarnation(), clusterId: undefined });
+  const client = coordinator.client({ directory: unknownNode });
+  const hello = await client.hello(ok(cluster.members.get(holder.id)).address);
+  assert.deepEqual(hello, { self: cluster.record(holder.id), roster: undefined });
 });
 
 test("hello: another secret, and another group, get no introduction", async () => {
-  const { group, door, holder } = await pair();
-  const { address } = ok(group.members.get(holder.id));
-  await assert.rejects(door.client({ secret: "another secret at all" }).hello(address), failsWith("not-a-member"));
+  const { cluster, coordinator, holder } = await pair();
+  const { address } = ok(cluster.members.get(holder.id));
+  await assert.rejects(
+    coordinator.client({ secret: "another secret at all" }).hello(address),
+    failsWith("not-a-member"),
+  );
   const clusterId = ok(parseClusterId("99999999-2222-3333-4444-555555555555"));
-  const other = door.client({ directory: group.directory(door.id, { clusterId }) });
+  const other = coordinator.client({ directory: cluster.directory(coordinator.id, { clusterId }) });
   await assert.rejects(other.hello(address), failsWith("not-a-member"));
 });
 
 test("Every call to a node that does not listen, or is not known, fails as unreachable", async () => {
-  const group = new Group();
-  const [n1, n2] = [group.add("n1"), group.add("n2")];
-  const door = await start(group, n1);
-  const gone = await start(group, n2);
+  const cluster = new PeerCluster();
+  const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
+  const coordinator = await start(cluster, n1);
+  const gone = await start(cluster, n2);
   await gone.close();
-  const client = door.client();
+  const client = coordinator.client();
   const bytes = bytesOf("x");
-  const facts = factsOf(bytes);
+  const facts = blobInfoOf(bytes);
   for (const to of [n2, nodeId("n9")]) {
     const calls = [
       () => storeOne(client, to, facts, bytes),
       () => client.openSink(to, facts.blobId),
-      () => client.readBlob(to, facts.blobId, { start: 0, end: 1 }, never),
+      () => client.readBlob(to, facts.blobId, { start: 0, end: 1 }, neverAborted),
       () => client.requestPull(to, n1, facts),
       () => client.discard(to, [facts.blobId]),
       () => client.snapshotChunk(to, undefined),
@@ -58,15 +61,17 @@ test("Every call to a node that does not listen, or is not known, fails as unrea
 });
 
 test("Every call but hello of who is no member any more fails as not-a-member", async () => {
-  const { group, door, holder } = await pair();
-  const client = door.client({ directory: group.directory(door.id, { incarnation: newIncarnation() }) });
+  const { cluster, coordinator, holder } = await pair();
+  const client = coordinator.client({
+    directory: cluster.directory(coordinator.id, { incarnation: newIncarnation() }),
+  });
   const bytes = bytesOf("x");
-  const facts = factsOf(bytes);
+  const facts = blobInfoOf(bytes);
   const calls = [
     () => storeOne(client, holder.id, facts, bytes),
     () => client.openSink(holder.id, facts.blobId),
-    () => client.readBlob(holder.id, facts.blobId, { start: 0, end: 1 }, never),
-    () => client.requestPull(holder.id, door.id, facts),
+    () => client.readBlob(holder.id, facts.blobId, { start: 0, end: 1 }, neverAborted),
+    () => client.requestPull(holder.id, coordinator.id, facts),
     () => client.discard(holder.id, [facts.blobId]),
     () => client.snapshotChunk(holder.id, undefined),
   ];
@@ -75,17 +80,17 @@ test("Every call but hello of who is no member any more fails as not-a-member", 
 });
 
 test("A node that is still starting is unreachable to every call but hello", async () => {
-  const { group, door, holder } = await pair({ services: () => undefined });
-  const client = door.client();
-  await client.hello(ok(group.members.get(holder.id)).address);
+  const { cluster, coordinator, holder } = await pair({ services: () => undefined });
+  const client = coordinator.client();
+  await client.hello(ok(cluster.members.get(holder.id)).address);
   await assert.rejects(client.snapshotChunk(holder.id, undefined), failsWith("peer-unreachable"));
   await assert.rejects(client.openSink(holder.id, newBlobId()), failsWith("peer-unreachable"));
 });
 
 test("A node that has no catalog to serve says so: others can tell it from one that will come", async () => {
-  const notServing = () => new DepositoError("no-catalog", "n2 has none itself");
-  const { door, holder } = await pair({ services: () => undefined, notServing });
-  await assert.rejects(door.client().snapshotChunk(holder.id, undefined), failsWith("no-catalog"));
+  const unavailableError = () => new DepositoError("no-catalog", "n2 has none itself");
+  const { coordinator, holder } = await pair({ services: () => undefined, unavailableError });
+  await assert.rejects(coordinator.client().snapshotChunk(holder.id, undefined), failsWith("no-catalog"));
 });
 
 for (const [what, args] of [
@@ -94,13 +99,13 @@ for (const [what, args] of [
   ["one result too many", [1, 2]],
 ] as const)
   test(`An answer with ${what} is refused as malformed, whatever was asked`, async () => {
-    const { group, door, holder } = await pair();
-    await answerInPlaceOf(group, holder.id, always(args));
-    const client = door.client();
-    const facts = factsOf(bytesOf("x"));
+    const { cluster, coordinator, holder } = await pair();
+    await startFakePeer(cluster, holder.id, alwaysRespond(args));
+    const client = coordinator.client();
+    const facts = blobInfoOf(bytesOf("x"));
     for (const call of [
-      () => client.hello(ok(group.members.get(holder.id)).address),
-      () => client.requestPull(holder.id, door.id, facts),
+      () => client.hello(ok(cluster.members.get(holder.id)).address),
+      () => client.requestPull(holder.id, coordinator.id, facts),
       () => client.openSink(holder.id, facts.blobId),
       () => storeOne(client, holder.id, facts, bytesOf("x")),
       () => client.uploads(holder.id).status({ clientId: newClientId(), uploadId: newUploadId(holder.id) }),
@@ -109,16 +114,16 @@ for (const [what, args] of [
   });
 
 test("A member with an IPv6 address is called there", async () => {
-  const { group, door, holder } = await pair();
-  ok(group.members.get(holder.id)).address = { host: "::1", port: 1 };
-  await assert.rejects(door.client().snapshotChunk(holder.id, undefined), /node n2: connect E\w+ ::1:1/);
+  const { cluster, coordinator, holder } = await pair();
+  ok(cluster.members.get(holder.id)).address = { host: "::1", port: 1 };
+  await assert.rejects(coordinator.client().snapshotChunk(holder.id, undefined), /node n2: connect E\w+ ::1:1/);
 });
 
 test("A hello without an answer names the address, as no node is known", async () => {
-  const { door } = await pair();
+  const { coordinator } = await pair();
   const { server, port } = await rawServer(() => {});
   server.close();
-  await assert.rejects(door.client().hello({ host: "127.0.0.1", port }), new RegExp(`^.*127.0.0.1:${port}: `));
+  await assert.rejects(coordinator.client().hello({ host: "127.0.0.1", port }), new RegExp(`^.*127.0.0.1:${port}: `));
 });
 
 const refusals: readonly (readonly [told: ErrorCode, here: ErrorCode])[] = [
@@ -138,49 +143,49 @@ for (const [told, here] of refusals)
   });
 
 test("A peer that is given up ends every call to it that is under way; the next one connects anew", async () => {
-  const { group, door, holder } = await pair();
-  const client = door.client();
-  const facts = factsOf(bytesOf("x"));
-  holder.holder.keep(facts, bytesOf("x"));
+  const { cluster, coordinator, holder } = await pair();
+  const client = coordinator.client();
+  const facts = blobInfoOf(bytesOf("x"));
+  holder.holder.put(facts, bytesOf("x"));
   // Connections that were kept are not used again either: bytes written to them went nowhere.
   await client.snapshotChunk(holder.id, undefined);
   client.abortCalls(holder.id);
-  const { address } = ok(group.members.get(holder.id));
+  const { address } = ok(cluster.members.get(holder.id));
   let asked = 0;
   const everAsked = Promise.withResolvers<void>();
-  await answerInPlaceOf(group, holder.id, () => {
+  await startFakePeer(cluster, holder.id, () => {
     asked += 1;
     if (asked === 4) everAsked.resolve();
   });
   const calls = [
     client.openSink(holder.id, newBlobId()),
-    client.readBlob(holder.id, facts.blobId, { start: 0, end: 100_000 }, never),
-    client.requestPull(holder.id, door.id, facts),
+    client.readBlob(holder.id, facts.blobId, { start: 0, end: 100_000 }, neverAborted),
+    client.requestPull(holder.id, coordinator.id, facts),
     client.snapshotChunk(holder.id, undefined),
   ];
   const failed = Promise.all(calls.map((call) => assert.rejects(call, failsWith("peer-unreachable"))));
   await everAsked.promise;
   client.abortCalls(holder.id);
   await failed;
-  ok(group.members.get(holder.id)).address = address;
+  ok(cluster.members.get(holder.id)).address = address;
   await client.snapshotChunk(holder.id, undefined);
   client.abortCalls(nodeId("n9"));
 });
 
 test("askToPull: the peer is asked by whom and for what, and may take longer than the deadline", async () => {
-  const clock = new OutlastingClock();
-  const { door, holder } = await pair({ clock });
-  holder.holder.beforePull = () => clock.outlast();
-  const facts = factsOf(bytesOf("to be pulled"));
-  const staged = await door.client({ clock, deadlines: clock }).requestPull(holder.id, door.id, facts);
+  const clock = new KeepAliveClock();
+  const { coordinator, holder } = await pair({ clock });
+  holder.holder.beforePull = () => clock.advancePastTimeout();
+  const info = blobInfoOf(bytesOf("to be pulled"));
+  const staged = await coordinator.client({ clock, deadlines: clock }).requestPull(holder.id, coordinator.id, info);
   assert.equal(staged, 77);
-  assert.deepEqual(holder.holder.pulls, [{ from: door.id, facts }]);
+  assert.deepEqual(holder.holder.pulls, [{ from: coordinator.id, info }]);
 });
 
 test("askToPull: why the peer could not is told; trouble it had with a third node is not blamed on it", async () => {
-  const { door, holder } = await pair();
-  const facts = factsOf(bytesOf("to be pulled"));
-  const ask = () => door.client().requestPull(holder.id, door.id, facts);
+  const { coordinator, holder } = await pair();
+  const facts = blobInfoOf(bytesOf("to be pulled"));
+  const ask = () => coordinator.client().requestPull(holder.id, coordinator.id, facts);
   holder.holder.refuseWith = new DepositoError("not-enough-space", "full");
   await assert.rejects(ask(), failsWith("not-enough-space"));
   holder.holder.refuseWith = new DepositoError("peer-unreachable", "n3 is gone");
@@ -191,7 +196,7 @@ test("askToPull: why the peer could not is told; trouble it had with a third nod
 });
 
 test("A failed disk, a damaged catalog and a bug are handed to the peer's own process, not told to the caller", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const bytes = bytesOf("x");
   const failures = [
     new DepositoError("storage-failed", "EIO"),
@@ -200,16 +205,19 @@ test("A failed disk, a damaged catalog and a bug are handed to the peer's own pr
   ];
   for (const failure of failures) {
     holder.holder.refuseWith = failure;
-    await assert.rejects(storeOne(door.client(), holder.id, factsOf(bytes), bytes), failsWith("peer-unreachable"));
+    await assert.rejects(
+      storeOne(coordinator.client(), holder.id, blobInfoOf(bytes), bytes),
+      failsWith("peer-unreachable"),
+    );
   }
   assert.deepEqual(holder.fatal, failures);
 });
 
 test("discard: the blobs are gone from the peer, any number of them", async () => {
-  const { door, holder } = await pair();
-  const blobs = Array.from({ length: 12_000 }, () => factsOf(bytesOf("x")));
-  for (const facts of blobs) holder.holder.keep(facts, bytesOf("x"));
-  await door.client().discard(
+  const { coordinator, holder } = await pair();
+  const blobs = Array.from({ length: 12_000 }, () => blobInfoOf(bytesOf("x")));
+  for (const facts of blobs) holder.holder.put(facts, bytesOf("x"));
+  await coordinator.client().discard(
     holder.id,
     blobs.slice(1).map(({ blobId }) => blobId),
   );

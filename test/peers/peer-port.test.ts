@@ -12,17 +12,17 @@ import { encodeFrame, type Frame, frameTypes } from "../../node/peers/transport/
 import { maxUnauthenticated } from "../../node/peers/transport/unauthenticated-sockets.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { MemoryHolder } from "./support/memory-holder.ts";
-import { factsOf, Group, type NodeChanges, nodeId, ok, type TestNode } from "./support/nodes.ts";
+import { blobInfoOf, type NodeOverrides, nodeId, ok, PeerCluster, type TestNode } from "./support/nodes.ts";
 import { atEnd, bytesOf, start } from "./support/pair.ts";
 import { storeOne } from "./support/store-one.ts";
 import { dial } from "./support/streams.ts";
 
 /** A node, and a line to it on which a test says what it likes. */
-async function called(changes?: NodeChanges, purpose: "calls" | "hello" = "calls") {
-  const group = new Group();
-  const n1 = group.add("n1");
-  const node = await start(group, "n2", changes);
-  const socket = await dial(group, node, group.directory(n1), { purpose });
+async function called(changes?: NodeOverrides, purpose: "calls" | "hello" = "calls") {
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
+  const node = await start(cluster, "n2", changes);
+  const socket = await dial(cluster, node, cluster.directory(n1), { purpose });
   const line = new SocketConnection(socket);
   const waiting = new Map<number, (frame: Frame) => void>();
   line.listen({ frame: (frame) => waiting.get(frame.number)?.(frame), closed: () => undefined });
@@ -40,10 +40,10 @@ async function called(changes?: NodeChanges, purpose: "calls" | "hello" = "calls
     const message = ok(decodeMessage(payload));
     return type === frameTypes.answer ? message : (message.args as { readonly code: string }).code;
   };
-  return { group, n1, node, socket, line, ask };
+  return { cluster, n1, node, socket, line, ask };
 }
 
-const facts = factsOf(Buffer.of(1));
+const facts = blobInfoOf(Buffer.of(1));
 const row = [facts.blobId, 1, facts.sha256];
 const key = { clientId: newClientId(), uploadId: newUploadId(nodeId("n2")) };
 const bad: readonly (readonly [name: string, args: unknown, code: ErrorCode, bytes?: Uint8Array])[] = [
@@ -153,14 +153,14 @@ test("Peer port: what is no call, or a frame beyond the bound, ends the line", a
 });
 
 test("Peer port: a peer that closes in the middle of a blob leaves nothing and harms no other", async () => {
-  const { group, n1, node } = await called();
+  const { cluster, n1, node } = await called();
   const sent = [
     [],
     [encodeFrame("piece", 1, Buffer.alloc(500))],
     [encodeFrame("piece", 1, Buffer.alloc(500)).slice(0, 1)],
   ];
   for (const frames of sent) {
-    const socket = await dial(group, node, group.directory(n1), { purpose: "calls" });
+    const socket = await dial(cluster, node, cluster.directory(n1), { purpose: "calls" });
     const ready = once(socket, "data"); // the blob is staged
     socket.write(Buffer.concat([...encodeMessage("call", 1, ["sink", newBlobId()]), ...frames.flat()]));
     await ready;
@@ -212,8 +212,8 @@ function connectionsOf({ server }: TestNode): Promise<number> {
 }
 
 test("Peer port: who stops being a member is hung up on", async () => {
-  const { group, n1, node, socket } = await called();
-  group.members.delete(n1);
+  const { cluster, n1, node, socket } = await called();
+  cluster.members.delete(n1);
   socket.write(Buffer.concat(encodeMessage("call", 1, ["store", [row]], [Buffer.of(1)])));
   await once(socket, "close");
   assert.deepEqual(node.holder.batches, []);
@@ -230,9 +230,9 @@ test("Peer port: a failed disk ends the line, and is told to the node alone", as
 
 for (const peerEncryption of ["off", "on"] as const)
   test(`Peer port: silent connections that have not proved themselves are few, and peers get through beside them (encryption ${peerEncryption})`, async () => {
-    const group = new Group();
-    const door = await start(group, "n1", { peerEncryption });
-    const holder = await start(group, "n2", { peerEncryption });
+    const cluster = new PeerCluster();
+    const coordinator = await start(cluster, "n1", { peerEncryption });
+    const holder = await start(cluster, "n2", { peerEncryption });
     const { port } = holder.server.address() as AddressInfo;
     const silent = Array.from({ length: maxUnauthenticated + 100 }, () =>
       connect(port, "127.0.0.1").on("error", () => undefined),
@@ -240,7 +240,7 @@ for (const peerEncryption of ["off", "on"] as const)
     atEnd(() => silent.forEach((socket) => socket.destroy()));
     await Promise.all(silent.map((socket) => once(socket, "connect")));
     // It comes behind all of them.
-    await storeOne(door.client(), holder.id, facts, Buffer.of(1));
+    await storeOne(coordinator.client(), holder.id, facts, Buffer.of(1));
     const open = await promisify(holder.server.getConnections.bind(holder.server))();
     assert.ok(open < maxUnauthenticated + 10, `${open} connections, of which some are of peers`);
   });

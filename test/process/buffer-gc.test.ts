@@ -6,8 +6,8 @@ import { promisify } from "node:util";
 /** Passes 4 GB through buffers beside a heap as large as that of a node; prints how often all of that heap was looked through. */
 const passing = `
   import { constants, PerformanceObserver } from "node:perf_hooks";
-  import { judgeBuffersWithHeap } from ${JSON.stringify(new URL("../../node/process/buffer-gc.ts", import.meta.url).href)};
-  judgeBuffersWithHeap();
+  import { countBuffersInHeapLimit } from ${JSON.stringify(new URL("../../node/process/buffer-gc.ts", import.meta.url).href)};
+  countBuffersInHeapLimit();
   const heap = Array.from({ length: 800_000 }, (_, at) => ({ at, text: String(at) }));
   let looks = 0;
   const lastLook = Promise.withResolvers();
@@ -45,10 +45,10 @@ for (const [when, flags] of [
 const keeping = `
   import { constants, PerformanceObserver } from "node:perf_hooks";
   import { getHeapStatistics } from "node:v8";
-  import { collectBuffersInTime, judgeBuffersWithHeap } from ${JSON.stringify(new URL("../../node/process/buffer-gc.ts", import.meta.url).href)};
-  judgeBuffersWithHeap();
+  import { startBufferGcMonitor, countBuffersInHeapLimit } from ${JSON.stringify(new URL("../../node/process/buffer-gc.ts", import.meta.url).href)};
+  countBuffersInHeapLimit();
   let look = () => undefined;
-  if (process.argv[1] === "in time") collectBuffersInTime({ after: (_ms, task) => ((look = task), () => undefined) });
+  if (process.argv[1] === "in time") startBufferGcMonitor({ after: (_ms, task) => ((look = task), () => undefined) });
   let forced = 0;
   const observer = new PerformanceObserver((list) => {
     for (const { detail } of list.getEntries()) if (detail.flags & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED) forced += 1;

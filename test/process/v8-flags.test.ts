@@ -5,8 +5,8 @@ import { promisify } from "node:util";
 
 test("V8 settings: V8 may still inline promises afterwards", async () => {
   const program = `
-    import { speedUpRareCode } from ${JSON.stringify(new URL("../../node/process/v8-flags.ts", import.meta.url).href)};
-    speedUpRareCode();
+    import { setV8Flags } from ${JSON.stringify(new URL("../../node/process/v8-flags.ts", import.meta.url).href)};
+    setV8Flags();
   `;
   const flags = ["--trace-protector-invalidation", "--input-type=module", "--eval", program];
   const { stdout } = await promisify(execFile)(process.execPath, flags);

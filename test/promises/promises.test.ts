@@ -8,8 +8,8 @@ import { Recorder } from "../linearizability/recorder.ts";
 import { startCluster } from "../support/cluster.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
 import { headerBytes } from "../support/encoded-replica.ts";
-import { fileLimitBytes, refuseWrites, whyNoRefusals } from "../support/refused-writes.ts";
-import { flipIn, whereBytesLie } from "../support/replicas-on-disk.ts";
+import { fileLimitBytes, limitFileSize, whyNoFileSizeLimit } from "../support/refused-writes.ts";
+import { flipReplicaByte, locateByDigest } from "../support/replicas-on-disk.ts";
 
 // What docs/architecture.md promises, each shown once on the same three real nodes; test/cluster/ has more of each.
 
@@ -23,7 +23,7 @@ test("Promises", async (t) => {
   const load = new DepositLoad({ client, nodes, writers: 1, replicas: 2, sizeBytes: 2000 });
   t.after(() => load.stop());
   const recorder = new Recorder(client, operationLimitMs);
-  const names = new NamePool({ prefix: "shared", width: 4, maxOperations: 400, maxUnknown: 12 });
+  const names = new NamePool({ prefix: "shared", activeNames: 4, maxOperations: 400, maxUnknown: 12 });
   const end = new AbortController();
   const seed = Date.now() % 1_000_000;
   const clients = runClients({ recorder, names, tag: "p", count: 3, nodes: () => nodes, seed, end: end.signal });
@@ -54,20 +54,20 @@ test("Promises", async (t) => {
     end.abort();
     await Promise.all([clients, load.stop()]);
     sub.diagnostic(`${load.acknowledged.size} acknowledged, ${load.failed} not`);
-    await cluster.waitWhole();
+    await cluster.waitFullyReplicated();
     for (const node of nodes) assert.deepEqual(await load.lostFrom(node), [], `lost from ${node}`);
   });
 
   await t.test("what clients did on the same names meanwhile is linearizable", (sub) => {
     const { violations, decided } = auditHistory(recorder.history);
     sub.diagnostic(`${recorder.history.length} operations on ${decided} names, seed ${seed}`);
-    assert.deepEqual([...violations, ...recorder.surprises], []);
+    assert.deepEqual([...violations, ...recorder.unexpectedResponses], []);
   });
 
   await t.test("a damaged replica is never served, and is replaced", async () => {
     const bytes = randomBytes(300_000);
     const { sha256 } = (await client.deposit("n1", "damaged", bytes, { replicas: 3 })).record;
-    flipIn(await whereBytesLie(cluster.node("n1").dataDir, sha256), headerBytes + 100_000);
+    flipReplicaByte(await locateByDigest(cluster.node("n1").dataDir, sha256), headerBytes + 100_000);
     assert.deepEqual(await cluster.replicasOnDisk(sha256), ["n2", "n3"]);
     for (const node of nodes) assert.ok((await client.retrieve(node, "damaged")).bytes.equals(bytes), node);
     await cluster.eventually("it is replaced", async () =>
@@ -77,19 +77,19 @@ test("Promises", async (t) => {
 
   await t.test(
     "a node whose disk is full ends alone, and is whole once there is room",
-    { skip: whyNoRefusals },
+    { skip: whyNoFileSizeLimit },
     async () => {
       const leader = await cluster.waitForLeader();
       const full = cluster.members.find((member) => member !== leader) ?? leader;
-      refuseWrites(full);
-      full.expectEnd();
+      limitFileSize(full);
+      full.expectExit();
       const { record } = await client.deposit(leader.id, "large", randomBytes(4 * fileLimitBytes), { replicas: 3 });
       const missing = record.placement.filter(({ state }) => state === "missing").map(({ node }) => node);
       assert.deepEqual(missing, [full.id]);
       assert.equal((await full.exited).code, 1);
       full.start();
       await cluster.waitReady();
-      await cluster.waitWhole();
+      await cluster.waitFullyReplicated();
       assert.deepEqual(await cluster.replicasOnDisk(record.sha256), nodes);
     },
   );

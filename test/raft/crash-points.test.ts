@@ -5,7 +5,7 @@ import { isJoint } from "../../node/raft/configuration.ts";
 import type { Configuration } from "../../node/raft/types.ts";
 import { examples } from "../support/long-form.ts";
 import type { Cluster } from "./support/cluster.ts";
-import { ledCluster } from "./support/cluster-with-leader.ts";
+import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import { configurationOf, electionTimeoutMs, n1, n2, n3, n4 } from "./support/fixtures.ts";
 
 // A change of members, stopped after every single delivery and sync, there struck by a crash; and again with the other
@@ -50,7 +50,7 @@ type Order = "messages first" | "disks first";
 /** One delivery or one sync; false when there is nothing left to do at this moment. */
 function act(cluster: Cluster, order: Order): boolean {
   const deliver = (): boolean => {
-    const flying = cluster.bus.shift();
+    const flying = cluster.inFlight.shift();
     if (flying !== undefined) cluster.deliver(flying);
     return flying !== undefined;
   };
@@ -59,8 +59,8 @@ function act(cluster: Cluster, order: Order): boolean {
 }
 
 function began({ from, outsiders, voters, learners }: Change, appliesAtOnce: boolean): Cluster {
-  const cluster = ledCluster({ configuration: configurationOf(from), outsiders: outsiders ?? [] });
-  for (const each of cluster.nodes.values()) each.appliesAtOnce = appliesAtOnce;
+  const cluster = clusterWithLeader({ configuration: configurationOf(from), nonMembers: outsiders ?? [] });
+  for (const each of cluster.nodes.values()) each.appliesImmediately = appliesAtOnce;
   assert.equal(cluster.change(n1, voters, learners), undefined);
   cluster.propose(n1, "after the change");
   return cluster;
@@ -84,7 +84,7 @@ function strike(change: Change, victims: readonly NodeId[], order: Order, afterA
   if (victims.length < cluster.nodes.size) cluster.run(3 * electionTimeoutMs);
   for (const victim of victims) cluster.restart(victim);
   for (const each of cluster.nodes.values()) {
-    each.appliesAtOnce = true;
+    each.appliesImmediately = true;
     each.apply(Number.POSITIVE_INFINITY);
   }
   for (let turn = 0; !isMade(cluster, change); turn += 1) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../node/base/ids.ts";
-import { ledCluster } from "./support/cluster-with-leader.ts";
+import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import {
   at,
   configurationOf,
@@ -12,19 +12,19 @@ import {
   n2,
   n3,
   only,
-  Solo,
+  SingleCore,
   voteRequest,
 } from "./support/fixtures.ts";
 
 test("Raft: the term on start is at least that of the last entry, and the vote of an older term is void", () => {
-  const solo = new Solo({ terms: [1, 4], hardState: { term: term(3), votedFor: n2 } });
+  const solo = new SingleCore({ terms: [1, 4], hardState: { term: term(3), votedFor: n2 } });
   assert.equal(solo.term, 4);
   const answer = solo.receive(n3, voteRequest({ term: 4, last: at(2, 4) }));
   assert.equal(only(messagesOf(answer, "vote-response")).granted, true);
 });
 
 test("Raft: a candidate that a majority refuses becomes a follower of the same term", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.campaign();
   solo.receive(n2, { type: "pre-vote-response", term: term(1), granted: true });
   for (const voter of [n2, n3]) solo.receive(voter, { type: "vote-response", term: term(1), granted: false });
@@ -32,7 +32,7 @@ test("Raft: a candidate that a majority refuses becomes a follower of the same t
 });
 
 test("Raft: a single voter that a higher term deposed leads again by itself, in a newer one", () => {
-  const solo = new Solo({ configuration: configurationOf({ voters: [n1], learners: [n2] }) });
+  const solo = new SingleCore({ configuration: configurationOf({ voters: [n1], learners: [n2] }) });
   solo.receive(n2, { type: "heartbeat-response", term: term(7), round: 0 });
   assert.deepEqual([solo.core.status().role, solo.term], ["follower", 7]);
   assert.equal(messagesOf(solo.tick(), "pre-vote-request").length, 0);
@@ -40,7 +40,7 @@ test("Raft: a single voter that a higher term deposed leads again by itself, in 
 });
 
 test("Raft: a stuck candidate of a higher term gets a leader it listens to", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.cut(n3);
   // A transfer that went wrong left n3 a candidate of term 2, which n1's heartbeats of term 1 cannot reach.
   cluster.step(n3, { type: "message", from: n1, message: { type: "timeout-now", term: term(1) } });
@@ -57,7 +57,7 @@ test("Raft: a stuck candidate of a higher term gets a leader it listens to", () 
 test("Raft: followers whose connection to the leader is refused elect another within a fifth of a timeout", () => {
   const took: number[] = [];
   for (let seed = 1; seed <= 40; seed += 1) {
-    const cluster = ledCluster({ seed });
+    const cluster = clusterWithLeader({ seed });
     cluster.run(70);
     cluster.crash(n1);
     cluster.step(n2, { type: "peer-refused", peer: n1 });
@@ -74,7 +74,7 @@ test("Raft: followers whose connection to the leader is refused elect another wi
 });
 
 test("Raft: one refused connection does not depose a leader that the others hear", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.step(n2, { type: "peer-refused", peer: n1 });
   cluster.run(3 * electionTimeoutMs);
   assert.deepEqual([cluster.leader?.id, cluster.leader?.alive.status().term], [n1, 1]);
@@ -82,7 +82,7 @@ test("Raft: one refused connection does not depose a leader that the others hear
 });
 
 test("Raft: a refused connection ends the lease here, so that a candidate gets its vote at once", () => {
-  const solo = new Solo({ terms: [1] });
+  const solo = new SingleCore({ terms: [1] });
   solo.receive(n2, heartbeat({ term: 1 }));
   const refused = solo.step({ type: "peer-refused", peer: n2 });
   assert.deepEqual(refused.leadership, { role: "follower", term: 1, leader: undefined });
@@ -91,7 +91,7 @@ test("Raft: a refused connection ends the lease here, so that a candidate gets i
 });
 
 test("Raft: a pre-vote or vote that fails while the leader's process is gone is tried again within T/8, for two timeouts", () => {
-  const solo = new Solo({ terms: [1], electionTimeoutMs });
+  const solo = new SingleCore({ terms: [1], electionTimeoutMs });
   solo.receive(n2, heartbeat({ term: 1 }));
   solo.step({ type: "peer-refused", peer: n2 });
   assert.ok(solo.core.deadlineMs - solo.nowMs <= electionTimeoutMs / 10);
@@ -104,13 +104,13 @@ test("Raft: a pre-vote or vote that fails while the leader's process is gone is 
   assert.equal(solo.core.status().role, "candidate");
   solo.receive(n3, { type: "vote-response", term: term(2), granted: false });
   assert.ok(solo.core.deadlineMs - solo.nowMs <= electionTimeoutMs / 8);
-  solo.passMs(2 * electionTimeoutMs);
+  solo.advance(2 * electionTimeoutMs);
   solo.tick();
   assert.ok(solo.core.deadlineMs - solo.nowMs >= electionTimeoutMs);
 });
 
 test("Raft: a new leader that was not answered yet has one election timeout for it (CheckQuorum)", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.lead(n2);
   const electedMs = solo.nowMs;
   while (solo.core.deadlineMs < electedMs + electionTimeoutMs) {
@@ -123,7 +123,7 @@ test("Raft: a new leader that was not answered yet has one election timeout for 
 });
 
 test("Raft: a refused connection to another node changes nothing", () => {
-  const solo = new Solo({ terms: [1] });
+  const solo = new SingleCore({ terms: [1] });
   solo.receive(n2, heartbeat({ term: 1 }));
   const before = solo.core.deadlineMs;
   assert.equal(solo.step({ type: "peer-refused", peer: n3 }).leadership, undefined);

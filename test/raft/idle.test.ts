@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Cluster } from "./support/cluster.ts";
-import { ledCluster } from "./support/cluster-with-leader.ts";
-import { electionTimeoutMs, heartbeatMs, messagesOf, n1, n2, n3, n4, n5, Solo } from "./support/fixtures.ts";
+import { clusterWithLeader } from "./support/cluster-with-leader.ts";
+import { electionTimeoutMs, heartbeatMs, messagesOf, n1, n2, n3, n4, n5, SingleCore } from "./support/fixtures.ts";
 
-function quiet(setup: Parameters<typeof ledCluster>[0] = {}): Cluster {
-  const cluster = ledCluster(setup);
+function quiet(setup: Parameters<typeof clusterWithLeader>[0] = {}): Cluster {
+  const cluster = clusterWithLeader(setup);
   cluster.run(10 * heartbeatMs);
   return cluster;
 }
@@ -27,7 +27,7 @@ test("Idle: a follower that does not answer, is behind, or has not heard of a co
   for (const fault of ["silent", "behind", "untold"] as const) {
     const cluster = quiet();
     if (fault === "silent") cluster.cutOneWay(n2, n1);
-    if (fault === "behind") cluster.heldDisks.add(n2);
+    if (fault === "behind") cluster.stalledDisks.add(n2);
     if (fault === "untold") cluster.filter = ({ to, message }) => to !== n2 || message.type === "append-request";
     if (fault !== "silent") cluster.propose(n1, "a");
     cluster.run(2 * electionTimeoutMs);
@@ -122,7 +122,7 @@ test("Idle: after a rest, followers have a whole election timeout to answer", ()
 });
 
 test("Idle: a leader that was paused itself asks its followers before it steps down", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.lead(n2);
   for (const follower of [n2, n3]) solo.match(follower, 1);
   solo.nowMs += electionTimeoutMs + heartbeatMs;
@@ -132,7 +132,7 @@ test("Idle: a leader that was paused itself asks its followers before it steps d
 
 test("Idle: a follower that holds what is not committed yet gets every heartbeat", () => {
   const cluster = quiet();
-  cluster.heldDisks.add(n1);
+  cluster.stalledDisks.add(n1);
   cluster.cut(n3);
   cluster.propose(n1, "n2 alone has it synced");
   cluster.run(2 * heartbeatMs);
@@ -146,12 +146,12 @@ test("Idle: a follower that holds what is not committed yet gets every heartbeat
 });
 
 test("Idle: while a read waits, a follower heard through something else still gets every heartbeat", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.lead(n2);
   for (const follower of [n2, n3]) solo.match(follower, 1);
-  solo.passMs(heartbeatMs / 2);
+  solo.advance(heartbeatMs / 2);
   solo.step({ type: "read", position: 1 });
-  solo.passMs(1);
+  solo.advance(1);
   // The answers to the round are lost; a late copy of an acknowledgement is not one.
   for (const follower of [n2, n3]) solo.match(follower, 1);
   assert.deepEqual(

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
 import type { Cluster } from "./support/cluster.ts";
-import { ledCluster } from "./support/cluster-with-leader.ts";
+import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import {
   configurationEntry,
   configurationOf,
@@ -14,7 +14,7 @@ import {
   n4,
   n5,
   node,
-  Solo,
+  SingleCore,
 } from "./support/fixtures.ts";
 
 // A joint change at every stage, and what becomes of it when its leader is lost there (§6). n3 is to be replaced by n4:
@@ -48,7 +48,7 @@ function assertEverywhere(cluster: Cluster, expected: typeof final, nodes: reado
 }
 
 test("Joint: an entry that reached no other node is rolled back with its leader, and the change can be asked for anew", () => {
-  const cluster = ledCluster({ configuration: before });
+  const cluster = clusterWithLeader({ configuration: before });
   reachOnly(cluster, 2);
   cluster.change(n1, [n1, n2, n4]);
   cluster.run(heartbeatMs);
@@ -64,7 +64,7 @@ test("Joint: an entry that reached no other node is rolled back with its leader,
 });
 
 test("Joint: an entry that its leader left uncommitted is finished by the next leader that holds it", () => {
-  const cluster = ledCluster({ configuration: before });
+  const cluster = clusterWithLeader({ configuration: before });
   reachOnly(cluster, 2, n4);
   cluster.change(n1, [n1, n2, n4]);
   cluster.run(heartbeatMs);
@@ -77,7 +77,7 @@ test("Joint: an entry that its leader left uncommitted is finished by the next l
 });
 
 test("Joint: a committed entry whose final one reached no other node is finished by the next leader", () => {
-  const cluster = ledCluster({ configuration: before });
+  const cluster = clusterWithLeader({ configuration: before });
   reachOnly(cluster, 3);
   cluster.change(n1, [n1, n2, n4]);
   cluster.run(heartbeatMs);
@@ -91,12 +91,12 @@ test("Joint: a committed entry whose final one reached no other node is finished
 });
 
 test("Joint: a final entry that is not committed counts for the nodes that hold it, and is finished by them", () => {
-  const cluster = ledCluster({ configuration: before });
+  const cluster = clusterWithLeader({ configuration: before });
   reachOnly(cluster, 3, n4);
-  cluster.heldDisks.add(n4);
+  cluster.stalledDisks.add(n4);
   cluster.change(n1, [n1, n2, n4]);
   cluster.settle();
-  cluster.heldDisks.clear();
+  cluster.stalledDisks.clear();
   cluster.filter = ({ to, message }) => to === n4 || message.type !== "append-request";
   cluster.at(n4).sync();
   cluster.settle();
@@ -110,7 +110,7 @@ test("Joint: a final entry that is not committed counts for the nodes that hold 
 });
 
 test("Joint: a node that the final entry takes the vote from stands for election while it is the only one left that holds it", () => {
-  const cluster = ledCluster({ configuration: before });
+  const cluster = clusterWithLeader({ configuration: before });
   // n3, which is leaving, is the only one the final entry reaches.
   reachOnly(cluster, 3, n3);
   cluster.change(n1, [n1, n2, n4]);
@@ -140,7 +140,7 @@ test("Joint: it needs a majority of both for an election, a commit, a read, and 
     [n4, n5],
   ]) {
     assert.ok(lost !== undefined && kept !== undefined);
-    const cluster = ledCluster(both);
+    const cluster = clusterWithLeader(both);
     // The joint entry reaches all nodes, but nothing is acknowledged.
     cluster.filter = ({ message }) => message.type !== "append-response";
     cluster.change(n1, [n1, n4, n5]);
@@ -163,7 +163,9 @@ test("Joint: it needs a majority of both for an election, a commit, a read, and 
 });
 
 test("Joint: groups that have no node in common hand over in one change", () => {
-  const cluster = ledCluster({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4, n5, n6] }) });
+  const cluster = clusterWithLeader({
+    configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4, n5, n6] }),
+  });
   cluster.propose(n1, "kept");
   assert.equal(cluster.change(n1, [n4, n5, n6]), undefined);
   cluster.run(5 * heartbeatMs);
@@ -179,14 +181,14 @@ test("Joint: groups that have no node in common hand over in one change", () => 
 
 test("Joint: while it lasts, a new leader keeps the members of both up to date", () => {
   const entries = [configurationEntry(1, 1, joint)];
-  const solo = new Solo({ configuration: before, entries, term: 1 });
+  const solo = new SingleCore({ configuration: before, entries, term: 1 });
   solo.lead(n2);
   assert.deepEqual([...solo.core.status().progress.keys()], [n2, n3, n4]);
 });
 
 test("Joint: a leader whose final entry is not committed keeps those who leave up to date, a new leader too", () => {
   const entries = [configurationEntry(1, 1, joint), configurationEntry(2, 1, final)];
-  const solo = new Solo({ configuration: before, entries, term: 1 });
+  const solo = new SingleCore({ configuration: before, entries, term: 1 });
   solo.lead(n2);
   assert.deepEqual(new Set(solo.core.status().progress.keys()), new Set([n2, n3, n4]));
   solo.match(n2, 3);
@@ -195,14 +197,14 @@ test("Joint: a leader whose final entry is not committed keeps those who leave u
 
 /** n1 hands leadership over to n4, which does not learn of it, just as the joint configuration commits. */
 function duringTransfer(): Cluster {
-  const cluster = ledCluster({ configuration: before });
-  cluster.heldDisks.add(n2);
-  cluster.heldDisks.add(n3);
+  const cluster = clusterWithLeader({ configuration: before });
+  cluster.stalledDisks.add(n2);
+  cluster.stalledDisks.add(n3);
   cluster.change(n1, [n1, n2, n4]);
   cluster.settle();
   cluster.filter = ({ message }) => message.type !== "timeout-now";
   cluster.step(n1, { type: "transfer-leadership", to: n4 });
-  cluster.heldDisks.clear();
+  cluster.stalledDisks.clear();
   return cluster;
 }
 
@@ -224,7 +226,7 @@ test("Joint: a transfer that is given up lets the final entry go on", () => {
 });
 
 test("Joint: where a learner alone has the best log, and its vote is asked for, it leads until another can", () => {
-  const cluster = ledCluster({ configuration: before });
+  const cluster = clusterWithLeader({ configuration: before });
   // n1 alone has the change that would make n4 a voter; what n2 begins its term with reaches n4 alone.
   reachOnly(cluster, 2);
   assert.equal(cluster.change(n1, [n1, n2, n3, n4]), undefined);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type NodeId, term } from "../../node/base/ids.ts";
 import type { Cluster } from "./support/cluster.ts";
-import { ledCluster } from "./support/cluster-with-leader.ts";
+import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -16,7 +16,7 @@ import {
   n3,
   n4,
   n5,
-  Solo,
+  SingleCore,
   voteRequest,
 } from "./support/fixtures.ts";
 
@@ -27,7 +27,7 @@ function termsOf(cluster: Cluster, ...nodes: NodeId[]): number[] {
 }
 
 test("Leaving: a leader that removes itself manages the change to its commit, hands over at once, and falls silent (§6)", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.propose(n1, "a");
   assert.equal(cluster.change(n1, [n2, n3]), undefined);
   cluster.settle();
@@ -42,7 +42,7 @@ test("Leaving: a leader that removes itself manages the change to its commit, ha
 });
 
 test("Leaving: a leader that makes itself a learner hands over and follows, and keeps receiving (§6)", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   assert.equal(cluster.change(n1, [n2, n3], [n1]), undefined);
   cluster.settle();
   const leader = cluster.leader?.id ?? n1;
@@ -57,27 +57,27 @@ test("Leaving: a leader that makes itself a learner hands over and follows, and 
 });
 
 test("Leaving: proposals and reads under way when the leader leaves are all answered one way or the other", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.change(n1, [n2, n3]);
-  cluster.propose(n1, "under way");
+  cluster.propose(n1, "in flight");
   const position = cluster.read(n1);
   cluster.settle();
   assert.equal(cluster.propose(n1, "late").refusedProposals, "not-leader");
   const { confirmedReads, refusedReads } = cluster.at(n1);
   assert.deepEqual([...confirmedReads.map((read) => read.position), ...refusedReads], [position]);
   cluster.run(heartbeatMs);
-  assert.ok(cluster.logOf(n2).some((text) => text.endsWith(":under way")));
+  assert.ok(cluster.logOf(n2).some((text) => text.endsWith(":in flight")));
 });
 
 test("Leaving: it hands over to the voter that is furthest; if that message is lost, the others elect by themselves", () => {
-  const cluster = ledCluster({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
+  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
   cluster.filter = ({ message }) => message.type !== "timeout-now";
   cluster.change(n1, [n2, n3], [n4]);
   cluster.settle();
   assert.deepEqual([cluster.leader, cluster.at(n1).alive.status().role], [undefined, "follower"]);
   cluster.runUntil(() => cluster.leader !== undefined, 4 * electionTimeoutMs);
   cluster.heal();
-  const solo = new Solo({ configuration: configurationOf({ voters: [n1, n2, n3, n5] }) });
+  const solo = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3, n5] }) });
   solo.lead(n2, n3);
   for (const voter of [n2, n3, n5]) solo.match(voter, 1);
   solo.step({ type: "change-membership", voters: [n2, n3, n5], learners: [] });
@@ -88,7 +88,7 @@ test("Leaving: it hands over to the voter that is furthest; if that message is l
 });
 
 test("Leaving: a leader that was asked to hand over, and asked the heir, does not ask a second one", () => {
-  const solo = new Solo({ configuration: configurationOf({ voters: [n1, n2, n3, n4] }) });
+  const solo = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3, n4] }) });
   solo.lead(n2, n3);
   for (const voter of [n2, n3, n4]) solo.match(voter, 1);
   solo.step({ type: "change-membership", voters: [n2, n3, n4], learners: [] });
@@ -101,7 +101,7 @@ test("Leaving: a leader that was asked to hand over, and asked the heir, does no
 });
 
 test("Leaving: two voters become one, and it elects itself", () => {
-  const cluster = ledCluster({ configuration: configurationOf({ voters: [n1, n2] }) });
+  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2] }) });
   assert.equal(cluster.change(n1, [n2]), undefined);
   cluster.settle();
   assert.equal(cluster.leader?.id, n2);
@@ -114,7 +114,7 @@ test("Leaving: two voters become one, and it elects itself", () => {
 
 test("Leaving: a removed node is told that the change without it is committed, and gets nothing more", () => {
   for (const learners of [[n4], []]) {
-    const cluster = ledCluster({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
+    const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
     const gone = learners.length > 0 ? n3 : n4;
     const voters = learners.length > 0 ? [n1, n2] : [n1, n2, n3];
     cluster.change(n1, voters, learners);
@@ -133,19 +133,19 @@ test("Leaving: a removed node is told that the change without it is committed, a
 });
 
 test("Leaving: the last word to a removed node carries what it lacks, as far as one message can", () => {
-  const cluster = ledCluster();
-  cluster.heldDisks.add(n3);
+  const cluster = clusterWithLeader();
+  cluster.stalledDisks.add(n3);
   cluster.change(n1, [n1, n2]);
   cluster.settle();
   const last = cluster.sent.findLast(({ to }) => to === n3)?.message;
   assert.ok(last?.type === "append-request" && last.commitIndex === 3, JSON.stringify(last));
-  cluster.heldDisks.clear();
+  cluster.stalledDisks.clear();
   cluster.settle();
   assert.equal(cluster.at(n3).alive.status().commitIndex, 3);
 });
 
 test("Leaving: a node whose log is far behind when it is removed hears no more than a heartbeat", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.cut(n3);
   for (let count = 0; count < 10; count += 1) cluster.propose(n1, `p${count}`);
   cluster.run(heartbeatMs);
@@ -158,7 +158,7 @@ test("Leaving: a node whose log is far behind when it is removed hears no more t
 });
 
 test("Leaving: whatever a removed node of a higher term says, no node that hears the leader listens", () => {
-  const cluster = ledCluster({ configuration: configurationOf({ voters: [n1, n2, n3, n4] }) });
+  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3, n4] }) });
   cluster.cut(n4);
   cluster.change(n1, [n1, n2, n3]);
   cluster.run(heartbeatMs);
@@ -182,16 +182,16 @@ test("Leaving: whatever a removed node of a higher term says, no node that hears
 });
 
 test("Leaving: a leader that the configuration does not name is followed all the same: one's own may be old", () => {
-  const follower = new Solo({ configuration: configurationOf({ voters: [n1, n2, n3] }), term: 1 });
+  const follower = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3] }), term: 1 });
   follower.receive(n4, appendRequest({ term: 2, entries: [] }));
   assert.deepEqual([follower.core.status().leader, follower.term], [n4, 2]);
-  const voter = new Solo({ configuration: configurationOf({ voters: [n1, n2, n3] }), term: 1 });
+  const voter = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3] }), term: 1 });
   const answer = messagesOf(voter.receive(n4, voteRequest({ term: 2, last: at(0, 0) })), "vote-response");
   assert.deepEqual([answer[0]?.granted, voter.term], [true, 2]);
 });
 
 test("Leaving: a transfer to a node that was removed changes nothing", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.change(n1, [n1, n2]);
   cluster.settle();
   for (const asked of [n1, n2]) cluster.step(asked, { type: "transfer-leadership", to: n3 });
@@ -203,9 +203,9 @@ test("Leaving: a transfer to a node that was removed changes nothing", () => {
 test("Leaving: a node that knows of its committed removal stands for no election, one that can only guess does", () => {
   const without = configurationEntry(1, 1, { voters: [n2, n3], outgoing: [n1, n2, n3] });
   const final = configurationEntry(2, 1, { voters: [n2, n3] });
-  const removed = new Solo({ term: 1 });
+  const removed = new SingleCore({ term: 1 });
   removed.receive(n2, appendRequest({ term: 1, entries: [without, final], commit: 1 }));
-  removed.passMs(3 * electionTimeoutMs);
+  removed.advance(3 * electionTimeoutMs);
   assert.equal(messagesOf(removed.tick(), "pre-vote-request").length, 2);
   removed.receive(n2, appendRequest({ term: 1, previous: at(2, 1), commit: 2 }));
   for (let ticks = 0; ticks < 3; ticks += 1) assert.equal(removed.tick().messages.length, 0);
@@ -214,7 +214,7 @@ test("Leaving: a node that knows of its committed removal stands for no election
 });
 
 test("Leaving: a removed node that comes back as a learner takes up where its log agrees", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.cut(n3);
   cluster.change(n1, [n1, n2]);
   for (let count = 0; count < 5; count += 1) cluster.propose(n1, `p${count}`);

@@ -4,7 +4,7 @@ import type { NodeId } from "../../node/base/ids.ts";
 import { InvariantError } from "../../node/base/invariant.ts";
 import type { Configuration } from "../../node/raft/types.ts";
 import type { Cluster } from "./support/cluster.ts";
-import { ledCluster } from "./support/cluster-with-leader.ts";
+import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import {
   appendRequest,
   configurationEntry,
@@ -16,13 +16,13 @@ import {
   n3,
   n4,
   n5,
-  Solo,
+  SingleCore,
 } from "./support/fixtures.ts";
 
 const three = configurationOf({ voters: [n1, n2, n3] });
 
-function led(configuration: Configuration, outsiders: readonly NodeId[] = []): Cluster {
-  return ledCluster({ configuration, outsiders });
+function led(configuration: Configuration, nonMembers: readonly NodeId[] = []): Cluster {
+  return clusterWithLeader({ configuration, nonMembers });
 }
 
 test("Membership: only a leader changes it", () => {
@@ -61,7 +61,7 @@ test("Membership: wishes without a voter, or with one node twice, are bugs of wh
 
 test("Membership: a node that starts blank takes in whatever configuration it is sent first", () => {
   const next = configurationOf({ voters: [n1, n2], outgoing: [n1, n3], learners: [n4] });
-  const solo = new Solo({ id: n4, configuration: configurationOf({}) });
+  const solo = new SingleCore({ id: n4, configuration: configurationOf({}) });
   assert.equal(solo.tick().messages.length, 0);
   solo.receive(n1, appendRequest({ term: 1, entries: [configurationEntry(1, 1, next)] }));
   assert.deepEqual(solo.core.status().configuration, next);

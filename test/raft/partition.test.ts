@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
 import type { Cluster } from "./support/cluster.ts";
-import { ledCluster } from "./support/cluster-with-leader.ts";
+import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import { electionTimeoutMs, heartbeatMs, n1, n2, n3, n4, n5 } from "./support/fixtures.ts";
 
 // Networks that are cut in part. Writes go on wherever a majority can reach one node, while the fault stays.
@@ -28,14 +28,14 @@ function terms(cluster: Cluster): number[] {
 }
 
 test("Partition: the leader is cut off from one node that another still reaches: it stays, in its term, and writes succeed", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.cut(n1, n2);
   assert.ok(longestGapMs(cluster, writesMs) <= heartbeatMs);
   assert.deepEqual([cluster.leader?.id, terms(cluster)], [n1, [1, 1, 1]]);
 });
 
 test("Partition: the old leader reaches the others only over a bridge: it stops, they elect one, and writes succeed", () => {
-  const cluster = ledCluster({ voters: 5 });
+  const cluster = clusterWithLeader({ voters: 5 });
   // n1, n2 │ n3 │ n4, n5: n3 hears both sides, they do not hear each other. n1 and n2 are still three with it.
   for (const one of [n1, n2]) for (const other of [n4, n5]) cluster.cut(one, other);
   assert.ok(longestGapMs(cluster, writesMs) <= heartbeatMs);
@@ -53,7 +53,7 @@ test("Partition: the old leader reaches the others only over a bridge: it stops,
 });
 
 test("Partition: all others hear only one node, and it becomes the leader", () => {
-  const cluster = ledCluster({ voters: 5 });
+  const cluster = clusterWithLeader({ voters: 5 });
   const spokes = [n1, n2, n4, n5];
   for (const one of spokes) cluster.cut(one, ...spokes.filter((other) => other !== one));
   assert.ok(longestGapMs(cluster, writesMs) <= 6 * electionTimeoutMs);
@@ -61,14 +61,14 @@ test("Partition: all others hear only one node, and it becomes the leader", () =
 });
 
 test("Partition: a leader that is heard but hears no other stops, so that the others can elect one", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   for (const other of [n2, n3]) cluster.cutOneWay(other, n1);
   assert.ok(longestGapMs(cluster, writesMs) <= 4 * electionTimeoutMs);
   assert.ok([n2, n3].includes(cluster.leader?.id ?? n1));
 });
 
 test("Partition: a leader that hears all others but is not heard is superseded", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   for (const other of [n2, n3]) cluster.cutOneWay(n1, other);
   assert.ok(longestGapMs(cluster, writesMs) <= 4 * electionTimeoutMs);
   assert.ok([n2, n3].includes(cluster.leader?.id ?? n1));
@@ -76,14 +76,14 @@ test("Partition: a leader that hears all others but is not heard is superseded",
 });
 
 test("Partition: a node that hears no other, but is heard, disturbs none", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   for (const other of [n1, n2]) cluster.cutOneWay(other, n3);
   assert.ok(longestGapMs(cluster, writesMs) <= heartbeatMs);
   assert.deepEqual([cluster.leader?.id, terms(cluster)], [n1, [1, 1, 1]]);
 });
 
 test("Partition: the minority commits nothing and confirms no read, the majority goes on, and all agree afterwards", () => {
-  const cluster = ledCluster({ voters: 5 });
+  const cluster = clusterWithLeader({ voters: 5 });
   const majority: readonly NodeId[] = [n3, n4, n5];
   for (const one of [n1, n2]) cluster.cut(one, ...majority);
   cluster.propose(n1, "never");
@@ -97,7 +97,7 @@ test("Partition: the minority commits nothing and confirms no read, the majority
 });
 
 test("Partition: nodes that return, one after the other and all at once, find the term unchanged", () => {
-  const cluster = ledCluster({ voters: 5 });
+  const cluster = clusterWithLeader({ voters: 5 });
   for (const away of [[n2], [n4, n5], [n5, n2]]) {
     for (const id of away) cluster.cut(id);
     cluster.run(10 * electionTimeoutMs);

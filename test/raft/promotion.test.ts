@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
 import type { Cluster } from "./support/cluster.ts";
-import { ledCluster } from "./support/cluster-with-leader.ts";
-import { configurationOf, electionTimeoutMs, heartbeatMs, n1, n2, n3, n4, n5, Solo } from "./support/fixtures.ts";
+import { clusterWithLeader } from "./support/cluster-with-leader.ts";
+import { configurationOf, electionTimeoutMs, heartbeatMs, n1, n2, n3, n4, n5, SingleCore } from "./support/fixtures.ts";
 
 // What becomes a voter: a learner that answers and is close, and no other (§6, dissertation §4.2.1).
 
@@ -19,7 +19,7 @@ function progressOf(cluster: Cluster, node: NodeId) {
 }
 
 test("Promotion: a learner that holds the log becomes a voter, and counts from then on", () => {
-  const cluster = ledCluster({ configuration: withLearner });
+  const cluster = clusterWithLeader({ configuration: withLearner });
   assert.equal(cluster.change(n1, [n1, n2, n3, n4]), undefined);
   cluster.run(heartbeatMs);
   cluster.cut(n2);
@@ -33,9 +33,9 @@ test("Promotion: a learner that holds the log becomes a voter, and counts from t
 });
 
 test("Promotion: a node that is no learner yet does not become a voter, nor does one that was never heard", () => {
-  const outsider = ledCluster({ outsiders: [n4] });
+  const outsider = clusterWithLeader({ nonMembers: [n4] });
   assert.equal(outsider.change(n1, [n1, n2, n3, n4]), "learner-behind");
-  const silent = ledCluster({ outsiders: [n4] });
+  const silent = clusterWithLeader({ nonMembers: [n4] });
   silent.cut(n4);
   silent.change(n1, [n1, n2, n3], [n4]);
   silent.run(3 * electionTimeoutMs);
@@ -43,7 +43,7 @@ test("Promotion: a node that is no learner yet does not become a voter, nor does
 });
 
 test("Promotion: a learner that has been silent for an election timeout does not become a voter until it is heard", () => {
-  const cluster = ledCluster({ configuration: withLearner });
+  const cluster = clusterWithLeader({ configuration: withLearner });
   cluster.cut(n4);
   cluster.run(electionTimeoutMs - 3 * heartbeatMs);
   assert.equal(progressOf(cluster, n4)?.isActive, true);
@@ -60,20 +60,20 @@ test("Promotion: a learner may be a thousand entries behind, not one more", () =
     [1000, undefined],
     [1001, "learner-behind"],
   ] as const) {
-    const cluster = ledCluster({ configuration: withLearner });
-    cluster.heldDisks.add(n4);
+    const cluster = clusterWithLeader({ configuration: withLearner });
+    cluster.stalledDisks.add(n4);
     proposeMany(cluster, behind);
     cluster.run(heartbeatMs);
     assert.equal(progressOf(cluster, n4)?.isActive, true);
     assert.equal(cluster.change(n1, [n1, n2, n3, n4]), refusal);
-    cluster.heldDisks.clear();
+    cluster.stalledDisks.clear();
     cluster.run(2 * electionTimeoutMs);
     assert.equal(cluster.change(n1, [n1, n2, n3, n4]), undefined, "once it has caught up");
   }
 });
 
 /** n4 has been taking what was proposed in the round before, `count` entries each, in `roundMs`; how many it has. */
-function underLoad(solo: Solo, count: number, roundMs: number): number {
+function underLoad(solo: SingleCore, count: number, roundMs: number): number {
   solo.lead(n2);
   let held = solo.core.status().last.index;
   for (let round = 0; round < 4; round++) {
@@ -82,7 +82,7 @@ function underLoad(solo: Solo, count: number, roundMs: number): number {
     solo.match(n2, solo.core.status().last.index);
     held = index;
     solo.match(n4, held);
-    solo.passMs(roundMs);
+    solo.advance(roundMs);
   }
   return held;
 }
@@ -92,7 +92,7 @@ test("Promotion: a learner that never gets close under load becomes a voter when
     [electionTimeoutMs - 1, undefined],
     [electionTimeoutMs, "learner-behind"],
   ] as const) {
-    const solo = new Solo({ configuration: withLearner });
+    const solo = new SingleCore({ configuration: withLearner });
     const held = underLoad(solo, 5000, roundMs);
     solo.match(n4, held + 100);
     const { last } = solo.core.status();
@@ -102,25 +102,25 @@ test("Promotion: a learner that never gets close under load becomes a voter when
 });
 
 test("Promotion: quick rounds of little say nothing of much, and a learner that has become slow is not taken for quick", () => {
-  const little = new Solo({ configuration: withLearner });
+  const little = new SingleCore({ configuration: withLearner });
   underLoad(little, 10, 1);
   little.propose(...Array.from({ length: 2000 }, (_, at) => `${at}`));
   assert.equal(little.step(withLearnerAsVoter).refusedMembership, "learner-behind");
 
-  const slow = new Solo({ configuration: withLearner });
+  const slow = new SingleCore({ configuration: withLearner });
   underLoad(slow, 5000, 1);
   assert.equal(slow.core.status().progress.get(n4)?.isActive, true);
-  slow.passMs(electionTimeoutMs);
+  slow.advance(electionTimeoutMs);
   slow.receive(n4, { type: "heartbeat-response", term: slow.term, round: 0 });
   assert.equal(slow.step(withLearnerAsVoter).refusedMembership, "learner-behind", "it answers, and takes nothing");
 });
 
 test("Promotion: a learner that is probed, or pulls a snapshot, does not become a voter", () => {
-  const probed = ledCluster({ configuration: withLearner });
+  const probed = clusterWithLeader({ configuration: withLearner });
   probed.step(n1, { type: "peer-refused", peer: n4 });
   assert.equal(progressOf(probed, n4)?.state, "probe");
   assert.equal(probed.change(n1, [n1, n2, n3, n4]), "learner-behind");
-  const pulling = ledCluster({ configuration: withLearner });
+  const pulling = clusterWithLeader({ configuration: withLearner });
   pulling.cut(n4);
   proposeMany(pulling, 5);
   pulling.run(heartbeatMs);
@@ -137,7 +137,7 @@ test("Promotion: a learner that is probed, or pulls a snapshot, does not become 
 });
 
 test("Promotion: one learner that is behind holds up all who would become voters with it", () => {
-  const cluster = ledCluster({ configuration: configurationOf({ voters: [n1], learners: [n2, n3] }) });
+  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1], learners: [n2, n3] }) });
   cluster.cut(n3);
   cluster.run(3 * electionTimeoutMs);
   assert.equal(cluster.change(n1, [n1, n2, n3]), "learner-behind");
@@ -145,7 +145,7 @@ test("Promotion: one learner that is behind holds up all who would become voters
 });
 
 test("Promotion: a voter that lags or is silent may stay one, and may be made a learner", () => {
-  const cluster = ledCluster({ configuration: withLearner });
+  const cluster = clusterWithLeader({ configuration: withLearner });
   cluster.cut(n3);
   proposeMany(cluster, 2000);
   cluster.run(2 * electionTimeoutMs);
@@ -157,7 +157,7 @@ test("Promotion: a voter that lags or is silent may stay one, and may be made a 
 });
 
 test("Promotion: a node that was never heard is not active, one that answers is", () => {
-  const solo = new Solo({ configuration: withLearner });
+  const solo = new SingleCore({ configuration: withLearner });
   solo.lead(n2);
   const isActive = (node: NodeId) => solo.core.status().progress.get(node)?.isActive;
   assert.deepEqual([n2, n3, n4].map(isActive), [false, false, false]);
@@ -174,7 +174,7 @@ test("Promotion: a node that was never heard is not active, one that answers is"
 });
 
 test("Promotion: a single voter grows to three and shrinks to one again, writing all the while", () => {
-  const cluster = ledCluster({ configuration: configurationOf({ voters: [n1] }), outsiders: [n2, n3] });
+  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1] }), nonMembers: [n2, n3] });
   const steps: [NodeId[], NodeId[]][] = [
     [[n1], [n2]],
     [[n1, n2], [n3]],
@@ -200,7 +200,7 @@ test("Promotion: a single voter grows to three and shrinks to one again, writing
 });
 
 test("Promotion: a voter is replaced in one change, and the others never wait for the one that is gone", () => {
-  const cluster = ledCluster({ configuration: withLearner, outsiders: [n5] });
+  const cluster = clusterWithLeader({ configuration: withLearner, nonMembers: [n5] });
   cluster.crash(n3);
   assert.equal(cluster.change(n1, [n1, n2, n4]), undefined);
   cluster.run(heartbeatMs);

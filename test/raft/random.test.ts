@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { examples } from "../support/long-form.ts";
-import { History, type HistorySetup } from "./support/random-history.ts";
-import { wander } from "./support/random-walk.ts";
-import { reigns } from "./support/short-terms.ts";
+import { type HistorySetup, RandomHistory } from "./support/random-history.ts";
+import { randomWalk } from "./support/random-walk.ts";
+import { runShortTerms } from "./support/short-terms.ts";
 
 // Random histories, each from one seed that replays exactly; every step is checked.
 // DEPOSITO_TEST_SEEDS=5000 plays so many of each kind, DEPOSITO_TEST_SEED=123 only that one.
@@ -21,12 +21,12 @@ function explore(
     few = Math.ceil(many / 12),
     least,
   }: { readonly many: number; readonly few?: number; readonly least: Explored },
-  play: (history: History) => void,
+  play: (history: RandomHistory) => void,
 ): void {
   const seeds = onlySeed === 0 ? Number(process.env["DEPOSITO_TEST_SEEDS"] ?? examples(few, many)) : 1;
   const total = { elections: 0, commits: 0, reads: 0, changes: 0, losses: 0 };
   for (let seed = onlySeed || 1; seed < (onlySeed || 1) + seeds; seed += 1) {
-    const history = new History({ ...what, seed });
+    const history = new RandomHistory({ ...what, seed });
     try {
       play(history);
     } catch (cause) {
@@ -51,8 +51,8 @@ for (const [title, { many, steps, ...members }, least] of [
 ] as const)
   test(`Raft: random histories ${title} keep every safety property, and end healthy`, () => {
     explore(members, { many, least }, (history) => {
-      wander(history, steps);
-      history.end();
+      randomWalk(history, steps);
+      history.assertRecovers();
     });
   });
 
@@ -63,42 +63,42 @@ for (const [title, members, least] of [
 ] as const)
   test(`Raft: short reigns ${title} keep every safety property, and end healthy`, () => {
     explore(members, { many: 100, least }, (history) => {
-      reigns(history, 80);
-      history.end();
+      runShortTerms(history, 80);
+      history.assertRecovers();
     });
   });
 
 /** On disks that write as the real stores do, step by step, and lose what they had synced. */
 function lose(
-  { voters, losers }: { readonly voters: number; readonly losers: "one" | "many" },
+  { voters, losers: diskLoss }: { readonly voters: number; readonly losers: "one" | "many" },
   many: number,
-  play: (history: History) => void,
+  play: (history: RandomHistory) => void,
 ): void {
   const least = { elections: 3 * many, commits: 3 * many, losses: many };
-  explore({ voters, spares: 0, losers }, { many, few: Math.ceil(many / 4), least }, play);
+  explore({ voters, spares: 0, diskLoss }, { many, few: Math.ceil(many / 4), least }, play);
 }
 
 for (const voters of [3, 5]) {
   test(`Losses: whatever one disk of ${voters} loses at a time, the group stays safe and commits again`, () => {
     lose({ voters, losers: "one" }, 25, (history) => {
-      if (history.happens(0.5)) wander(history, 1000);
-      else reigns(history, 60);
-      history.end();
+      if (history.happens(0.5)) randomWalk(history, 1000);
+      else runShortTerms(history, 60);
+      history.assertRecovers();
     });
   });
 
   test(`Losses: whatever one disk of ${voters} loses at a time, a quiet group has ${voters} whole voters again`, () => {
     lose({ voters, losers: "one" }, 60, (history) => {
-      reigns(history, 5 + history.below(30));
-      history.endQuietly();
+      runShortTerms(history, 5 + history.randomInt(30));
+      history.assertRecoversIdle();
     });
   });
 
   test(`Losses: whatever all disks of ${voters} lose, no node leads that lacks a committed entry`, () => {
     lose({ voters, losers: "many" }, 20, (history) => {
-      if (history.happens(0.3)) wander(history, 1000);
-      else reigns(history, 60);
-      history.endSafely();
+      if (history.happens(0.3)) randomWalk(history, 1000);
+      else runShortTerms(history, 60);
+      history.assertStaysSafe();
     });
   });
 }

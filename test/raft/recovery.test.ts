@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../../node/base/ids.ts";
 import type { LogPosition } from "../../node/raft/types.ts";
-import { checkedCluster, ledCluster } from "./support/cluster-with-leader.ts";
+import { checkedCluster, clusterWithLeader } from "./support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -17,18 +17,18 @@ import {
   n3,
   only,
   type Setup,
-  Solo,
+  SingleCore,
   voteRequest,
 } from "./support/fixtures.ts";
 
 /** n1 acknowledged up to `acknowledged`, and holds `terms` of it. */
-function doubtful(terms: readonly number[], acknowledged: LogPosition, setup: Setup = {}): Solo {
-  return new Solo({ terms, acknowledged, ...setup });
+function doubtful(terms: readonly number[], acknowledged: LogPosition, setup: Setup = {}): SingleCore {
+  return new SingleCore({ terms, acknowledged, ...setup });
 }
 
 test("Recovery: what was applied before a restart is not handed out again, the rest is, once it is known committed", () => {
   const entries = entriesOf([1, 1], 3);
-  const solo = new Solo({ entries, termRuns: [at(1, 1)], lastIndex: logIndex(4), applied: logIndex(2), term: 1 });
+  const solo = new SingleCore({ entries, termRuns: [at(1, 1)], lastIndex: logIndex(4), applied: logIndex(2), term: 1 });
   assert.equal(solo.core.status().commitIndex, 2);
   const effects = solo.receive(n2, heartbeat({ term: 1, commit: 4 }));
   assert.deepEqual(
@@ -83,7 +83,7 @@ test("LostPromises: a later term alone is not enough: the leader's entries up to
 });
 
 /** n1 cannot know how far it promised, and is told by n2, the leader of its term, that there are `ends` entries. */
-function told(ends: number, terms: readonly number[]): Solo {
+function told(ends: number, terms: readonly number[]): SingleCore {
   const solo = doubtful(terms, at(Number.MAX_SAFE_INTEGER, 1));
   solo.receive(n2, heartbeat({ term: 1 }));
   solo.step({ type: "read", position: 7 });
@@ -114,9 +114,9 @@ test("LostPromises: what a leader said before the node asked, or in another term
 });
 
 test("LostPromises: a node with a damaged record of its promises leaves the leader alone, and counts again once it has asked", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.crash(n3);
-  cluster.at(n3).disk.isClaimLost = true;
+  cluster.at(n3).disk.isAckRecordLost = true;
   cluster.restart(n3);
   cluster.run(3 * heartbeatMs);
   assert.equal(cluster.at(n3).alive.status().lostAcks, true);
@@ -127,16 +127,16 @@ test("LostPromises: a node with a damaged record of its promises leaves the lead
 });
 
 test("LostPromises: two voters refill each other's losses while the third leads, whatever was damaged", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.propose(n1, "a", "b");
   cluster.run(3 * heartbeatMs);
   // n2 is not refilled yet when n3 comes back with a damaged record.
   cluster.filter = ({ to, message }) => to !== n2 || message.type !== "append-request";
-  cluster.at(n2).appliesAtOnce = false;
+  cluster.at(n2).appliesImmediately = false;
   cluster.at(n2).crashAndLose(2);
   cluster.restart(n2);
   cluster.crash(n3);
-  cluster.at(n3).disk.isClaimLost = true;
+  cluster.at(n3).disk.isAckRecordLost = true;
   cluster.restart(n3);
   cluster.run(2 * electionTimeoutMs);
   for (const id of [n2, n3]) cluster.read(id);
@@ -158,8 +158,8 @@ test("LostPromises: what it holds counts for commits and reads, whatever it lost
 });
 
 test("LostPromises: an idle leader that believes in the lost entries sends them again", () => {
-  const cluster = ledCluster();
-  cluster.at(n3).appliesAtOnce = false;
+  const cluster = clusterWithLeader();
+  cluster.at(n3).appliesImmediately = false;
   for (let count = 0; count < 5; count += 1) cluster.propose(n1, `p${count}`);
   cluster.run(2 * heartbeatMs);
   cluster.at(n3).crashAndLose(3);
@@ -186,7 +186,7 @@ test("LostPromises: older entries that are back in the place of lost ones are no
 
 test("LostPromises: a disk that forgets what it wrote over older entries applies none of those", () => {
   const cluster = checkedCluster({ logs: [entriesOf([1]), entriesOf([1]), entriesOf([1, 1, 1, 1, 1])] });
-  cluster.at(n3).appliesAtOnce = false;
+  cluster.at(n3).appliesImmediately = false;
   cluster.elect(n1);
   cluster.propose(n1, "acknowledged");
   cluster.run(3 * heartbeatMs);
@@ -205,9 +205,9 @@ test("LostPromises: a disk that forgets what it wrote over older entries applies
 });
 
 test("LostPromises: an entry committed by counting the node survives its loss", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.cut(n2);
-  cluster.at(n3).appliesAtOnce = false;
+  cluster.at(n3).appliesImmediately = false;
   cluster.propose(n1, "acked");
   cluster.settle();
   assert.equal(cluster.at(n1).alive.status().commitIndex, 2);
@@ -215,7 +215,7 @@ test("LostPromises: an entry committed by counting the node survives its loss", 
   cluster.at(n3).crashAndLose(1);
   cluster.crash(n1);
   cluster.heal();
-  cluster.at(n3).appliesAtOnce = true;
+  cluster.at(n3).appliesImmediately = true;
   cluster.restart(n3);
   cluster.run(10 * electionTimeoutMs);
   assert.equal(cluster.leader, undefined);

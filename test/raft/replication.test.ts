@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../../node/base/ids.ts";
 import type { Cluster } from "./support/cluster.ts";
-import { ledCluster } from "./support/cluster-with-leader.ts";
+import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -20,11 +20,11 @@ import {
   n4,
   n5,
   only,
-  Solo,
+  SingleCore,
 } from "./support/fixtures.ts";
 
-function leaderOf(terms: readonly number[], setup: ConstructorParameters<typeof Solo>[0] = {}): Solo {
-  const solo = new Solo({ terms, ...setup });
+function leaderOf(terms: readonly number[], setup: ConstructorParameters<typeof SingleCore>[0] = {}): SingleCore {
+  const solo = new SingleCore({ terms, ...setup });
   solo.lead(n2, ...(setup?.configuration?.voters.length === 5 ? [n3] : []));
   return solo;
 }
@@ -42,7 +42,7 @@ test("Raft: one propose makes one append and one message to each follower, while
 });
 
 test("Raft: committed entries are handed out only once they are synced on this node", () => {
-  const solo = new Solo({ configuration: configurationOf({ voters: [n1, n2, n3] }) });
+  const solo = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3] }) });
   solo.sync = false;
   const appended = solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1]), commit: 2 }));
   assert.equal(solo.core.status().commitIndex, 2);
@@ -60,9 +60,9 @@ test("Raft: what is committed here gives way to no leader, and is not counted fo
     appendRequest({ term: 2, previous: at(2, 2), entries: [], commit: 2 }),
   ];
   for (const request of [inPlace, before]) {
-    const learned = new Solo();
+    const learned = new SingleCore();
     learned.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1, 1]), commit: 3 }));
-    const restarted = new Solo({ terms: [1, 1, 1], commitIndex: logIndex(3) });
+    const restarted = new SingleCore({ terms: [1, 1, 1], commitIndex: logIndex(3) });
     for (const solo of [learned, restarted]) {
       const { committedConflict, append, messages, messagesAfterSync } = solo.receive(n3, request);
       assert.deepEqual(committedConflict, at(2, 1));
@@ -72,7 +72,7 @@ test("Raft: what is committed here gives way to no leader, and is not counted fo
 });
 
 test("Raft: the commit index never moves back", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1, 1]), commit: 3 }));
   solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1]), commit: 1 }));
   solo.receive(n2, heartbeat({ term: 1, commit: 2 }));
@@ -80,7 +80,7 @@ test("Raft: the commit index never moves back", () => {
 });
 
 test("Raft: an append that begins before what is committed here is acknowledged from there", () => {
-  const solo = new Solo({
+  const solo = new SingleCore({
     terms: [1, 1, 1],
     applied: logIndex(3),
     entries: [],
@@ -93,7 +93,7 @@ test("Raft: an append that begins before what is committed here is acknowledged 
 });
 
 test("Raft: a sync that was reported after the log was rewritten counts for nothing", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.sync = false;
   solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1]) }));
   solo.receive(n3, appendRequest({ term: 2, entries: entriesOf([2]) }));
@@ -160,7 +160,7 @@ test("Raft: proposals beyond the uncommitted limit are refused until something c
 });
 
 test("Raft: proposals to any node but a leader are refused", () => {
-  const solo = new Solo({ terms: [1] });
+  const solo = new SingleCore({ terms: [1] });
   assert.equal(solo.propose("a").refusedProposals, "not-leader");
   solo.receive(n2, heartbeat({ term: 1 }));
   assert.equal(solo.propose("a").refusedProposals, "not-leader");
@@ -168,7 +168,7 @@ test("Raft: proposals to any node but a leader are refused", () => {
 });
 
 test("Raft: a lost append is found out by the next heartbeat's answer and sent again", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.filter = ({ to, message }) => !(to === n3 && message.type === "append-request");
   for (let count = 0; count < 20; count += 1) cluster.propose(n1, `p${count}`);
   cluster.settle();
@@ -182,9 +182,9 @@ test("Raft: only a heartbeat that left after an append says that it may be lost,
   const isAsked = ({ messages }: { readonly messages: readonly unknown[] }) => messages.length > 0;
   const answer = (round: number) => solo.receive(n2, { type: "heartbeat-response", term: solo.term, round });
   // The probe with the leader's own entry has a long way, and so have the heartbeats.
-  solo.passMs(heartbeatMs);
+  solo.advance(heartbeatMs);
   const [after] = messagesOf(solo.tick(), "heartbeat-request", n2);
-  solo.passMs(heartbeatMs);
+  solo.advance(heartbeatMs);
   assert.equal(isAsked(answer(0)), false, "the answer to a heartbeat before it");
   const asked = only(messagesOf(answer(after?.round ?? 0), "append-request", n2));
   assert.deepEqual([asked.previous, asked.entries], [at(2, 1), []]);
@@ -195,7 +195,7 @@ test("Raft: only a heartbeat that left after an append says that it may be lost,
 const appliedIn = (cluster: Cluster): number[] => cluster.running.map(({ alive }) => alive.status().applied);
 
 test("Raft: the proposer learns of a commit at once, and other followers within a heartbeat, also after a rest", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.run(20 * heartbeatMs);
   cluster.proposeFor(n2, n1, "a");
   cluster.settle();
@@ -205,7 +205,7 @@ test("Raft: the proposer learns of a commit at once, and other followers within 
 });
 
 test("Raft: a follower that reads learns at once of the commits up to its read index", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.propose(n1, "a");
   cluster.settle();
   cluster.read(n3);
@@ -214,19 +214,19 @@ test("Raft: a follower that reads learns at once of the commits up to its read i
 });
 
 test("Raft: a follower that proposes or reads while its disk is behind is notified as soon as it has the entry", () => {
-  const cluster = ledCluster({ configuration: configurationOf({ voters: [n1, n2, n3, n4, n5] }) });
-  for (const slow of [n2, n3]) cluster.heldDisks.add(slow);
+  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3, n4, n5] }) });
+  for (const slow of [n2, n3]) cluster.stalledDisks.add(slow);
   cluster.proposeFor(n2, n1, "a");
   cluster.settle();
   cluster.read(n3);
   cluster.settle();
-  cluster.heldDisks.clear();
+  cluster.stalledDisks.clear();
   cluster.settle();
   assert.deepEqual(appliedIn(cluster).slice(0, 3), [2, 2, 2]);
 });
 
 test("Raft: a follower that is told of a commit between heartbeats answers only where it lacks the entry", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   const tell = (index: number) =>
     solo.receive(n2, { type: "commit-notice", term: term(1), commitIndex: logIndex(index), commitTerm: term(1) });
   solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1]) }));
@@ -287,9 +287,9 @@ test("Raft: entries that do not come back from disk within an election timeout a
   });
   assert.equal(solo.match(n2, 1).loads.length, 1);
   const answer = () => solo.receive(n2, { type: "heartbeat-response", term: term(2), round: 0 });
-  solo.passMs(electionTimeoutMs - 1);
+  solo.advance(electionTimeoutMs - 1);
   assert.equal(answer().loads.length, 0);
-  solo.passMs(1);
+  solo.advance(1);
   assert.deepEqual(only(answer().loads), { to: n2, from: 2, maxBytes: 1 << 16 });
 });
 
@@ -335,15 +335,15 @@ test("Raft: an idle node is due only for its heartbeat or its election", () => {
   const leader = leaderOf([]);
   leader.match(n2, 1);
   assert.ok(leader.core.deadlineMs - leader.nowMs <= heartbeatMs);
-  const follower = new Solo();
+  const follower = new SingleCore();
   follower.receive(n2, heartbeat({ term: 1 }));
   assert.ok(follower.core.deadlineMs - follower.nowMs >= electionTimeoutMs);
-  const alone = new Solo({ configuration: configurationOf({ voters: [n1] }) });
+  const alone = new SingleCore({ configuration: configurationOf({ voters: [n1] }) });
   assert.equal(alone.core.deadlineMs, Number.POSITIVE_INFINITY);
 });
 
 test("Raft: two leaders in one term end the process", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.receive(n2, heartbeat({ term: 1 }));
   assert.throws(() => solo.receive(n3, heartbeat({ term: 1 })), { name: "InvariantError" });
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Cluster } from "./support/cluster.ts";
-import { ledCluster } from "./support/cluster-with-leader.ts";
+import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import { electionTimeoutMs, n1, n2, n3 } from "./support/fixtures.ts";
 
 /** Two of three voters, whose disks take this long for each write; how long it takes them to elect a leader. */
@@ -9,7 +9,7 @@ function electionMs(seed: number, syncMs: number): number {
   const cluster = new Cluster({ seed });
   cluster.crash(n3);
   const disks = cluster.running.map((node) => ({ node, dueMs: 0 }));
-  for (const { node } of disks) cluster.heldDisks.add(node.id);
+  for (const { node } of disks) cluster.stalledDisks.add(node.id);
   const syncDue = () => {
     for (const disk of disks) {
       if (disk.dueMs > cluster.nowMs) continue;
@@ -39,7 +39,7 @@ function afterStandstill(seed: number): Cluster {
   cluster.settle();
   cluster.crash(n3);
   cluster.restart(n2);
-  for (const id of [n1, n2]) cluster.heldDisks.add(id);
+  for (const id of [n1, n2]) cluster.stalledDisks.add(id);
   cluster.run(20 * electionTimeoutMs);
   return cluster;
 }
@@ -49,7 +49,7 @@ const hasLeader = (cluster: Cluster) => () => cluster.leader !== undefined;
 test("Election: disks that stood still are waited for no longer once they go on", () => {
   for (let seed = 1; seed <= 50; seed += 1) {
     const cluster = afterStandstill(seed);
-    cluster.heldDisks.clear();
+    cluster.stalledDisks.clear();
     cluster.runUntil(hasLeader(cluster), 2 * electionTimeoutMs);
   }
 });
@@ -59,15 +59,15 @@ test("Election: a voter that is started again is asked as soon as ever, however 
     const cluster = afterStandstill(seed);
     cluster.crash(n2);
     cluster.run(20 * electionTimeoutMs);
-    cluster.heldDisks.clear();
+    cluster.stalledDisks.clear();
     cluster.restart(n2);
     cluster.runUntil(hasLeader(cluster), 3 * electionTimeoutMs);
   }
 });
 
 test("Leader: one whose disk stands still, while the others go on, hands over", () => {
-  const cluster = ledCluster();
-  cluster.heldDisks.add(n1);
+  const cluster = clusterWithLeader();
+  cluster.stalledDisks.add(n1);
   cluster.propose(n1, "a");
   cluster.run(9 * electionTimeoutMs);
   assert.equal(cluster.leader?.id, n1, "a busy disk is waited for");
@@ -81,8 +81,8 @@ test("Leader: one whose disk stands still, while the others go on, hands over", 
 });
 
 test("Leader: one whose disk stands still like all others stays, and goes on answering reads", () => {
-  const cluster = ledCluster();
-  for (const id of [n1, n2, n3]) cluster.heldDisks.add(id);
+  const cluster = clusterWithLeader();
+  for (const id of [n1, n2, n3]) cluster.stalledDisks.add(id);
   cluster.propose(n1, "a");
   cluster.run(50 * electionTimeoutMs);
   assert.equal(cluster.leader?.id, n1);

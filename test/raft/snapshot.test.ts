@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { logIndex, term } from "../../node/base/ids.ts";
 import type { LogPosition } from "../../node/raft/types.ts";
 import type { Cluster } from "./support/cluster.ts";
-import { ledCluster } from "./support/cluster-with-leader.ts";
+import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -18,7 +18,7 @@ import {
   n4,
   n5,
   only,
-  Solo,
+  SingleCore,
 } from "./support/fixtures.ts";
 
 const configuration = configurationOf({ voters: [n1, n2, n3] });
@@ -31,7 +31,7 @@ function startedOn(position: LogPosition, inTerm: number) {
 
 /** n1 leads; n3 was cut off while `count` entries were committed, applied and trimmed. */
 function behindTheTrimmedLog(count = 10): Cluster {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.cut(n3);
   for (let proposed = 0; proposed < count; proposed += 1) cluster.propose(n1, `p${proposed}`);
   cluster.run(heartbeatMs);
@@ -110,7 +110,7 @@ test("Snapshot: a second one before the first is stored: the newer request count
 });
 
 test("Snapshot: a request for what is here already is acknowledged, not pulled", () => {
-  const solo = new Solo({ terms: [1, 1, 1] });
+  const solo = new SingleCore({ terms: [1, 1, 1] });
   const request = { type: "install-snapshot-request", term: term(1), snapshot: at(2, 1) } as const;
   const effects = solo.receive(n2, request);
   assert.equal(effects.snapshotNeeded, undefined);
@@ -119,13 +119,13 @@ test("Snapshot: a request for what is here already is acknowledged, not pulled",
 });
 
 test("Snapshot: a request of an older term is refused", () => {
-  const solo = new Solo({ term: 5 });
+  const solo = new SingleCore({ term: 5 });
   const request = { type: "install-snapshot-request", term: term(4), snapshot: at(2, 1) } as const;
   assert.equal(solo.receive(n2, request).snapshotNeeded, undefined);
 });
 
 test("Snapshot: terms up to a trimmed base are forgotten, those after it are known", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.receive(n2, appendRequest({ term: 3, entries: entriesOf([1, 1, 2, 3]), commit: 4 }));
   solo.step({ type: "applied", index: logIndex(4) });
   solo.step({ type: "trimmed", through: logIndex(2) });
@@ -134,7 +134,7 @@ test("Snapshot: terms up to a trimmed base are forgotten, those after it are kno
 });
 
 test("Snapshot: a log that was trimmed further already stays as it is", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1, 1]), commit: 3 }));
   solo.step({ type: "applied", index: logIndex(3) });
   for (const through of [2, 1]) solo.step({ type: "trimmed", through: logIndex(through) });
@@ -143,7 +143,7 @@ test("Snapshot: a log that was trimmed further already stays as it is", () => {
 });
 
 test("Snapshot: a log that begins behind it says that it agrees up to there, not less", () => {
-  const solo = new Solo(startedOn(at(5, 3), 3));
+  const solo = new SingleCore(startedOn(at(5, 3), 3));
   const answer = solo.receive(n2, appendRequest({ term: 4, previous: at(8, 2) }));
   const { result } = only(messagesOf(answer, "append-response"));
   assert.deepEqual(result, { type: "rejected", previousIndex: 8, hint: at(5, 3) });
@@ -151,7 +151,7 @@ test("Snapshot: a log that begins behind it says that it agrees up to there, not
 
 test("Snapshot: what a later leader committed in the place of a former one's entries parts a follower from the former", () => {
   // Five nodes, cut between two and three: n2 leads term 2 still, and n3 term 3, which committed 2@1 where n2 has 2@2.
-  const solo = new Solo({
+  const solo = new SingleCore({
     ...startedOn(at(2, 1), 3),
     configuration: configurationOf({ voters: [n1, n2, n3, n4, n5] }),
   });
@@ -162,10 +162,13 @@ test("Snapshot: what a later leader committed in the place of a former one's ent
 
 test("Snapshot: a leader whose follower installed what a later leader committed beyond its log steps down", () => {
   // n4 learns from n1 that it is behind, and pulls from a node that follows the leader of term 3; entry 9 is of term 1.
-  const learner = new Solo({ id: n4, ...startedOn(at(9, 1), 2) });
+  const learner = new SingleCore({ id: n4, ...startedOn(at(9, 1), 2) });
   const asked = learner.receive(n1, { type: "install-snapshot-request", term: term(2), snapshot: at(3, 1) });
   const acknowledged = only(messagesOf(asked, "append-response", n1));
-  const leader = new Solo({ terms: [1, 1, 1], configuration: configurationOf({ ...configuration, learners: [n4] }) });
+  const leader = new SingleCore({
+    terms: [1, 1, 1],
+    configuration: configurationOf({ ...configuration, learners: [n4] }),
+  });
   leader.lead(n2);
   leader.receive(n4, acknowledged);
   const { role, term: after, last } = leader.core.status();
@@ -173,7 +176,7 @@ test("Snapshot: a leader whose follower installed what a later leader committed 
 });
 
 test("InstallSnapshot: one that stands for another entry than what is committed here is not acknowledged", () => {
-  const solo = new Solo({ terms: [1, 1, 1], commitIndex: logIndex(3) });
+  const solo = new SingleCore({ terms: [1, 1, 1], commitIndex: logIndex(3) });
   const request = { type: "install-snapshot-request", term: term(2), snapshot: at(2, 2) } as const;
   const { committedConflict, messagesAfterSync, snapshotNeeded } = solo.receive(n3, request);
   assert.deepEqual(committedConflict, at(2, 1));

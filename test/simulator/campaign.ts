@@ -1,25 +1,25 @@
 import { Coverage } from "./coverage.ts";
 import { faultNames } from "./faults/fault-names.ts";
-import { otherNames, type PlanWishes } from "./plan.ts";
+import { optionalClientNames, type PlanOverrides } from "./plan.ts";
 import { runSeed } from "./run-seed.ts";
-import { type PlayedSeed, playInChildren } from "./seed-children.ts";
+import { runSeedsInChildren, type SeedResult } from "./seed-children.ts";
 
 /** Which seeds to play, and until when. */
 export interface CampaignOptions {
   readonly seeds: Iterable<number>;
-  readonly wishes: PlanWishes;
+  readonly overrides: PlanOverrides;
   /** So many processes at a time. */
   readonly jobs: number;
   /** No seed is begun once it is aborted; those under way are played to their end. */
   readonly signal?: AbortSignal;
-  readonly onSeed?: (played: PlayedSeed) => void;
+  readonly onSeed?: (result: SeedResult) => void;
 }
 
 /** What many seeds came to. */
 export interface CampaignReport {
   readonly seeds: number;
   /** Those with a violation, in order. */
-  readonly failed: readonly PlayedSeed[];
+  readonly failed: readonly SeedResult[];
   readonly steps: number;
   readonly simulatedMs: number;
   /** Of all processes together. */
@@ -32,19 +32,19 @@ export interface CampaignReport {
 /** Plays each seed, several at a time. */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignReport> {
   const coverage = new Coverage();
-  const failed: PlayedSeed[] = [];
+  const failed: SeedResult[] = [];
   let [seeds, steps, simulatedMs, cpuMs, memoryBytes] = [0, 0, 0, 0, 0];
-  const onPlayed = (played: PlayedSeed): void => {
+  const onResult = (result: SeedResult): void => {
     seeds += 1;
-    steps += played.steps;
-    simulatedMs += played.simulatedMs;
-    cpuMs += played.cpuMs;
-    memoryBytes = Math.max(memoryBytes, played.memoryBytes);
-    coverage.add(played.coverage);
-    if (played.violation !== undefined) failed.push(played);
-    options.onSeed?.(played);
+    steps += result.steps;
+    simulatedMs += result.simulatedMs;
+    cpuMs += result.cpuMs;
+    memoryBytes = Math.max(memoryBytes, result.memoryBytes);
+    coverage.add(result.coverage);
+    if (result.violation !== undefined) failed.push(result);
+    options.onSeed?.(result);
   };
-  await playInChildren(untilAborted(options.seeds, options.signal), { ...options, onPlayed });
+  await runSeedsInChildren(untilAborted(options.seeds, options.signal), { ...options, onResult });
   failed.sort((one, other) => one.seed - other.seed);
   return { seeds, failed, steps, simulatedMs, cpuMs, memoryBytes, coverage };
 }
@@ -60,10 +60,11 @@ function* untilAborted(seeds: Iterable<number>, signal: AbortSignal | undefined)
  * The fewest faults, and the shortest time, with which the seed still fails with the same check; found by leaving one out
  * after the other.
  */
-export async function shrink({ seed, violation }: PlayedSeed, wishes: PlanWishes): Promise<PlanWishes> {
-  const fails = async (tried: PlanWishes) => (await runSeed(seed, tried)).violation?.check === violation?.check;
-  let best = wishes;
-  for (const name of leavable) {
+export async function shrink({ seed, violation }: SeedResult, overrides: PlanOverrides): Promise<PlanOverrides> {
+  const fails = async (candidate: PlanOverrides) =>
+    (await runSeed(seed, candidate)).violation?.check === violation?.check;
+  let best = overrides;
+  for (const name of omittableNames) {
     const without = [...(best.without ?? []), name];
     if (await fails({ ...best, without })) best = { ...best, without };
   }
@@ -73,12 +74,12 @@ export async function shrink({ seed, violation }: PlayedSeed, wishes: PlanWishes
 }
 
 /** What can be left out: faults, what the network does besides its cuts, the restore of the group at the end, and some clients. */
-export const leavable: readonly string[] = [
+export const omittableNames: readonly string[] = [
   ...faultNames,
   "frame loss",
   "frame duplication",
   "frame reordering",
   "call breaks",
   "restore",
-  ...otherNames,
+  ...optionalClientNames,
 ];

@@ -7,7 +7,7 @@ import type { Service } from "../../node/service/service.ts";
 import type { World } from "./world.ts";
 
 /** What a client learns of a call through a door. */
-export type Answer<T> =
+export type CallResult<T> =
   | { readonly type: "done"; readonly value: T }
   | { readonly type: "failed"; readonly error: DepositoError }
   /** There was no listener: certainly without effect.  */
@@ -24,28 +24,28 @@ export interface Credentials {
  * Calls a door as the API would: in that node's process, with its errors for answers. A process that ends leaves the client
  * without one.
  */
-export function callDoor<T>(
+export function callNode<T>(
   world: World,
   node: NodeId,
   work: (service: Service, clock: Clock) => Promise<T>,
-): Promise<Answer<T>> {
+): Promise<CallResult<T>> {
   const { hosts, timeline } = world;
-  const { promise, resolve } = Promise.withResolvers<Answer<T>>();
+  const { promise, resolve } = Promise.withResolvers<CallResult<T>>();
   const client = "client";
-  const answer = (of: Answer<T>) => hosts.links.carry(node, client, () => resolve(of));
-  const cancel = timeline.after(world.patienceMs, () => resolve({ type: "lost" }));
-  hosts.links.carry(client, node, () => {
-    const door = hosts.doors.get(node);
-    if (door === undefined) {
-      answer({ type: "not-sent" });
+  const respond = (result: CallResult<T>) => hosts.links.deliver(node, client, () => resolve(result));
+  const cancel = timeline.after(world.clientTimeoutMs, () => resolve({ type: "lost" }));
+  hosts.links.deliver(client, node, () => {
+    const api = hosts.apis.get(node);
+    if (api === undefined) {
+      respond({ type: "not-sent" });
       return;
     }
-    const { process, options } = door;
-    const forget = process.onEnd(() => answer({ type: "lost" }));
+    const { process, options } = api;
+    const unsubscribe = process.onExit(() => respond({ type: "lost" }));
     process.run(() => {
-      const settle = (of: Answer<T>) => {
-        forget();
-        if (!process.isDead) answer(of);
+      const settle = (result: CallResult<T>) => {
+        unsubscribe();
+        if (!process.isDead) respond(result);
       };
       work(options.service, process.clock).then(
         (value) => settle({ type: "done", value }),

@@ -69,13 +69,13 @@ const networkFaultNames = ["frame lost", "frame duplicated", "frame overtaken", 
 export type ReachedState = (typeof states)[number];
 
 /** All that should be reached, by its kind. */
-const wanted = {
+const targets = {
   fault: [...faultNames, ...networkFaultNames],
   state: states,
   disk: diskEvents,
 } as const;
-type Kind = keyof typeof wanted;
-const kinds = Object.keys(wanted) as Kind[];
+type Kind = keyof typeof targets;
+const kinds = Object.keys(targets) as Kind[];
 
 /** How often each fault and each interesting state was reached. */
 export class Coverage {
@@ -103,16 +103,16 @@ export class Coverage {
 
   /** How often each fault, state and disk event came, for people; the last line has those that never did. */
   report(): readonly string[] {
-    const missed = kinds.flatMap((kind) => wanted[kind].filter((name) => this.#times(kind, name) === 0));
+    const missed = kinds.flatMap((kind) => targets[kind].filter((name) => this.#countOf(kind, name) === 0));
     const verdict = missed.length === 0 ? "everything was reached" : `never reached: ${missed.join(", ")}`;
     return [...kinds.flatMap((kind) => [kind, ...this.#lines(kind)]), "", verdict];
   }
 
   #lines(kind: Kind): readonly string[] {
-    return wanted[kind].map((name) => `  ${name.padEnd(34)} ${this.#times(kind, name)}`);
+    return targets[kind].map((name) => `  ${name.padEnd(34)} ${this.#countOf(kind, name)}`);
   }
 
-  #times(kind: Kind, name: string): number {
+  #countOf(kind: Kind, name: string): number {
     return this.#counts.get(`${kind} ${name}`) ?? 0;
   }
 

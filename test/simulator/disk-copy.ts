@@ -10,7 +10,7 @@ export type DirectoryCopy = readonly (
 )[];
 
 /** Copies all files and LevelDBs of a node that is down. */
-export function copyOf(disk: SimulatedDisk): DirectoryCopy {
+export function copyDirectory(disk: SimulatedDisk): DirectoryCopy {
   return disk.contents().map(({ path, type }) => {
     if (type === "file") return { path, bytes: Buffer.from(disk.visibleFile(path) ?? []) };
     return { path, rows: disk.rowsOf(path).map(({ key, value }) => ({ key: key.slice(), value: value.slice() })) };
@@ -18,21 +18,21 @@ export function copyOf(disk: SimulatedDisk): DirectoryCopy {
 }
 
 /** Puts the copy on an empty disk, with the folders of a data directory that are empty. */
-export async function putBack(disk: StorageDisk, folder: string, copy: DirectoryCopy): Promise<void> {
+export async function writeDirectoryCopy(disk: StorageDisk, folder: string, copy: DirectoryCopy): Promise<void> {
   const { blobs, stage, segments, uploads } = layoutOf(folder);
   const folders = new Set([folder, blobs, stage, segments, `${segments}/mounted`, uploads]);
   for (const { path } of copy) folders.add(dirname(path));
   for (const path of [...folders].sort()) await disk.makeDirectory(path);
-  for (const thing of copy) {
-    if ("bytes" in thing) {
-      const fd = await disk.create(thing.path);
-      await disk.write(fd, [thing.bytes], 0);
+  for (const item of copy) {
+    if ("bytes" in item) {
+      const fd = await disk.create(item.path);
+      await disk.write(fd, [item.bytes], 0);
       await disk.syncFile(fd);
       disk.close(fd);
     } else {
-      const level = await disk.createLevelDb(thing.path, { writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 });
-      await level.write(thing.rows, { sync: true });
-      await level.close();
+      const db = await disk.createLevelDb(item.path, { writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 });
+      await db.write(item.rows, { sync: true });
+      await db.close();
     }
   }
 }

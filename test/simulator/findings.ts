@@ -1,6 +1,6 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { PlanWishes } from "./plan.ts";
+import type { PlanOverrides } from "./plan.ts";
 import type { SeedReport } from "./run-seed.ts";
 
 /** How many lines of the trace a finding keeps; `--trace` shows all. */
@@ -9,40 +9,40 @@ const tailLines = 1000;
 /** A seed that violated something. */
 export interface Finding {
   readonly seed: number;
-  readonly wishes: PlanWishes;
+  readonly overrides: PlanOverrides;
   readonly message: string;
 }
 
 /** What a person types to see it again. */
-export function replayCommand(seed: number, { nodes, durationMs, without = [], hurtsCopies }: PlanWishes): string {
-  const wanted = [
+export function replayCommand(seed: number, { nodes, durationMs, without = [], hurtsCopies }: PlanOverrides): string {
+  const flags = [
     nodes === undefined ? "" : ` --nodes ${nodes}`,
     durationMs === undefined ? "" : ` --duration ${durationMs}`,
     hurtsCopies === undefined ? "" : hurtsCopies ? " --copies" : " --no-copies",
     ...without.map((name) => ` --without "${name}"`),
   ];
-  return `npm run simulate -- --seed ${seed}${wanted.join("")}`;
+  return `npm run simulate -- --seed ${seed}${flags.join("")}`;
 }
 
 /**
  * Keeps a finding as a file in `folder`, with the end of the trace of a replay; answers its path. It is there before the replay
  * begins, so that an interrupted run keeps it too.
  */
-export async function keepFinding(
+export async function saveFinding(
   folder: string,
-  { seed, wishes, message }: Finding,
-  play: (seed: number, wishes: PlanWishes, options: { readonly keepsTrace: true }) => Promise<SeedReport>,
+  { seed, overrides, message }: Finding,
+  run: (seed: number, overrides: PlanOverrides, options: { readonly keepsTrace: true }) => Promise<SeedReport>,
 ): Promise<string> {
   const path = join(folder, `seed-${seed}.txt`);
   const head = [
     `seed ${seed}`,
-    `wishes ${JSON.stringify(wishes)}`,
+    `wishes ${JSON.stringify(overrides)}`,
     `violation ${message}`,
-    replayCommand(seed, wishes),
+    replayCommand(seed, overrides),
   ];
   await mkdir(folder, { recursive: true });
   await writeFile(path, `${head.join("\n")}\n`);
-  const { violation, trace } = await play(seed, wishes, { keepsTrace: true });
+  const { violation, trace } = await run(seed, overrides, { keepsTrace: true });
   const isSame = violation?.message === message;
   if (!isSame) head.push(`the replay ended otherwise: ${violation?.message ?? "without a violation"}`);
   const tail = [`the last of ${trace.length} lines of its trace:`, ...trace.slice(-tailLines)];

@@ -4,17 +4,17 @@ import type { Service } from "../../node/service/service.ts";
 import type { Retrieval } from "../../node/service/types.ts";
 import { bytesOf } from "./client.ts";
 import type { SimulatedClient } from "./simulated-client.ts";
-import { type CheckName, must } from "./violation.ts";
-import { keepUp } from "./waiting.ts";
+import { assertCheck, type CheckName } from "./violation.ts";
+import { restartExitedNodes } from "./waiting.ts";
 import type { World } from "./world.ts";
 
-const limitMs = 120_000;
-const lookEveryMs = 200;
+const timeoutMs = 120_000;
+const pollIntervalMs = 200;
 /** So long is tried what may be lost. */
-const harmedMs = 1000;
+const damagedTimeoutMs = 1000;
 
 /** What somebody was told is kept. */
-interface Kept {
+interface ExpectedContent {
   readonly check: CheckName;
   /** For the message. */
   readonly what: string;
@@ -23,29 +23,29 @@ interface Kept {
 }
 
 /** When all is quiet, a kept content can be read. Where disks were harmed its bytes may be lost with them, but never its row. */
-export async function mustBeKept(
+export async function assertContentKept(
   world: World,
   client: SimulatedClient,
-  { check, what, value, find }: Kept,
+  { check, what, value, find }: ExpectedContent,
 ): Promise<void> {
-  const { timeline, isHarmed } = world;
-  for (const beganMs = timeline.nowMs; ; await timeline.pause(lookEveryMs)) {
-    const answer = await client.ask(async (service, grant) => {
+  const { timeline, hasDamage } = world;
+  for (const startedMs = timeline.nowMs; ; await timeline.sleep(pollIntervalMs)) {
+    const response = await client.call(async (service, grant) => {
       try {
         const { record, read } = await find(service, grant);
         const chunks: Buffer[] = [];
-        const whole = { start: 0, end: record.blob.sizeBytes };
-        for await (const chunk of read(whole, new AbortController().signal)) chunks.push(Buffer.from(chunk));
+        const fullRange = { start: 0, end: record.blob.sizeBytes };
+        for await (const chunk of read(fullRange, new AbortController().signal)) chunks.push(Buffer.from(chunk));
         return Buffer.concat(chunks).equals(bytesOf(value)) ? "found" : "other bytes";
       } catch (error) {
         if (hasCode(error, "file-not-found")) return "gone";
         throw error;
       }
     });
-    const found = answer.type === "done" ? answer.value : undefined;
-    must(check, found === undefined || found === "found", () => `${what} is ${found}`);
-    if (found === "found" || (isHarmed && timeline.nowMs > beganMs + harmedMs)) return;
-    keepUp(world);
-    must(check, timeline.nowMs < beganMs + limitMs, () => `${what} cannot be read`);
+    const found = response.type === "done" ? response.value : undefined;
+    assertCheck(check, found === undefined || found === "found", () => `${what} is ${found}`);
+    if (found === "found" || (hasDamage && timeline.nowMs > startedMs + damagedTimeoutMs)) return;
+    restartExitedNodes(world);
+    assertCheck(check, timeline.nowMs < startedMs + timeoutMs, () => `${what} cannot be read`);
   }
 }

@@ -4,16 +4,16 @@ import type { Trace } from "./trace.ts";
 const levels = ["trace", "debug", "info", "warn", "error", "fatal"] as const;
 
 /** A logger into the trace; one that says nothing, and costs nothing, where the trace is not kept. */
-export function loggerInto(trace: Trace, node: string): Logger {
+export function createTraceLogger(trace: Trace, node: string): Logger {
   const logger: Record<string, unknown> = {};
-  for (const level of levels) logger[level] = trace.isKept ? sayInto(trace, node, level) : () => undefined;
+  for (const level of levels) logger[level] = trace.isRecording ? logMethod(trace, node, level) : () => undefined;
   return { ...silentLogger, ...logger } as unknown as Logger;
 }
 
-function sayInto(trace: Trace, node: string, level: string) {
+function logMethod(trace: Trace, node: string, level: string) {
   return (first: unknown, second?: unknown) => {
-    const facts = typeof first === "string" ? first : `${String(second)} ${JSON.stringify(first, errorsToText)}`;
-    trace.say(`${node} ${level}: ${facts}`);
+    const text = typeof first === "string" ? first : `${String(second)} ${JSON.stringify(first, errorsToText)}`;
+    trace.log(`${node} ${level}: ${text}`);
   };
 }
 

@@ -2,9 +2,9 @@ import type { NodeId } from "../../node/base/ids.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
 import type { Credentials } from "./client.ts";
 import { rotCopyOf } from "./faults/copies.ts";
-import { SeededChance } from "./seeded-chance.ts";
+import { SeededRandom } from "./seeded-chance.ts";
 import { noPreconditions, SimulatedClient } from "./simulated-client.ts";
-import { insist } from "./waiting.ts";
+import { retryUntilDone } from "./waiting.ts";
 import type { World } from "./world.ts";
 
 const name = parseFileName("lowered");
@@ -15,29 +15,32 @@ const appliedWithinMs = 300;
  * One of the two copies of a file rots, and its count is lowered before any node has noticed: the good one may be the one to go. Resolves
  * to what tells whether the only good copy is the one that the record names.
  */
-export async function lowerAfterRot(
+export async function lowerCountAfterRot(
   world: World,
   members: readonly NodeId[],
   credentials: Credentials,
 ): Promise<() => boolean> {
   const { plan, timeline, checks } = world;
-  const random = new SeededChance(plan.seed, "lowered count");
+  const random = new SeededRandom(plan.seed, "lowered count");
   const client = new SimulatedClient(world, random, credentials);
   const deposit = () =>
-    client.deposit({ name, door: random.pick(members), bytes: Buffer.from(name), metadata: { replicas: 2 } });
+    client.deposit({ name, coordinator: random.pick(members), bytes: Buffer.from(name), metadata: { replicas: 2 } });
   const edit = { name, metadata: { replicas: 1 }, preconditions: noPreconditions };
-  const lower = () => client.ask((service, grant) => service.edit({ ...edit, grant }), random.pick(members));
+  const lower = () => client.call((service, grant) => service.edit({ ...edit, grant }), random.pick(members));
   const record = () => checks.replicas.files().find((file) => file.name === name);
-  await insist(world, `${name} is deposited`, deposit);
-  await timeline.pause(appliedWithinMs);
+  await retryUntilDone(world, `${name} is deposited`, deposit);
+  await timeline.sleep(appliedWithinMs);
   const file = record();
   if (file !== undefined && rotCopyOf(world, file, random)) world.coverage.count("counts lowered after rot");
-  await insist(world, "a count is lowered", lower);
+  await retryUntilDone(world, "a count is lowered", lower);
   return () => {
     const lowered = record();
     if (lowered === undefined) return false;
-    const good = checks.copies.holdersOf(lowered.blob.blobId);
-    return good.length === 1 && lowered.holders.every(({ node, state }) => node === good[0] && state === "present");
+    const intactHolders = checks.copies.holdersOf(lowered.blob.blobId);
+    return (
+      intactHolders.length === 1 &&
+      lowered.holders.every(({ node, state }) => node === intactHolders[0] && state === "present")
+    );
   };
 }
 
@@ -48,12 +51,13 @@ export async function depositOverRot(
   credentials: Credentials,
 ): Promise<void> {
   const { plan, timeline, checks } = world;
-  const random = new SeededChance(plan.seed, "deposit over rot");
+  const random = new SeededRandom(plan.seed, "deposit over rot");
   const client = new SimulatedClient(world, random, credentials);
   for (const { blob } of checks.replicas.files().filter((file) => file.name === name))
     for (const id of checks.copies.holdersOf(blob.blobId)) world.node(id).rot(blob.blobId, random);
-  const deposit = () => client.deposit({ name, door: random.pick(members), bytes: Buffer.from(name), metadata: {} });
+  const deposit = () =>
+    client.deposit({ name, coordinator: random.pick(members), bytes: Buffer.from(name), metadata: {} });
   const calledAt = timeline.nowMs;
-  const { record } = await insist(world, `${name} is deposited over its rot`, deposit);
-  checks.acknowledged(record, calledAt);
+  const { record } = await retryUntilDone(world, `${name} is deposited over its rot`, deposit);
+  checks.onAcknowledged(record, calledAt);
 }

@@ -6,8 +6,8 @@ import { parseFileName } from "../../node/catalog/model/names.ts";
 import type { ReplicationTuning } from "../../node/consensus/options.ts";
 import type { DepositRequest } from "../../node/service/request/file-requests.ts";
 import { grantTo } from "../support/grants.ts";
-import { callDoor } from "./client.ts";
-import { copyOf, type DirectoryCopy, putBack } from "./disk-copy.ts";
+import { callNode } from "./client.ts";
+import { copyDirectory, type DirectoryCopy, writeDirectoryCopy } from "./disk-copy.ts";
 import { faultNames } from "./faults/fault-names.ts";
 import { leaderOf } from "./faults/processes.ts";
 import { drawPlan } from "./plan.ts";
@@ -15,24 +15,24 @@ import type { SimulatedNode } from "./simulated-node.ts";
 import { World } from "./world.ts";
 
 /** A quiet group of three nodes, one of which is about to get an older copy of its data directory. */
-class Group {
+class OlderCopyCluster {
   readonly world: World;
   /** The candidates that got votes of nodes running on an older copy. */
   readonly granted: NodeId[] = [];
-  readonly #older = new Set<NodeId>();
+  readonly #onOlderCopy = new Set<NodeId>();
 
   constructor(tuning: Partial<ReplicationTuning> = {}) {
     const network = ["frame loss", "frame duplication", "frame reordering", "call breaks"];
     const plan = drawPlan(1, { nodes: 3, without: [...faultNames, ...network] });
     this.world = new World({ ...plan, tuning: { ...plan.tuning, ...tuning } }, { keepsTrace: true });
-    const sent = this.world.checks.sent.bind(this.world.checks);
-    this.world.checks.sent = (from, to, frame) => {
+    const sent = this.world.checks.onSent.bind(this.world.checks);
+    this.world.checks.onSent = (from, to, frame) => {
       sent(from, to, frame);
-      if (!this.#older.has(from) || frame.type !== "raft") return;
+      if (!this.#onOlderCopy.has(from) || frame.type !== "raft") return;
       if (frame.message.type === "vote-response" && frame.message.granted) this.granted.push(to);
     };
     // A node ends only when its clients have been answered.
-    this.world.hosts.requestsMs = 10_000;
+    this.world.hosts.drainMs = 10_000;
   }
 
   /** Its leader, and the others. */
@@ -46,163 +46,163 @@ class Group {
   }
 
   isReady({ id }: SimulatedNode): boolean {
-    return this.world.hosts.doors.get(id)?.options.replication.readiness().ready === true;
+    return this.world.hosts.apis.get(id)?.options.replication.readiness().ready === true;
   }
 
-  async until(isTrue: () => boolean): Promise<void> {
-    while (!isTrue()) await this.world.timeline.pause(20);
+  async until(condition: () => boolean): Promise<void> {
+    while (!condition()) await this.world.timeline.sleep(20);
   }
 
   /** Something that a majority commits, and time enough for nodes to tell each other how they are. */
-  async change(door: SimulatedNode): Promise<void> {
-    const register = () => callDoor(this.world, door.id, (service) => service.registerClient("c"));
+  async commitChange(coordinator: SimulatedNode): Promise<void> {
+    const register = () => callNode(this.world, coordinator.id, (service) => service.registerClient("c"));
     // A door that is brought up to date by a snapshot asks for another try.
-    while ((await register()).type !== "done") await this.world.timeline.pause(20);
-    await this.world.timeline.pause(3000);
+    while ((await register()).type !== "done") await this.world.timeline.sleep(20);
+    await this.world.timeline.sleep(3000);
   }
 
   /** Of its data directory, taken between two starts. */
   async copy(node: SimulatedNode): Promise<DirectoryCopy> {
     node.crash("kill");
-    const copy = copyOf(node.disk);
+    const copy = copyDirectory(node.disk);
     node.start();
     await this.until(() => this.isReady(node));
     return copy;
   }
 
   /** The node is killed, and has the copy for its data directory. */
-  async putBack(node: SimulatedNode, copy: DirectoryCopy): Promise<void> {
+  async restoreCopy(node: SimulatedNode, copy: DirectoryCopy): Promise<void> {
     node.crash("kill");
     node.replaceDisk();
-    await putBack(node.disk.boot(), `/${node.id}`, copy);
+    await writeDirectoryCopy(node.disk.boot(), `/${node.id}`, copy);
     node.disk.crash("kill");
     // This test is about what the node may do a second time, so the checkers forget the first.
     this.world.checks.forget(node.id);
     node.isDamaged = true;
-    this.#older.add(node.id);
+    this.#onOlderCopy.add(node.id);
   }
 
   /** No older copy has voted. */
-  async end(played: Promise<void>): Promise<void> {
-    await this.world.run(played);
-    this.world.end();
+  async run(scenario: Promise<void>): Promise<void> {
+    await this.world.run(scenario);
+    this.world.stop();
     assert.equal(this.world.violation, undefined);
     assert.deepEqual(this.granted, []);
   }
 }
 
-async function untilRefused(group: Group, node: SimulatedNode): Promise<void> {
-  await group.until(() => node.process === undefined || group.isReady(node));
-  assert.ok(hasCode(node.endedBy, "data-directory-foreign"), String(node.endedBy));
+async function untilRefused(cluster: OlderCopyCluster, node: SimulatedNode): Promise<void> {
+  await cluster.until(() => node.process === undefined || cluster.isReady(node));
+  assert.ok(hasCode(node.exitError, "data-directory-foreign"), String(node.exitError));
 }
 
 test("Older copy: a node whose data directory is one learns that from its peers, and votes for none of them", async () => {
-  const group = new Group();
-  const play = async () => {
-    const [leader, copied] = await group.start();
-    const copy = await group.copy(copied);
-    await group.change(leader);
-    await group.putBack(copied, copy);
+  const cluster = new OlderCopyCluster();
+  const scenario = async () => {
+    const [leader, copied] = await cluster.start();
+    const copy = await cluster.copy(copied);
+    await cluster.commitChange(leader);
+    await cluster.restoreCopy(copied, copy);
     leader.crash("kill");
     copied.start();
-    await untilRefused(group, copied);
+    await untilRefused(cluster, copied);
   };
-  await group.end(play());
+  await cluster.run(scenario());
 });
 
 test("Older copy: one is known at each start by what the catalog says, where no peer remembers the node", async () => {
-  const group = new Group();
-  const play = async () => {
-    const [leader, copied, other] = await group.start();
-    const copy = await group.copy(copied);
-    await group.change(leader);
-    await group.putBack(copied, copy);
+  const cluster = new OlderCopyCluster();
+  const scenario = async () => {
+    const [leader, copied, other] = await cluster.start();
+    const copy = await cluster.copy(copied);
+    await cluster.commitChange(leader);
+    await cluster.restoreCopy(copied, copy);
     for (const peer of [leader, other]) {
       peer.crash("kill");
       peer.start();
     }
-    await group.until(() => group.isReady(leader) && group.isReady(other));
+    await cluster.until(() => cluster.isReady(leader) && cluster.isReady(other));
     for (const _ of [1, 2, 3]) {
       copied.start();
-      await untilRefused(group, copied);
+      await untilRefused(cluster, copied);
     }
   };
-  await group.end(play());
+  await cluster.run(scenario());
 });
 
 test("Older copy: one that was made while the node ran is known by what the node has told since", async () => {
-  const group = new Group();
-  const { links } = group.world.hosts;
-  const play = async () => {
-    const [leader, copied, behind] = await group.start();
-    const copy = copyOf(copied.disk);
+  const cluster = new OlderCopyCluster();
+  const { links } = cluster.world.hosts;
+  const scenario = async () => {
+    const [leader, copied, behind] = await cluster.start();
+    const copy = copyDirectory(copied.disk);
     links.cut(leader.id, behind.id);
     links.cut(behind.id, leader.id);
-    await group.change(leader);
-    await group.putBack(copied, copy);
+    await cluster.commitChange(leader);
+    await cluster.restoreCopy(copied, copy);
     leader.crash("kill");
     // The second start finds what the first one did.
     for (const _ of [1, 2]) {
       copied.start();
-      await untilRefused(group, copied);
+      await untilRefused(cluster, copied);
     }
   };
-  await group.end(play());
+  await cluster.run(scenario());
 });
 
 for (const isRemembered of [true, false])
   test(`Older copy: one stays known as such after starts that ended before they heard a peer, where peers ${isRemembered ? "" : "do not "}remember the node`, async () => {
-    const group = new Group();
-    const { links } = group.world.hosts;
-    const play = async () => {
-      const [leader, copied, other] = await group.start();
+    const cluster = new OlderCopyCluster();
+    const { links } = cluster.world.hosts;
+    const scenario = async () => {
+      const [leader, copied, other] = await cluster.start();
       const peers = [leader, other];
-      const copy = copyOf(copied.disk);
+      const copy = copyDirectory(copied.disk);
       if (!isRemembered) {
         copied.crash("kill");
         copied.start();
-        await group.until(() => group.isReady(copied));
+        await cluster.until(() => cluster.isReady(copied));
       }
-      await group.change(leader);
-      await group.putBack(copied, copy);
+      await cluster.commitChange(leader);
+      await cluster.restoreCopy(copied, copy);
       for (const peer of isRemembered ? [] : peers) {
         peer.crash("kill");
         peer.start();
       }
-      await group.until(() => peers.every((peer) => group.isReady(peer)));
+      await cluster.until(() => peers.every((peer) => cluster.isReady(peer)));
       for (const { id } of peers) {
         links.cut(id, copied.id);
         links.cut(copied.id, id);
       }
       for (const _ of [1, 2, 3, 4, 5]) {
         copied.start();
-        await group.world.timeline.pause(1000);
+        await cluster.world.timeline.sleep(1000);
         copied.crash("kill");
       }
-      links.mendAll();
+      links.healAll();
       copied.start();
-      await untilRefused(group, copied);
+      await untilRefused(cluster, copied);
     };
-    await group.end(play());
+    await cluster.run(scenario());
   });
 
 test("Older copy: two of three nodes that have one elect no leader while the third is there", async () => {
-  const group = new Group();
-  const play = async () => {
-    const [newest, ...copied] = await group.start();
+  const cluster = new OlderCopyCluster();
+  const scenario = async () => {
+    const [newest, ...copied] = await cluster.start();
     const copies = copied.map((node) => {
       node.crash("kill");
-      const copy = copyOf(node.disk);
+      const copy = copyDirectory(node.disk);
       node.start();
       return { node, copy };
     });
-    await group.until(() => copied.every((node) => group.isReady(node)));
-    await group.change(newest);
-    for (const { node, copy } of copies) await group.putBack(node, copy);
+    await cluster.until(() => copied.every((node) => cluster.isReady(node)));
+    await cluster.commitChange(newest);
+    for (const { node, copy } of copies) await cluster.restoreCopy(node, copy);
     for (const node of copied) node.start();
-    for (const node of copied) await untilRefused(group, node);
+    for (const node of copied) await untilRefused(cluster, node);
   };
-  await group.end(play());
+  await cluster.run(scenario());
 });
 
 const trimming = { syncEveryEntries: 1, keepEntries: 0 };
@@ -216,52 +216,53 @@ for (const { where, changes, tuning, reports, isKilled = reports } of [
   { where: "all that they lost are changes of clients", changes: 10, tuning: trimming, reports: false },
 ])
   test(`Older copy: what two nodes lost stays with the third that comes late, where ${where}`, async () => {
-    const group = new Group(tuning);
-    const { world } = group;
-    const play = async () => {
-      const [newest, ...copied] = await group.start();
-      const copies = copied.map((node) => ({ node, copy: copyOf(node.disk) }));
+    const cluster = new OlderCopyCluster(tuning);
+    const { world } = cluster;
+    const scenario = async () => {
+      const [newest, ...copied] = await cluster.start();
+      const copies = copied.map((node) => ({ node, copy: copyDirectory(node.disk) }));
       for (const node of reports ? world.nodes : []) {
         node.crash("kill");
         node.start();
-        await group.until(() => group.isReady(node));
+        await cluster.until(() => cluster.isReady(node));
       }
-      await group.change(newest);
+      await cluster.commitChange(newest);
       if (isKilled) newest.crash("kill");
       else newest.stop();
-      await group.until(() => newest.process === undefined);
-      for (const { node, copy } of copies) await group.putBack(node, copy);
+      await cluster.until(() => newest.process === undefined);
+      for (const { node, copy } of copies) await cluster.restoreCopy(node, copy);
       // This test makes two histories of one group, which the checkers would report.
-      world.beginAnew([]);
+      world.resetForNewCluster([]);
       const fail = world.fail.bind(world);
       world.fail = (violation) =>
         ["EqualCatalogs", "Invariant", "StateMachineSafety", "WholeStaysIn"].includes(violation.check) ||
         fail(violation);
       for (const node of copied) node.start();
-      await group.until(() => copied.every((node) => group.isReady(node)));
-      for (let count = 0; count < changes; count += 1) for (const door of copied) await group.change(door);
+      await cluster.until(() => copied.every((node) => cluster.isReady(node)));
+      for (let count = 0; count < changes; count += 1)
+        for (const coordinator of copied) await cluster.commitChange(coordinator);
       // The second start finds everything as the first one did.
       for (const start of [1, 2]) {
         newest.start();
-        await world.timeline.pause(12_000);
-        assert.match(String(newest.endedBy), /begin again from this directory/, `start ${start}`);
+        await world.timeline.sleep(12_000);
+        assert.match(String(newest.exitError), /begin again from this directory/, `start ${start}`);
       }
-      assert.ok(copied.every((node) => group.isReady(node)));
+      assert.ok(copied.every((node) => cluster.isReady(node)));
     };
-    await group.end(play());
+    await cluster.run(scenario());
   });
 
 test("Older copy: no deposit is acknowledged that lies on one alone", async () => {
-  const group = new Group();
-  const { world } = group;
-  const play = async () => {
-    const [leader, copied] = await group.start();
-    const copy = await group.copy(copied);
-    const registered = await callDoor(world, leader.id, (service) => service.registerClient("c"));
+  const cluster = new OlderCopyCluster();
+  const { world } = cluster;
+  const scenario = async () => {
+    const [leader, copied] = await cluster.start();
+    const copy = await cluster.copy(copied);
+    const registered = await callNode(world, leader.id, (service) => service.registerClient("c"));
     assert.ok(registered.type === "done");
     const grant = grantTo(registered.value.client);
-    await group.change(leader);
-    await group.putBack(copied, copy);
+    await cluster.commitChange(leader);
+    await cluster.restoreCopy(copied, copy);
     const placed: NodeId[] = [];
     const depositing = async (name: string) => {
       while (copied.process !== undefined) {
@@ -269,7 +270,7 @@ test("Older copy: no deposit is acknowledged that lies on one alone", async () =
         const request: DepositRequest = {
           grant,
           name: parseFileName(name),
-          body: only(bytes),
+          body: singleChunk(bytes),
           declaredBytes: bytes.length,
           declaredSha256: undefined,
           metadata: { replicas: 1 },
@@ -277,8 +278,8 @@ test("Older copy: no deposit is acknowledged that lies on one alone", async () =
           expectsContinue: false,
           requestBody: () => undefined,
         };
-        const answer = await callDoor(world, leader.id, (service) => service.deposit(request));
-        if (answer.type === "done") placed.push(...answer.value.record.holders.map(({ node }) => node));
+        const response = await callNode(world, leader.id, (service) => service.deposit(request));
+        if (response.type === "done") placed.push(...response.value.record.holders.map(({ node }) => node));
       }
     };
     while (placed.length <= 100) {
@@ -287,9 +288,9 @@ test("Older copy: no deposit is acknowledged that lies on one alone", async () =
     }
     assert.equal(placed.filter((node) => node === copied.id).length, 0);
   };
-  await group.end(play());
+  await cluster.run(scenario());
 });
 
-async function* only(bytes: Buffer): AsyncGenerator<Uint8Array> {
+async function* singleChunk(bytes: Buffer): AsyncGenerator<Uint8Array> {
   yield bytes;
 }

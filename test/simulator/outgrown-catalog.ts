@@ -1,31 +1,31 @@
 import type { NodeId } from "../../node/base/ids.ts";
 import type { Credentials } from "./client.ts";
 import { leaderOf } from "./faults/processes.ts";
-import { orderThrough } from "./ordering.ts";
-import { SeededChance } from "./seeded-chance.ts";
+import { proposeVia } from "./ordering.ts";
+import { SeededRandom } from "./seeded-chance.ts";
 import { SimulatedClient } from "./simulated-client.ts";
 import type { SimulatedNode } from "./simulated-node.ts";
-import { insist, keepUp } from "./waiting.ts";
+import { restartExitedNodes, retryUntilDone } from "./waiting.ts";
 import { minFreeBytes, type World } from "./world.ts";
 
 const nameLength = 1000;
 /** Their names alone make a catalog that is larger than `minFreeBytes`. */
-const files = Math.ceil(minFreeBytes / nameLength);
+const fileCount = Math.ceil(minFreeBytes / nameLength);
 /** With more, commands would expire in the shortest window, and be ordered again and again. */
-const ordersAtOnce = 8;
+const proposalsPerBatch = 8;
 /** More entries than a log that is not held has behind its catalog. */
 const keptEntries = 32;
 /** Of its catalog's size a disk has so much free: the newer one may be larger by a third, with a task for each of the node's replicas. */
 const freeShare = 0.8;
-const askAgainMs = 25;
+const retryDelayMs = 25;
 /** A node has opened its LevelDBs by then. */
 const startsWithinMs = 500;
 const catchesUpWithinMs = 1000;
 
 /** Not where a node may have the only good copy of anything, nor where it takes minutes to outrun the log or to send a catalog. */
-export function mayOutgrowCatalog({ isHarmed, plan: { tuning, network } }: World): boolean {
+export function mayOutgrowCatalog({ hasDamage, plan: { tuning, network } }: World): boolean {
   return (
-    !isHarmed &&
+    !hasDamage &&
     tuning.activePeerBytes < minFreeBytes &&
     tuning.activePeerCatalogRatio === 0 &&
     network.roundTripMs === 0
@@ -42,49 +42,49 @@ export async function outgrowCatalog(
   credentials: Credentials,
 ): Promise<SimulatedNode> {
   const { plan, timeline } = world;
-  const random = new SeededChance(plan.seed, "outgrown catalog");
+  const random = new SeededRandom(plan.seed, "outgrown catalog");
   const node = world.node(random.pick(members));
   const others = members.filter((id) => id !== node.id);
   const client = new SimulatedClient(world, random, credentials);
-  for (let at = 0; at < files; at += 1) {
-    const name = `${at}`.padEnd(nameLength, "-");
-    const file = { name, door: node.id, bytes: Buffer.from(`${at}`), metadata: { replicas: 1 } };
-    await insist(world, "a file with a long name is deposited", () => client.deposit(file));
+  for (let index = 0; index < fileCount; index += 1) {
+    const name = `${index}`.padEnd(nameLength, "-");
+    const file = { name, coordinator: node.id, bytes: Buffer.from(`${index}`), metadata: { replicas: 1 } };
+    await retryUntilDone(world, "a file with a long name is deposited", () => client.deposit(file));
   }
-  await orderUntilSynced(world, members);
+  await proposeUntilSynced(world, members);
   // A start packs the LevelDBs and a power cut brings removed files back: neither may change the room once it is measured.
   node.crash("power-cut");
   node.start();
-  await timeline.pause(startsWithinMs);
+  await timeline.sleep(startsWithinMs);
   node.crash("power-cut");
   node.isKeptDown = true;
-  await orderUntilSynced(world, others);
+  await proposeUntilSynced(world, others);
   node.isKeptDown = false;
-  const [catalog = ""] = node.disk.levelsIn(`/${node.id}`, "catalog-");
+  const [catalog = ""] = node.disk.levelDbsIn(`/${node.id}`, "catalog-");
   node.disk.fill(Math.max(minFreeBytes, Math.floor(freeShare * node.disk.bytesAt(catalog))));
   node.start();
   world.coverage.count("catalogs outgrown");
   if (random.happens(0.5)) {
-    await timeline.pause(random.between(0, catchesUpWithinMs));
+    await timeline.sleep(random.between(0, catchesUpWithinMs));
     node.crash("power-cut");
   }
   return node;
 }
 
 /** The newest entry that any of these nodes has applied. */
-export function appliedBy(world: World, nodes: readonly NodeId[]): number {
+export function maxAppliedIndex(world: World, nodes: readonly NodeId[]): number {
   return Math.max(...nodes.map((id) => world.checks.metaOf(id)?.applied.index ?? 0));
 }
 
 /** Orders empty commands until these nodes have synced their catalogs, and trimmed their logs, beyond what is applied now. */
-async function orderUntilSynced(world: World, nodes: readonly NodeId[]): Promise<void> {
-  const wanted = appliedBy(world, nodes) + world.plan.tuning.syncEveryEntries + keptEntries;
-  while (nodes.some((id) => appliedBy(world, [id]) < wanted)) {
+async function proposeUntilSynced(world: World, nodes: readonly NodeId[]): Promise<void> {
+  const targetIndex = maxAppliedIndex(world, nodes) + world.plan.tuning.syncEveryEntries + keptEntries;
+  while (nodes.some((id) => maxAppliedIndex(world, [id]) < targetIndex)) {
     // A node that fell behind so short a log would never catch up while more is ordered.
-    if (nodes.every((id) => appliedBy(world, [id]) === appliedBy(world, nodes)))
-      for (let at = 0; at < ordersAtOnce; at += 1)
-        orderThrough(world, leaderOf(world)?.id, { type: "move-replicas", files: [] });
-    keepUp(world);
-    await world.timeline.pause(askAgainMs);
+    if (nodes.every((id) => maxAppliedIndex(world, [id]) === maxAppliedIndex(world, nodes)))
+      for (let index = 0; index < proposalsPerBatch; index += 1)
+        proposeVia(world, leaderOf(world)?.id, { type: "move-replicas", files: [] });
+    restartExitedNodes(world);
+    await world.timeline.sleep(retryDelayMs);
   }
 }

@@ -1,17 +1,17 @@
 import type { NodeId } from "../../node/base/ids.ts";
 import { bytesOf, type Credentials } from "./client.ts";
-import { SeededChance } from "./seeded-chance.ts";
+import { SeededRandom } from "./seeded-chance.ts";
 import { SimulatedClient } from "./simulated-client.ts";
 import { capacityBytes } from "./simulated-node.ts";
-import { insist } from "./waiting.ts";
+import { retryUntilDone } from "./waiting.ts";
 import type { World } from "./world.ts";
 
-const crowd = 8;
+const fillerCount = 8;
 const largeBytes = 60_000;
 /** Above the low-water mark, and less than a large file needs. */
-const leftBytes = (1 << 16) + 40_000;
+const freeBytes = (1 << 16) + 40_000;
 /** Nodes tell of their disks each second. */
-const toldAfterMs = 3000;
+const gossipDelayMs = 3000;
 
 /**
  * One node's disk is full of files that could lie elsewhere, and a file wants a replica there as well. Resolves to what makes the
@@ -22,22 +22,22 @@ export async function outgrowDisk(
   members: readonly NodeId[],
   credentials: Credentials,
 ): Promise<(() => void) | undefined> {
-  const { plan, isHarmed, timeline } = world;
-  const random = new SeededChance(plan.seed, "outgrown disk");
-  const [door] = random.shuffled(members);
+  const { plan, hasDamage, timeline } = world;
+  const random = new SeededRandom(plan.seed, "outgrown disk");
+  const [coordinator] = random.shuffled(members);
   // A segment gives its room back later than the files that are looked at here.
-  if (door === undefined || isHarmed || plan.segments.limitBytes > largeBytes) return undefined;
+  if (coordinator === undefined || hasDamage || plan.segments.limitBytes > largeBytes) return undefined;
   const client = new SimulatedClient(world, random, credentials);
-  const deposit = async (name: string, at: NodeId, replicas: number) => {
-    const file = { name, door: at, bytes: largeBytesOf(name), metadata: { replicas } };
-    await insist(world, `${name} is deposited`, () => client.deposit(file));
+  const deposit = async (name: string, node: NodeId, replicas: number) => {
+    const file = { name, coordinator: node, bytes: largeBytesOf(name), metadata: { replicas } };
+    await retryUntilDone(world, `${name} is deposited`, () => client.deposit(file));
   };
-  for (let at = 0; at < crowd; at++) await deposit(`crowd-${at}`, door, 1);
-  const small = mostCrowded(world, door);
-  const { disk } = world.node(small);
-  disk.fill(leftBytes);
-  await timeline.pause(toldAfterMs);
-  const other = members.find((id) => id !== small) ?? door;
+  for (let index = 0; index < fillerCount; index++) await deposit(`crowd-${index}`, coordinator, 1);
+  const fullNode = nodeWithMostFillers(world, coordinator);
+  const { disk } = world.node(fullNode);
+  disk.fill(freeBytes);
+  await timeline.sleep(gossipDelayMs);
+  const other = members.find((id) => id !== fullNode) ?? coordinator;
   await deposit("wide", other, members.length);
   world.coverage.count("disks outgrown");
   return () => {
@@ -46,18 +46,18 @@ export async function outgrowDisk(
 }
 
 /** The node with most of the files: some must lie there for room to be made. */
-function mostCrowded(world: World, otherwise: NodeId): NodeId {
+function nodeWithMostFillers(world: World, fallback: NodeId): NodeId {
   const holders = world.checks.replicas
     .files()
     .filter(({ name }) => name.startsWith("crowd-"))
     .flatMap((file) => file.holders.map(({ node }) => node));
-  const timesOf = (node: NodeId) => holders.filter((holder) => holder === node).length;
-  return holders.toSorted((one, other) => timesOf(other) - timesOf(one))[0] ?? otherwise;
+  const countOn = (node: NodeId) => holders.filter((holder) => holder === node).length;
+  return holders.toSorted((one, other) => countOn(other) - countOn(one))[0] ?? fallback;
 }
 
 function largeBytesOf(name: string): Buffer {
-  for (let at = 0; ; at++) {
-    const bytes = bytesOf(`${name} ${at}`);
+  for (let index = 0; ; index++) {
+    const bytes = bytesOf(`${name} ${index}`);
     if (bytes.length > largeBytes && bytes.length < 2 * largeBytes) return bytes;
   }
 }

@@ -2,8 +2,8 @@ import type { GcSettings, RaftSettings } from "../../node/base/settings.ts";
 import { defaultTuning, type ReplicationTuning } from "../../node/consensus/options.ts";
 import type { SegmentTuning } from "../../node/storage/blobs/segments/segment-tuning.ts";
 import { type FaultName, faultNames } from "./faults/fault-names.ts";
-import type { NetworkHabits } from "./network/links.ts";
-import { SeededChance } from "./seeded-chance.ts";
+import type { NetworkProfile } from "./network/links.ts";
+import { SeededRandom } from "./seeded-chance.ts";
 
 /** Everything that one seed decides beforehand. Which faults are on is drawn too: all at once would hide what few of them do. */
 export interface Plan {
@@ -19,16 +19,16 @@ export interface Plan {
   readonly walBytes: number;
   /** Segments so small that they are filled, and blobs on both sides of what is small. */
   readonly segments: SegmentTuning;
-  readonly network: NetworkHabits;
+  readonly network: NetworkProfile;
   readonly faults: readonly FaultName[];
-  readonly faultEveryMs: number;
-  readonly faultLastsMs: number;
+  readonly faultIntervalMs: number;
+  readonly faultDurationMs: number;
   /** Nodes come and go. Not where disks are bad: a lost node must be removed by hand, and counts until then. */
   readonly changesMembers: boolean;
   readonly clients: number;
   readonly names: number;
   /** So many files are never replaced: what was hurt stays, and meets all that comes later. */
-  readonly kept: number;
+  readonly stableFiles: number;
   /** Any copy of any file may be hurt, as long as a good one is left; files may have a single replica. */
   readonly hurtsCopies: boolean;
   /** At the end the group is restored from a backup that was taken meanwhile. */
@@ -38,23 +38,23 @@ export interface Plan {
   /** The level of that older release. */
   readonly upgradesFrom: number;
   /** Who else is there. */
-  readonly others: readonly OtherName[];
+  readonly others: readonly OptionalClientName[];
   /** Every file has at least so many replicas: enough for what the bad disks of this world may lose. */
   readonly minReplicas: number;
   /** A client waits about this long between two operations. */
   readonly thinkMs: number;
   /** Far shorter than the patience of doors, so that copies are collected while commands that name them are still on their way. */
-  readonly keeping: GcSettings;
+  readonly gcSettings: GcSettings;
   readonly scrubIntervalHours: number;
-  readonly recentBytes: number;
+  readonly blobCacheBytes: number;
 }
 
-export interface PlanWishes {
+export interface PlanOverrides {
   readonly nodes?: number | undefined;
   readonly durationMs?: number | undefined;
   /** Faults that shall not happen, whatever the seed says. */
   readonly without?: readonly string[] | undefined;
-  /** Whether the faults of `hurting` are drawn as well; two of five seeds have them, if left out. */
+  /** Whether the faults of `copyDamagingFaults` are drawn as well; two of five seeds have them, if left out. */
   readonly hurtsCopies?: boolean | undefined;
   /** Whether nodes get a newer release on the way; every fourth seed has that, if left out, but where members change. */
   readonly upgrades?: boolean | undefined;
@@ -63,20 +63,25 @@ export interface PlanWishes {
   /** The group is restored from a backup, where copies may be hurt; two of five seeds do that, if left out, but where members change. */
   readonly restores?: boolean | undefined;
   /** Each is in one of four seeds, if left out. */
-  readonly others?: readonly OtherName[] | undefined;
+  readonly others?: readonly OptionalClientName[] | undefined;
   /** Among the faults wherever it may be, not only in a share of the seeds. */
   readonly fault?: FaultName | undefined;
 }
 
 /** Clients that are not in every world. So the stories of most seeds stay as they are when there is one more. */
-export const otherNames = ["publishers", "archivist", "versioner", "joiner"] as const;
-export type OtherName = (typeof otherNames)[number];
+export const optionalClientNames = ["publishers", "archivist", "versioner", "joiner"] as const;
+export type OptionalClientName = (typeof optionalClientNames)[number];
 
 /** Faults that take one copy where another is left. */
-const hurting: ReadonlySet<FaultName> = new Set(["rot a copy", "refuse to read", "take a folder away", "set a clock"]);
+const copyDamagingFaults: ReadonlySet<FaultName> = new Set([
+  "rot a copy",
+  "refuse to read",
+  "take a folder away",
+  "set a clock",
+]);
 
 /** Faults after which a node may have lost bytes that it said it held. */
-const losing: ReadonlySet<FaultName> = new Set([
+const dataLossFaults: ReadonlySet<FaultName> = new Set([
   "fail a sync",
   "flip a bit of a blob",
   "flip a bit and lose power",
@@ -86,50 +91,50 @@ const losing: ReadonlySet<FaultName> = new Set([
 ]);
 
 /** What operators do to the group. */
-const changing: ReadonlySet<FaultName> = new Set([
+const membershipFaults: ReadonlySet<FaultName> = new Set([
   "hand leadership over",
   "add a node",
   "remove a node",
   "drain a node",
 ]);
 
-export function drawPlan(seed: number, wishes: PlanWishes = {}): Plan {
-  const random = new SeededChance(seed, "plan");
-  const bounds = new SeededChance(seed, "bounds");
-  const segments = new SeededChance(seed, "segments");
-  const struck = new SeededChance(seed, "faults");
-  const roles = new SeededChance(seed, "roles");
-  const pace = new SeededChance(seed, "pace");
-  const upgrade = new SeededChance(seed, "upgrade");
-  const retention = new SeededChance(seed, "retention");
+export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
+  const random = new SeededRandom(seed, "plan");
+  const bounds = new SeededRandom(seed, "bounds");
+  const segments = new SeededRandom(seed, "segments");
+  const faultDraws = new SeededRandom(seed, "faults");
+  const roles = new SeededRandom(seed, "roles");
+  const linkSpeed = new SeededRandom(seed, "pace");
+  const upgrade = new SeededRandom(seed, "upgrade");
+  const retention = new SeededRandom(seed, "retention");
   const nodes = random.happens(0.75) ? 3 : 5;
-  const share = struck.pick([0.15, 0.3, 0.5, 0.8]);
-  const changesMembers = random.happens(0.35) && wishes.restores !== true && wishes.upgradesFrom === undefined;
-  const hurtsCopies = wishes.hurtsCopies ?? seed % 5 > 2;
+  const share = faultDraws.pick([0.15, 0.3, 0.5, 0.8]);
+  const changesMembers = random.happens(0.35) && overrides.restores !== true && overrides.upgradesFrom === undefined;
+  const hurtsCopies = overrides.hurtsCopies ?? seed % 5 > 2;
   const faults = faultNames.filter((name) => {
-    const isDrawn = struck.happens(share) || name === wishes.fault;
-    if (hurting.has(name)) return hurtsCopies;
-    if (changing.has(name)) return changesMembers;
+    const isDrawn = faultDraws.happens(share) || name === overrides.fault;
+    if (copyDamagingFaults.has(name)) return hurtsCopies;
+    if (membershipFaults.has(name)) return changesMembers;
     const mayBeLost = hurtsCopies ? name === "empty a data directory" : true;
-    return isDrawn && !(losing.has(name) && (changesMembers || !mayBeLost));
+    return isDrawn && !(dataLossFaults.has(name) && (changesMembers || !mayBeLost));
   });
   const sometimes = (probability: number) => (random.happens(0.3) ? probability * random.next() : 0);
-  const without = new Set(wishes.without);
-  const count = wishes.nodes ?? nodes;
+  const without = new Set(overrides.without);
+  const count = overrides.nodes ?? nodes;
   const storageNodes = count >= 5 && roles.happens(0.3) ? 2 : 0;
-  const keep = (name: string, value: number) => (without.has(name) ? 0 : value);
-  const upgrades = wishes.upgradesFrom !== undefined || (wishes.upgrades ?? upgrade.happens(0.25));
+  const unlessOmitted = (name: string, value: number) => (without.has(name) ? 0 : value);
+  const upgrades = overrides.upgradesFrom !== undefined || (overrides.upgrades ?? upgrade.happens(0.25));
   const upgradesAfter = !changesMembers && upgrades ? upgrade.between(0, 0.6) : undefined;
-  const upgradesFrom = wishes.upgradesFrom ?? (wishes.upgrades === undefined && upgrade.happens(0.5) ? 3 : 1);
+  const upgradesFrom = overrides.upgradesFrom ?? (overrides.upgrades === undefined && upgrade.happens(0.5) ? 3 : 1);
   const migratesVersions = upgradesAfter !== undefined && upgradesFrom === 3;
-  const isThere = (name: OtherName) =>
-    wishes.others?.includes(name) ??
-    (new SeededChance(seed, name).happens(0.25) || (name === "versioner" && migratesVersions));
+  const isEnabled = (name: OptionalClientName) =>
+    overrides.others?.includes(name) ??
+    (new SeededRandom(seed, name).happens(0.25) || (name === "versioner" && migratesVersions));
   return {
     seed,
     nodes: count,
     storageNodes,
-    durationMs: wishes.durationMs ?? random.between(10_000, 40_000),
+    durationMs: overrides.durationMs ?? random.between(10_000, 40_000),
     raft: { heartbeatMs: 50, electionTimeoutMs: 500 },
     tuning: {
       ...defaultTuning,
@@ -141,7 +146,7 @@ export function drawPlan(seed: number, wishes: PlanWishes = {}): Plan {
       awayPeerCatalogRatio: retention.pick([0, 0, 0.25]),
       checkpointEntries: random.pick([8, 16, 64]),
       commandWindowEntries: bounds.pick([32, 128, 65_536]),
-      maxProposalBatchBytes: new SeededChance(seed, "rounds").pick([0, 0, 1 << 20]),
+      maxProposalBatchBytes: new SeededRandom(seed, "rounds").pick([0, 0, 1 << 20]),
       snapshots: { chunkBytes: bounds.pick([256, 256, 1 << 20]), pageRows: bounds.pick([1, 1, 256]) },
       core: {
         maxAppendBytes: random.pick([512, 4096, 1 << 20]),
@@ -162,35 +167,35 @@ export function drawPlan(seed: number, wishes: PlanWishes = {}): Plan {
     },
     network: {
       typicalDelayMs: random.pick([0.2, 0.5, 1, 3]),
-      frameLoss: keep("frame loss", sometimes(0.05)),
-      frameDuplication: keep("frame duplication", sometimes(0.2)),
-      frameReordering: keep("frame reordering", sometimes(0.1)),
-      callBreaks: keep("call breaks", sometimes(0.02)),
-      cutsHold: random.happens(0.5),
+      frameLoss: unlessOmitted("frame loss", sometimes(0.05)),
+      frameDuplication: unlessOmitted("frame duplication", sometimes(0.2)),
+      frameReordering: unlessOmitted("frame reordering", sometimes(0.1)),
+      callBreakRate: unlessOmitted("call breaks", sometimes(0.02)),
+      buffersDuringCuts: random.happens(0.5),
       // Most links are those of one rack; some are of 0.3 MB/s, some lead far away.
-      bytesPerMs: pace.pick([Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY, 300]),
-      roundTripMs: pace.pick([0, 0, 200]),
+      bytesPerMs: linkSpeed.pick([Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY, 300]),
+      roundTripMs: linkSpeed.pick([0, 0, 200]),
     },
     faults: faults.filter((name) => !without.has(name)),
-    faultEveryMs: random.pick([300, 800, 2000, 5000]),
-    faultLastsMs: random.pick([200, 1000, 3000]),
+    faultIntervalMs: random.pick([300, 800, 2000, 5000]),
+    faultDurationMs: random.pick([200, 1000, 3000]),
     changesMembers,
     clients: 2 + random.int(3),
     names: 1 + random.int(4),
-    kept: hurtsCopies ? 6 : 0,
+    stableFiles: hurtsCopies ? 6 : 0,
     hurtsCopies,
     restores:
       hurtsCopies &&
       !changesMembers &&
       !without.has("restore") &&
-      (wishes.restores ?? new SeededChance(seed, "restores").happens(0.4)),
+      (overrides.restores ?? new SeededRandom(seed, "restores").happens(0.4)),
     upgradesAfter,
     upgradesFrom,
-    others: otherNames.filter((name) => !without.has(name) && isThere(name)),
-    minReplicas: !hurtsCopies && faults.some((name) => losing.has(name)) ? 2 * Math.floor((count - 1) / 2) : 1,
+    others: optionalClientNames.filter((name) => !without.has(name) && isEnabled(name)),
+    minReplicas: !hurtsCopies && faults.some((name) => dataLossFaults.has(name)) ? 2 * Math.floor((count - 1) / 2) : 1,
     thinkMs: random.pick([40, 200, 600]),
-    keeping: { collectEveryMs: random.pick([200, 1000, 4000]) },
+    gcSettings: { collectEveryMs: random.pick([200, 1000, 4000]) },
     scrubIntervalHours: random.pick([0.001, 0.01, 1]),
-    recentBytes: random.pick([0, 0, 4096]),
+    blobCacheBytes: random.pick([0, 0, 4096]),
   };
 }

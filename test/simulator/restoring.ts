@@ -7,7 +7,7 @@ import type { FileRecord } from "../../node/catalog/model/types.ts";
 import { isFileKey } from "../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../node/catalog/tables/read-rows.ts";
 import { restoreDirectory } from "../../node/storage/restore-directory.ts";
-import { chanceOf, SeededChance } from "./seeded-chance.ts";
+import { SeededRandom, toRandomSource } from "./seeded-chance.ts";
 import type { World } from "./world.ts";
 
 const quietMs = 10_000;
@@ -16,22 +16,22 @@ const quietMs = 10_000;
 export type Backup = readonly Uint8Array[];
 
 /** Asks one door after the other until one gives a whole backup; undefined when time is over. */
-export async function takeBackup(world: World, isOver: () => boolean): Promise<Backup | undefined> {
-  const random = new SeededChance(world.plan.seed, "backup");
-  while (!isOver()) {
-    const door = world.hosts.doors.get(random.pick(world.nodes).id);
+export async function takeBackup(world: World, isDone: () => boolean): Promise<Backup | undefined> {
+  const random = new SeededRandom(world.plan.seed, "backup");
+  while (!isDone()) {
+    const api = world.hosts.apis.get(random.pick(world.nodes).id);
     const { promise, resolve } = Promise.withResolvers<Backup | undefined>();
-    const cancel = door?.process.onEnd(() => resolve(undefined));
+    const cancel = api?.process.onExit(() => resolve(undefined));
     world.timeline.after(10_000, () => resolve(undefined));
-    if (door === undefined) resolve(undefined);
-    else door.process.run(() => void piecesOf(door.options.backup()).then(resolve, () => resolve(undefined)));
+    if (api === undefined) resolve(undefined);
+    else api.process.run(() => void collectChunks(api.options.backup()).then(resolve, () => resolve(undefined)));
     const backup = await promise;
     cancel?.();
     if (backup !== undefined) {
-      world.trace.note("backup");
+      world.trace.record("backup");
       return backup;
     }
-    await world.timeline.pause(200);
+    await world.timeline.sleep(200);
   }
   return undefined;
 }
@@ -40,11 +40,11 @@ export async function takeBackup(world: World, isOver: () => boolean): Promise<B
  * All nodes are stopped, and begin again as another group with the metadata of the backup and the blobs that they have now.
  * The files that it names.
  */
-export async function restoreGroup(world: World, backup: Backup): Promise<readonly FileRecord[]> {
-  const random = new SeededChance(world.plan.seed, "restore");
-  const roll = chanceOf(random);
+export async function restoreCluster(world: World, backup: Backup): Promise<readonly FileRecord[]> {
+  const random = new SeededRandom(world.plan.seed, "restore");
+  const randomSource = toRandomSource(random);
   const files: FileRecord[] = [];
-  const header = await readBackup(only(backup), async (rows) => {
+  const header = await readBackup(streamChunks(backup), async (rows) => {
     for (const row of rows) if (isFileKey(row.key)) files.push(fileOfRow(row));
   });
   for (const node of world.nodes) {
@@ -52,8 +52,8 @@ export async function restoreGroup(world: World, backup: Backup): Promise<readon
     node.crash("kill");
   }
   // What is still on its way is of the former group.
-  await world.timeline.pause(quietMs);
-  world.trace.note("restore");
+  await world.timeline.sleep(quietMs);
+  world.trace.record("restore");
   for (const { id, disk } of world.nodes) {
     await restoreDirectory({
       path: `/${id}`,
@@ -61,14 +61,14 @@ export async function restoreGroup(world: World, backup: Backup): Promise<readon
       disk: disk.boot(),
       logger: silentLogger,
       readApplied: (catalog) => readMeta(catalog).applied,
-      incarnation: newIncarnation(roll),
+      incarnation: newIncarnation(randomSource),
       restored: backupId(header),
       replace: true,
-      fill: async (write) => void (await readBackup(only(backup), (rows) => write(rows))),
+      fill: async (write) => void (await readBackup(streamChunks(backup), (rows) => write(rows))),
     });
     disk.crash("kill");
   }
-  world.beginAnew(files);
+  world.resetForNewCluster(files);
   for (const node of world.nodes) {
     node.isLost = false;
     node.isKeptDown = false;
@@ -84,12 +84,12 @@ export async function restoreGroup(world: World, backup: Backup): Promise<readon
   return files;
 }
 
-async function piecesOf(bytes: AsyncIterable<Uint8Array>): Promise<Backup> {
-  const pieces: Uint8Array[] = [];
-  for await (const piece of bytes) pieces.push(piece);
-  return pieces;
+async function collectChunks(bytes: AsyncIterable<Uint8Array>): Promise<Backup> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of bytes) chunks.push(chunk);
+  return chunks;
 }
 
-async function* only(pieces: Backup): AsyncGenerator<Uint8Array> {
-  yield* pieces;
+async function* streamChunks(chunks: Backup): AsyncGenerator<Uint8Array> {
+  yield* chunks;
 }

@@ -1,5 +1,5 @@
-import { drawPlan, type PlanWishes } from "./plan.ts";
-import { playScenario } from "./scenario.ts";
+import { drawPlan, type PlanOverrides } from "./plan.ts";
+import { runScenario } from "./scenario.ts";
 import type { Violation } from "./violation.ts";
 import { World } from "./world.ts";
 
@@ -18,12 +18,12 @@ export interface SeedReport {
 /** Plays one seed from its beginning to its end, or to its first violation. */
 export async function runSeed(
   seed: number,
-  wishes: PlanWishes = {},
+  overrides: PlanOverrides = {},
   options: { readonly keepsTrace: boolean } = { keepsTrace: false },
 ): Promise<SeedReport> {
-  const world = new World(drawPlan(seed, wishes), options);
-  await world.run(playScenario(world));
-  world.end();
+  const world = new World(drawPlan(seed, overrides), options);
+  await world.run(runScenario(world));
+  world.stop();
   for (const { disk } of world.nodes) for (const [event, times] of disk.events.all()) world.coverage.disk(event, times);
   return {
     seed,

@@ -1,10 +1,10 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
-import type { PlanWishes } from "./plan.ts";
+import type { PlanOverrides } from "./plan.ts";
 
 /** What one seed came to, as a child tells it. */
-export interface PlayedSeed {
+export interface SeedResult {
   readonly seed: number;
   readonly violation: { readonly check: string; readonly message: string } | undefined;
   readonly steps: number;
@@ -38,38 +38,42 @@ const seedsPerProcess = 1000;
  * Plays seeds in `jobs` processes at a time, each the next one as soon as it is free; tells of each as it ends.
  * @throws {Error} when a process ends by itself; the message names the seed.
  */
-export async function playInChildren(
+export async function runSeedsInChildren(
   seeds: Iterator<number>,
-  options: { readonly wishes: PlanWishes; readonly jobs: number; readonly onPlayed: (played: PlayedSeed) => void },
+  options: {
+    readonly overrides: PlanOverrides;
+    readonly jobs: number;
+    readonly onResult: (result: SeedResult) => void;
+  },
 ): Promise<void> {
-  const playAll = async (): Promise<void> => {
+  const runAll = async (): Promise<void> => {
     for (let next = seeds.next(); next.done !== true; next = seeds.next()) {
-      const player = fork(child, [JSON.stringify(options.wishes)], { execArgv });
+      const worker = fork(child, [JSON.stringify(options.overrides)], { execArgv });
       try {
-        options.onPlayed(await play(player, next.value));
-        for (let played = 1; played < seedsPerProcess; played++) {
+        options.onResult(await runInChild(worker, next.value));
+        for (let count = 1; count < seedsPerProcess; count++) {
           next = seeds.next();
           if (next.done === true) return;
-          options.onPlayed(await play(player, next.value));
+          options.onResult(await runInChild(worker, next.value));
         }
       } finally {
-        player.kill();
+        worker.kill();
       }
     }
   };
-  await Promise.all(Array.from({ length: options.jobs }, playAll));
+  await Promise.all(Array.from({ length: options.jobs }, runAll));
 }
 
-async function play(player: ChildProcess, seed: number): Promise<PlayedSeed> {
+async function runInChild(worker: ChildProcess, seed: number): Promise<SeedResult> {
   const ended = new AbortController();
   const { signal } = ended;
-  const exit = once(player, "exit", { signal }).then(([code, how]) => {
-    throw new Error(`the process that played seed ${seed} ended with ${code ?? how}`);
+  const exit = once(worker, "exit", { signal }).then(([code, exitSignal]) => {
+    throw new Error(`the process that played seed ${seed} ended with ${code ?? exitSignal}`);
   });
-  player.send(seed);
+  worker.send(seed);
   try {
-    const [played] = await Promise.race([once(player, "message", { signal }), exit]);
-    return played as PlayedSeed;
+    const [result] = await Promise.race([once(worker, "message", { signal }), exit]);
+    return result as SeedResult;
   } finally {
     exit.catch(() => undefined);
     ended.abort();

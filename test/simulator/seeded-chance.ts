@@ -4,12 +4,13 @@ import type { RandomSource } from "../../node/base/random-source.ts";
  * Seeded chance. Each purpose has a stream of its own, so that drawing one lot more for one purpose leaves all the others
  * as they were: a fault taken away does not change the workload.
  */
-export class SeededChance {
+export class SeededRandom {
   #state: number;
 
   constructor(seed: number, purpose: string) {
     let mixed = seed | 0;
-    for (let at = 0; at < purpose.length; at += 1) mixed = Math.imul(mixed ^ purpose.charCodeAt(at), 0x01000193);
+    for (let index = 0; index < purpose.length; index += 1)
+      mixed = Math.imul(mixed ^ purpose.charCodeAt(index), 0x01000193);
     this.#state = mixed >>> 0;
     for (let warm = 0; warm < 4; warm += 1) this.next();
   }
@@ -23,8 +24,8 @@ export class SeededChance {
   }
 
   /** A whole number in [0, below). */
-  int(below: number): number {
-    return Math.floor(this.next() * below);
+  int(bound: number): number {
+    return Math.floor(this.next() * bound);
   }
 
   between(from: number, to: number): number {
@@ -47,21 +48,21 @@ export class SeededChance {
     return typical * Math.exp(4.6 * offset * offset * offset);
   }
 
-  shuffled<T>(some: readonly T[]): T[] {
-    const all = [...some];
-    for (let at = all.length - 1; at > 0; at -= 1) {
-      const other = this.int(at + 1);
-      [all[at], all[other]] = [all[other] as T, all[at] as T];
+  shuffled<T>(items: readonly T[]): T[] {
+    const result = [...items];
+    for (let index = result.length - 1; index > 0; index -= 1) {
+      const other = this.int(index + 1);
+      [result[index], result[other]] = [result[other] as T, result[index] as T];
     }
-    return all;
+    return result;
   }
 }
 
 /** What a simulated node draws its identifiers and delays from. */
-export function chanceOf(random: SeededChance): RandomSource {
+export function toRandomSource(random: SeededRandom): RandomSource {
   const bytes = (count: number) => {
     const drawn = Buffer.allocUnsafe(count);
-    for (let at = 0; at < count; at += 1) drawn[at] = random.int(256);
+    for (let index = 0; index < count; index += 1) drawn[index] = random.int(256);
     return drawn;
   };
   return {

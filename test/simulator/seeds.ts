@@ -1,4 +1,4 @@
-import type { OtherName } from "./plan.ts";
+import type { OptionalClientName } from "./plan.ts";
 
 /** A seed that found a bug, and with what was left out. It must never fail again. */
 export interface Regression {
@@ -9,7 +9,7 @@ export interface Regression {
   readonly durationMs?: number;
   readonly hurtsCopies?: boolean;
   /** None, if left out. */
-  readonly others?: readonly OtherName[];
+  readonly others?: readonly OptionalClientName[];
 }
 
 /** Seeds count by the order in which the simulator draws its random: a change of the simulator may take the point out of one. */

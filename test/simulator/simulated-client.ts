@@ -4,27 +4,27 @@ import type { DepositRequest } from "../../node/service/request/file-requests.ts
 import type { Grant } from "../../node/service/request/grant.ts";
 import type { Service } from "../../node/service/service.ts";
 import type { DepositResult } from "../../node/service/types.ts";
-import { type Answer, type Credentials, callDoor } from "./client.ts";
-import type { SeededChance } from "./seeded-chance.ts";
+import { type CallResult, type Credentials, callNode } from "./client.ts";
+import type { SeededRandom } from "./seeded-chance.ts";
 import type { World } from "./world.ts";
 
-const askAgainMs = 200;
+const retryDelayMs = 200;
 export const noPreconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 
 /** What a client sends in one piece; through any door, if left out. */
-interface Sending extends Partial<Pick<DepositRequest, "metadata">> {
+interface DepositInput extends Partial<Pick<DepositRequest, "metadata">> {
   readonly name: string;
   readonly bytes: Uint8Array;
-  readonly door?: NodeId;
+  readonly coordinator?: NodeId;
 }
 
 /** A client of the world, which asks any door for anything. */
 export class SimulatedClient {
   readonly credentials: Credentials;
   readonly #world: World;
-  readonly #random: SeededChance;
+  readonly #random: SeededRandom;
 
-  constructor(world: World, random: SeededChance, credentials: Credentials) {
+  constructor(world: World, random: SeededRandom, credentials: Credentials) {
     this.#world = world;
     this.#random = random;
     this.credentials = credentials;
@@ -33,28 +33,30 @@ export class SimulatedClient {
   /** A new one; undefined: no door answered before it was over. */
   static async register(
     world: World,
-    random: SeededChance,
-    isOver: () => boolean,
+    random: SeededRandom,
+    isDone: () => boolean,
   ): Promise<SimulatedClient | undefined> {
-    for (; !isOver(); await world.timeline.pause(askAgainMs)) {
-      const answer = await callDoor(world, random.pick(world.nodes).id, (service) =>
+    for (; !isDone(); await world.timeline.sleep(retryDelayMs)) {
+      const response = await callNode(world, random.pick(world.nodes).id, (service) =>
         service.registerClient("simulated"),
       );
-      if (answer.type !== "done") continue;
-      const { client, secret } = answer.value;
+      if (response.type !== "done") continue;
+      const { client, secret } = response.value;
       return new SimulatedClient(world, random, { clientId: client.clientId, secret });
     }
     return undefined;
   }
 
-  ask<T>(
+  call<T>(
     work: (service: Service, grant: Grant) => Promise<T>,
-    door: NodeId = this.#random.pick(this.#world.nodes).id,
-  ): Promise<Answer<T>> {
-    return callDoor(this.#world, door, async (service) => work(service, await service.authenticate(this.credentials)));
+    coordinator: NodeId = this.#random.pick(this.#world.nodes).id,
+  ): Promise<CallResult<T>> {
+    return callNode(this.#world, coordinator, async (service) =>
+      work(service, await service.authenticate(this.credentials)),
+    );
   }
 
-  deposit({ name, bytes, door, metadata = {} }: Sending): Promise<Answer<DepositResult>> {
+  deposit({ name, bytes, coordinator, metadata = {} }: DepositInput): Promise<CallResult<DepositResult>> {
     const request = {
       name: parseFileName(name),
       declaredBytes: bytes.length,
@@ -64,10 +66,10 @@ export class SimulatedClient {
       expectsContinue: false,
       requestBody: () => undefined,
     };
-    return this.ask((service, grant) => service.deposit({ ...request, grant, body: inOnePiece(bytes) }), door);
+    return this.call((service, grant) => service.deposit({ ...request, grant, body: singleChunk(bytes) }), coordinator);
   }
 }
 
-export async function* inOnePiece(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+export async function* singleChunk(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes;
 }

@@ -11,17 +11,24 @@ import { decodeRow } from "../../node/storage/blobs/segments/segment-index.ts";
 import { baseKey, decodeBase, decodeUnchained, entryKey } from "../../node/storage/log/entry-codec.ts";
 import { decodeSlot, slotBytes } from "../../node/storage/log/hard-state-slot.ts";
 import { isIntact } from "../support/encoded-replica.ts";
-import { blobsIn, holdsWhole, indexKeyOf, isCovered, lastRecordOf, removedIn } from "../support/segment-records.ts";
+import { blobsIn, holdsIntact, indexKeyOf, isRemoved, lastRecordOf, removedIn } from "../support/segment-records.ts";
 import type { Checks } from "./checkers/checks.ts";
 import type { Coverage } from "./coverage.ts";
 import { SimulatedDisk } from "./disk/simulated-disk.ts";
 import { pageBytes } from "./disk/simulated-file.ts";
 import type { DamagedNodes } from "./faults/damaged-nodes.ts";
-import { blobOfFile, type CopyPlace, extentPlaces, goodCopyOn, isDurableCopy, placeKey } from "./good-copies.ts";
+import {
+  blobOfFile,
+  type CopyLocation,
+  extentLocations,
+  findIntactCopy,
+  isDurableCopy,
+  locationKey,
+} from "./good-copies.ts";
 import type { SimulatedHosts } from "./network/hosts.ts";
-import { networkOf } from "./network/network.ts";
+import { createNetwork } from "./network/network.ts";
 import type { Plan } from "./plan.ts";
-import { chanceOf, SeededChance } from "./seeded-chance.ts";
+import { SeededRandom, toRandomSource } from "./seeded-chance.ts";
 import { SimulatedProcess } from "./simulated-process.ts";
 import type { Timeline } from "./timeline.ts";
 import type { Trace } from "./trace.ts";
@@ -51,17 +58,17 @@ export class SimulatedNode {
   readonly id: NodeId;
   readonly #world: NodeWorld;
   readonly #config: Config;
-  readonly #random: SeededChance;
-  readonly #diskLots: SeededChance;
+  readonly #random: SeededRandom;
+  readonly #diskRandom: SeededRandom;
   /** How wrong its wall clock goes. */
   skewMs: number;
   #starts = 0;
   #process: SimulatedProcess | undefined;
   /** The highest level that the release on its disk follows; a process keeps that of its start. */
-  installed: number;
+  installedLevel: number;
   #level: number = firstLevel;
   /** Why the last process ended by itself. */
-  endedBy: unknown;
+  exitError: unknown;
   /** Peers do not accept its data directory as the one that they know, so it may never take part again. */
   isLost = false;
   /** It learned that it was removed: its data directory is of no use any more. */
@@ -71,8 +78,8 @@ export class SimulatedNode {
   /** Something on its disk was changed behind its back. */
   isDamaged = false;
   /** Blobs of which a copy on its disk has gone bad. */
-  readonly #rotten = new Set<BlobId>();
-  /** Copies on its disk that were removed, and its index does not know it any more: places as `placeKey` names them. */
+  readonly #rottedBlobs = new Set<BlobId>();
+  /** Copies on its disk that were removed, and its index does not know it any more: places as `locationKey` names them. */
   readonly #removed = new Set<string>();
   #disk: SimulatedDisk;
 
@@ -80,10 +87,10 @@ export class SimulatedNode {
     this.id = id;
     this.#world = world;
     this.#config = config;
-    this.#random = new SeededChance(world.plan.seed, `chance of ${id}`);
+    this.#random = new SeededRandom(world.plan.seed, `chance of ${id}`);
     this.skewMs = this.#random.between(-2000, 2000);
-    this.installed = world.plan.upgradesAfter === undefined ? currentLevel : world.plan.upgradesFrom;
-    this.#diskLots = new SeededChance(world.plan.seed, `disk of ${id}`);
+    this.installedLevel = world.plan.upgradesAfter === undefined ? currentLevel : world.plan.upgradesFrom;
+    this.#diskRandom = new SeededRandom(world.plan.seed, `disk of ${id}`);
     this.#disk = this.#newDisk();
   }
 
@@ -108,18 +115,18 @@ export class SimulatedNode {
           return timeline.after(delayMs, () => (process === undefined ? task() : process.run(task)));
         },
       },
-      random: () => this.#diskLots.next(),
+      random: () => this.#diskRandom.next(),
       walBytes: plan.walBytes,
       capacityBytes,
-      witness: {
-        removing: (path) => this.#removes(path),
+      observer: {
+        removing: (path) => this.#beforeRemove(path),
         // What was left of a segment is somewhere else by then.
         removed: (path) => {
-          if (path.startsWith(`/${this.id}/segments/`)) this.#world.checks.keepsReplicas(this.id);
+          if (path.startsWith(`/${this.id}/segments/`)) this.#world.checks.checkReplicasDurable(this.id);
         },
         writingRows: (path, writes) => {
           if (path !== this.#indexPath) return;
-          this.#destroys(
+          this.#reportDestruction(
             writes.flatMap(({ key, value }) => removedIn(key, value)?.blobId ?? []),
             "removing it",
           );
@@ -146,8 +153,8 @@ export class SimulatedNode {
     if (this.#process !== undefined || this.isKeptDown) return;
     const { timeline, hosts, plan, trace, checks } = this.#world;
     this.#starts += 1;
-    this.endedBy = undefined;
-    this.#level = this.installed;
+    this.exitError = undefined;
+    this.#level = this.installedLevel;
     const process: SimulatedProcess = new SimulatedProcess({
       node: this.id,
       number: this.#starts,
@@ -156,10 +163,10 @@ export class SimulatedNode {
       onThrow: (error) => this.#die(process, error),
     });
     this.#process = process;
-    trace.note("start", this.id);
-    checks.started(this.id);
+    trace.record("start", this.id);
+    checks.onStart(this.id);
     const { clock } = process;
-    const random = chanceOf(this.#random);
+    const random = toRandomSource(this.#random);
     process.run(() => {
       runUntilStopped({
         config: this.#config,
@@ -168,22 +175,22 @@ export class SimulatedNode {
         environment: {
           clock,
           random,
-          network: networkOf(hosts, process),
+          network: createNetwork(hosts, process),
           disk: this.disk.boot(),
           newMetrics: createMetrics,
           level: this.#level,
           tuning: plan.tuning,
           // As in real groups, a buffer is small beside a catalog that outgrows its disk.
           storage: { installWriteBufferBytes: 2 << 10 },
-          gcSettings: plan.keeping,
-          blobCacheBytes: plan.recentBytes,
+          gcSettings: plan.gcSettings,
+          blobCacheBytes: plan.blobCacheBytes,
           segments: () => plan.segments,
-          witness: checks.witnessOf(this.id),
+          witness: checks.observerFor(this.id),
         },
         stop: process.stop.signal,
         die: (error) => this.#die(process, error),
       }).then(
-        () => this.#end(process, "kill", "stopped"),
+        () => this.#exit(process, "kill", "stopped"),
         (error: unknown) => this.#die(process, error),
       );
     });
@@ -197,16 +204,16 @@ export class SimulatedNode {
 
   /** `kill -9`: what the process wrote is still in the hands of the operating system. A power cut takes that, too. */
   crash(how: "kill" | "power-cut"): void {
-    if (this.#process !== undefined) this.#end(this.#process, how);
+    if (this.#process !== undefined) this.#exit(this.#process, how);
     else this.disk.crash(how);
-    if (how === "power-cut") this.#world.checks.keepsReplicas(this.id);
+    if (how === "power-cut") this.#world.checks.checkReplicasDurable(this.id);
   }
 
   /** The term of a log entry that outlives a power cut; undefined: there is none. Unknown of one that was trimmed, and of a
    *  disk that was damaged. */
   durableTermOf(index: number): number | undefined | "unknown" {
     if (this.isDamaged) return "unknown";
-    for (const path of this.#disk.levelsIn(`/${this.id}`, "log-")) {
+    for (const path of this.#disk.levelDbsIn(`/${this.id}`, "log-")) {
       const base = decodeBase(this.#disk.durableRow(path, baseKey) ?? empty);
       if (base !== undefined && base.index >= index) return "unknown"; // trimmed: it is in the catalog
       const row = this.#disk.durableRow(path, entryKey(index));
@@ -221,43 +228,43 @@ export class SimulatedNode {
     if (this.isDamaged) return "unknown";
     const bytes = this.#disk.durableBytes(`/${this.id}/hard-state`);
     if (bytes === undefined) return undefined;
-    const slots = [0, pageBytes].map((at) => decodeSlot(bytes.subarray(at, at + slotBytes)));
+    const slots = [0, pageBytes].map((offset) => decodeSlot(bytes.subarray(offset, offset + slotBytes)));
     return slots.toSorted((one, other) => (other?.sequence ?? 0) - (one?.sequence ?? 0))[0]?.state;
   }
 
   /** Flips a bit of the good copy that lies here. */
-  rot(blobId: BlobId, random: SeededChance): void {
-    const own = this.#goodCopy(blobId);
-    if (own === undefined) return;
-    const extents = extentPlaces(this.#disk, own.path);
-    const place = extents.length === 0 ? own : random.pick([own, ...extents]);
+  rot(blobId: BlobId, random: SeededRandom): void {
+    const copy = this.#findIntactCopy(blobId);
+    if (copy === undefined) return;
+    const extents = extentLocations(this.#disk, copy.path);
+    const location = extents.length === 0 ? copy : random.pick([copy, ...extents]);
     // It may be the last good copy of another blob, too.
-    if (this.#disk.hasOtherName(place.path)) return;
-    this.#disk.flip(place.path, place.offsetBytes + random.int(place.lengthBytes), random.int(8));
-    this.#rotten.add(blobId);
-    this.#world.trace.note("rot", this.id, blobId);
+    if (this.#disk.hasOtherLink(location.path)) return;
+    this.#disk.flip(location.path, location.offsetBytes + random.int(location.lengthBytes), random.int(8));
+    this.#rottedBlobs.add(blobId);
+    this.#world.trace.record("rot", this.id, blobId);
   }
 
   /** Whether a blob outlives a power cut here. A damaged disk is not asked, nor for what has rotted on it. */
   hasDurably(blobId: BlobId): boolean {
-    if (this.isDamaged || this.#rotten.has(blobId)) return true;
-    return this.#disk.hasAnywhere(() => {
+    if (this.isDamaged || this.#rottedBlobs.has(blobId)) return true;
+    return this.#disk.testIncludingUnmounted(() => {
       if (isDurableCopy(this.#disk, `/${this.id}/blobs/${blobId.slice(0, 2)}/${blobId}`)) return true;
       const segments = this.#disk.filesIn(`/${this.id}/segments`).toReversed();
-      return segments.some((path) => holdsWhole(this.#disk.durableFile(path) ?? Buffer.alloc(0), blobId));
+      return segments.some((path) => holdsIntact(this.#disk.durableFile(path) ?? Buffer.alloc(0), blobId));
     });
   }
 
-  holdsGood(blobId: BlobId, without?: string): boolean {
-    return this.#disk.hasAnywhere(() => this.#goodCopy(blobId, without) !== undefined);
+  hasIntactCopy(blobId: BlobId, without?: string): boolean {
+    return this.#disk.testIncludingUnmounted(() => this.#findIntactCopy(blobId, without) !== undefined);
   }
 
-  #goodCopy(blobId: BlobId, without?: string): CopyPlace | undefined {
-    return goodCopyOn(this.#disk, `/${this.id}`, blobId, { without, removed: this.#removed });
+  #findIntactCopy(blobId: BlobId, without?: string): CopyLocation | undefined {
+    return findIntactCopy(this.#disk, `/${this.id}`, blobId, { without, removed: this.#removed });
   }
 
   /** Whether a small blob lies here as it was written, without a row in the index. What a damaged index has lost is made anew. */
-  hasForgotten(blobId: BlobId): boolean {
+  isUnindexed(blobId: BlobId): boolean {
     const rows = this.#disk.rowsOf(this.#indexPath).filter(isBlobRow);
     const blobs = rows.map((row) => decodeRow(row)?.blob.blobId);
     if (blobs.includes(undefined) || blobs.includes(blobId)) return false;
@@ -267,33 +274,33 @@ export class SimulatedNode {
     const bytes = files.find(({ path }) => path === found?.path)?.bytes;
     const key = indexKeyOf(blobId);
     if (found === undefined || bytes === undefined) return false;
-    if (isCovered(found, removedIn(key, this.#disk.rowOf(this.#indexPath, key)))) return false;
+    if (isRemoved(found, removedIn(key, this.#disk.rowOf(this.#indexPath, key)))) return false;
     return isIntact(bytes.subarray(found.offsetBytes, found.offsetBytes + found.lengthBytes));
   }
 
-  /** Unfinished blobs on its disk, and those for which `isNamed` answers false. */
-  orphans(isNamed: (blobId: BlobId) => boolean): readonly string[] {
+  /** Unfinished blobs on its disk, and those for which `isReferenced` answers false. */
+  orphans(isReferenced: (blobId: BlobId) => boolean): readonly string[] {
     const small = this.#disk
       .rowsOf(this.#indexPath)
       .flatMap((row) => decodeRow(row)?.blob.blobId ?? [])
-      .filter((blobId) => !isNamed(blobId));
+      .filter((blobId) => !isReferenced(blobId));
     const files = this.#disk
       .contents()
       .map(({ path }) => path)
       .filter((path) => {
         if (path.startsWith(`/${this.id}/blobs/stage/`)) return true;
-        return path.startsWith(`/${this.id}/blobs/`) && !isNamed(blobOfFile(path));
+        return path.startsWith(`/${this.id}/blobs/`) && !isReferenced(blobOfFile(path));
       });
     return [...files, ...small];
   }
 
-  get hasRotten(): boolean {
-    return this.#rotten.size > 0;
+  get hasRot(): boolean {
+    return this.#rottedBlobs.size > 0;
   }
 
   /** Another disk is put in, on which nothing is. */
   replaceDisk(): void {
-    this.#rotten.clear();
+    this.#rottedBlobs.clear();
     this.#disk = this.#newDisk();
     this.wasRemoved = false;
     this.isDamaged = false;
@@ -301,18 +308,18 @@ export class SimulatedNode {
 
   /** The data directory is removed, and a new one made, while the node is down. */
   emptyDisk(): void {
-    this.#world.checks.copies.diskDied(this.#world.timeline.nowMs);
+    this.#world.checks.copies.onDiskLost(this.#world.timeline.nowMs);
     this.#world.mayLoseFiles ||= this.#world.plan.hurtsCopies;
     this.#disk = this.#newDisk();
     this.isLost = true;
     this.isDamaged = true;
   }
 
-  #removes(path: string): void {
-    if (path.startsWith(`/${this.id}/blobs/`)) this.#destroys([blobOfFile(path)], `removing ${path}`, path);
+  #beforeRemove(path: string): void {
+    if (path.startsWith(`/${this.id}/blobs/`)) this.#reportDestruction([blobOfFile(path)], `removing ${path}`, path);
     if (!path.startsWith(`/${this.id}/segments/`)) return;
     const bytes = this.#disk.visibleFile(path) ?? Buffer.alloc(0);
-    this.#destroys(blobsIn([{ path, bytes }]).keys(), `removing ${path}`, path);
+    this.#reportDestruction(blobsIn([{ path, bytes }]).keys(), `removing ${path}`, path);
     // That a blob was removed is forgotten with its last record, and others may outlast that in older segments.
     for (const { key, value } of this.#disk.rowsOf(this.#indexPath)) {
       const removed = removedIn(key, value);
@@ -320,26 +327,31 @@ export class SimulatedNode {
       for (const older of this.#disk.filesIn(`/${this.id}/segments`)) {
         const record =
           older === path ? undefined : lastRecordOf(this.#disk.visibleFile(older) ?? empty, removed.blobId);
-        if (record !== undefined && isCovered({ path: older, ...record }, removed))
-          this.#removed.add(placeKey({ path: older, ...record }));
+        if (record !== undefined && isRemoved({ path: older, ...record }, removed))
+          this.#removed.add(locationKey({ path: older, ...record }));
       }
     }
   }
 
-  #destroys(blobIds: Iterable<string>, by: string, file?: string): void {
-    this.#world.checks.destroys({ node: this.id, blobIds: blobIds as Iterable<BlobId>, by, ...(file && { file }) });
+  #reportDestruction(blobIds: Iterable<string>, cause: string, file?: string): void {
+    this.#world.checks.beforeDestroy({
+      node: this.id,
+      blobIds: blobIds as Iterable<BlobId>,
+      cause,
+      ...(file && { file }),
+    });
   }
 
   #die(process: SimulatedProcess, error: unknown): void {
     if (process.isDead) return;
-    this.endedBy = error;
+    this.exitError = error;
     if (hasCode(error, "storage-failed")) this.#world.coverage.count("node ended by its disk");
-    else if (error instanceof DepositoError) this.#refused(error);
+    else if (error instanceof DepositoError) this.#onRefusal(error);
     else this.#world.fail(violationOf(this.id, error));
-    this.#end(process, "kill", `ended by itself: ${String(error)}`);
+    this.#exit(process, "kill", `ended by itself: ${String(error)}`);
   }
 
-  #refused(error: DepositoError): void {
+  #onRefusal(error: DepositoError): void {
     const { coverage, damagedNodes } = this.#world;
     if (error.code === "not-a-member") this.wasRemoved = true;
     coverage.count("node refused to start");
@@ -349,13 +361,13 @@ export class SimulatedNode {
     if (error.code === "data-directory-foreign" && damagedNodes.includes(this)) this.isLost = true;
   }
 
-  #end(process: SimulatedProcess, how: "kill" | "power-cut", why: string = how): void {
+  #exit(process: SimulatedProcess, how: "kill" | "power-cut", reason: string = how): void {
     if (process.isDead) return;
-    this.#world.trace.note("end", this.id, why);
-    process.end();
+    this.#world.trace.record("end", this.id, reason);
+    process.terminate();
     this.disk.crash(how);
     this.#process = undefined;
-    this.#world.checks.ended(this.id);
+    this.#world.checks.onExit(this.id);
   }
 }
 

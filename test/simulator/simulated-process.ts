@@ -13,8 +13,8 @@ export class SimulatedProcess {
   readonly #timeline: Timeline;
   readonly #onThrow: (error: unknown) => void;
   readonly #skewMs: () => number;
-  readonly #endings = new Set<() => void>();
-  #held: (() => void)[] = [];
+  readonly #exitListeners = new Set<() => void>();
+  #deferred: (() => void)[] = [];
   #isPaused = false;
   #isDead = false;
 
@@ -45,7 +45,7 @@ export class SimulatedProcess {
   run(task: () => void): void {
     if (this.#isDead) return;
     if (this.#isPaused) {
-      this.#held.push(task);
+      this.#deferred.push(task);
       return;
     }
     try {
@@ -63,22 +63,22 @@ export class SimulatedProcess {
     if (!this.#isPaused) return;
     this.#isPaused = false;
     // Each in a turn of its own, as the event loop would have them.
-    for (const task of this.#held.splice(0)) this.#timeline.after(0, () => this.run(task));
+    for (const task of this.#deferred.splice(0)) this.#timeline.after(0, () => this.run(task));
   }
 
-  end(): void {
+  terminate(): void {
     if (this.#isDead) return;
     this.#isDead = true;
-    this.#held = [];
-    for (const ending of this.#endings) ending();
-    this.#endings.clear();
+    this.#deferred = [];
+    for (const listener of this.#exitListeners) listener();
+    this.#exitListeners.clear();
   }
 
   /** Calls `task` when this run ends, at once if it has: what is connected to it notices. The result forgets it. */
-  onEnd(task: () => void): () => void {
+  onExit(task: () => void): () => void {
     if (this.#isDead) task();
-    else this.#endings.add(task);
-    return () => this.#endings.delete(task);
+    else this.#exitListeners.add(task);
+    return () => this.#exitListeners.delete(task);
   }
 
   /** This process's clock; its monotonic time starts anew with each process. */

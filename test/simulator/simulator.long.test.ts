@@ -12,18 +12,18 @@ const runs = [
 ];
 for (const { count, from, durationMs, length } of runs)
   test(`Simulator: none of ${count} seeds violates anything, ${length}`, async () => {
-    const seeds = Array.from({ length: count }, (_, at) => from + at);
-    let played = 0;
+    const seeds = Array.from({ length: count }, (_, index) => from + index);
+    let finished = 0;
     const onSeed = () => {
-      played += 1;
-      if (played % 50 === 0) console.log(`${played} of ${count} seeds are played`);
+      finished += 1;
+      if (finished % 50 === 0) console.log(`${finished} of ${count} seeds are played`);
     };
-    const { failed } = await runCampaign({ seeds, wishes: { durationMs }, jobs: availableParallelism(), onSeed });
+    const { failed } = await runCampaign({ seeds, overrides: { durationMs }, jobs: availableParallelism(), onSeed });
     assert.deepEqual(
       failed.map(({ seed, violation }) => `${seed}: ${violation?.message}`),
       [],
     );
-    assert.equal(played, count);
+    assert.equal(finished, count);
   });
 
 test("Simulator: seeds of any length replay bit for bit", async () => {

@@ -9,17 +9,17 @@ test("Stopping: a node whose disk hangs ends before its service manager would ki
   const world = new World(drawPlan(1, { nodes: 3, without }), { keepsTrace: true });
   const [node] = world.nodes;
   assert.ok(node);
-  const play = async () => {
-    for (const each of world.nodes) each.start();
-    while (world.hosts.doors.get(node.id)?.options.replication.readiness().ready !== true)
-      await world.timeline.pause(20);
+  const scenario = async () => {
+    for (const member of world.nodes) member.start();
+    while (world.hosts.apis.get(node.id)?.options.replication.readiness().ready !== true)
+      await world.timeline.sleep(20);
     node.disk.slowDown(1e9);
     node.stop();
-    await world.timeline.pause(30_000);
+    await world.timeline.sleep(30_000);
     assert.equal(node.process, undefined);
   };
-  await world.run(play());
-  world.end();
+  await world.run(scenario());
+  world.stop();
   assert.equal(world.violation, undefined);
   assert.ok(world.trace.lines.some((line) => line.includes("the disk does not answer")));
 });

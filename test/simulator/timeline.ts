@@ -1,23 +1,23 @@
 /** One thing that is due at one moment. */
-interface Due {
+interface Timer {
   readonly atMs: number;
   /** What was scheduled first happens first, among things of one moment. */
-  readonly order: number;
+  readonly sequence: number;
   task: (() => void) | undefined;
 }
 
 /** Virtual time: a heap of what is due. Nothing happens in between, so an hour lasts as long as what happens in it. */
 export class Timeline {
   nowMs = 0;
-  readonly #heap: Due[] = [];
+  readonly #heap: Timer[] = [];
   #scheduled = 0;
 
   /** Calls `task` at `atMs`, or now if that is past; the result calls it off. */
   at(atMs: number, task: () => void): () => void {
-    const due: Due = { atMs: Math.max(atMs, this.nowMs), order: this.#scheduled++, task };
-    this.#push(due);
+    const timer: Timer = { atMs: Math.max(atMs, this.nowMs), sequence: this.#scheduled++, task };
+    this.#push(timer);
     return () => {
-      due.task = undefined;
+      timer.task = undefined;
     };
   }
 
@@ -26,56 +26,57 @@ export class Timeline {
   }
 
   /** Resolves after `delayMs`. */
-  pause(delayMs: number): Promise<void> {
+  sleep(delayMs: number): Promise<void> {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
   /** Moves to the next moment at which something is due, and does that one thing; false when nothing is due any more. */
   step(): boolean {
     for (;;) {
-      const due = this.#pop();
-      if (due === undefined) return false;
-      if (due.task === undefined) continue;
-      this.nowMs = due.atMs;
-      due.task();
+      const timer = this.#pop();
+      if (timer === undefined) return false;
+      if (timer.task === undefined) continue;
+      this.nowMs = timer.atMs;
+      timer.task();
       return true;
     }
   }
 
-  #push(due: Due): void {
+  #push(timer: Timer): void {
     const heap = this.#heap;
-    let at = heap.length;
-    heap.push(due);
-    while (at > 0) {
-      const above = (at - 1) >> 1;
-      const parent = heap[above] as Due;
-      if (!isBefore(due, parent)) break;
-      heap[at] = parent;
-      at = above;
+    let index = heap.length;
+    heap.push(timer);
+    while (index > 0) {
+      const parentIndex = (index - 1) >> 1;
+      const parent = heap[parentIndex] as Timer;
+      if (!isBefore(timer, parent)) break;
+      heap[index] = parent;
+      index = parentIndex;
     }
-    heap[at] = due;
+    heap[index] = timer;
   }
 
-  #pop(): Due | undefined {
+  #pop(): Timer | undefined {
     const heap = this.#heap;
     const first = heap[0];
     const last = heap.pop();
     if (first === undefined || last === undefined || heap.length === 0) return first;
-    let at = 0;
+    let index = 0;
     for (;;) {
-      let below = 2 * at + 1;
-      if (below >= heap.length) break;
-      if (below + 1 < heap.length && isBefore(heap[below + 1] as Due, heap[below] as Due)) below += 1;
-      const child = heap[below] as Due;
+      let childIndex = 2 * index + 1;
+      if (childIndex >= heap.length) break;
+      if (childIndex + 1 < heap.length && isBefore(heap[childIndex + 1] as Timer, heap[childIndex] as Timer))
+        childIndex += 1;
+      const child = heap[childIndex] as Timer;
       if (!isBefore(child, last)) break;
-      heap[at] = child;
-      at = below;
+      heap[index] = child;
+      index = childIndex;
     }
-    heap[at] = last;
+    heap[index] = last;
     return first;
   }
 }
 
-function isBefore(one: Due, other: Due): boolean {
-  return one.atMs < other.atMs || (one.atMs === other.atMs && one.order < other.order);
+function isBefore(one: Timer, other: Timer): boolean {
+  return one.atMs < other.atMs || (one.atMs === other.atMs && one.sequence < other.sequence);
 }

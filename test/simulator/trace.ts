@@ -7,30 +7,30 @@ export class Trace {
   readonly #lines: string[] | undefined;
   readonly #now: () => number;
 
-  /** With `keep`, it can also be read. */
-  constructor(now: () => number, keep: boolean) {
+  /** With `isRecording`, it can also be read. */
+  constructor(now: () => number, isRecording: boolean) {
     this.#now = now;
-    this.#lines = keep ? [] : undefined;
+    this.#lines = isRecording ? [] : undefined;
   }
 
-  note(what: string, ...facts: readonly (string | number | undefined)[]): void {
+  record(event: string, ...fields: readonly (string | number | undefined)[]): void {
     this.#count += 1;
-    const line = `${this.#now()} ${what} ${facts.join(" ")}`;
+    const line = `${this.#now()} ${event} ${fields.join(" ")}`;
     this.#hash = crc32(line, this.#hash);
     this.#lines?.push(line);
   }
 
-  get isKept(): boolean {
+  get isRecording(): boolean {
     return this.#lines !== undefined;
   }
 
   /** A line for people only: it does not count. */
-  say(line: string): void {
+  log(line: string): void {
     this.#lines?.push(`${this.#now()} ${line}`);
   }
 
   /** Bytes that arrive somewhere; `describe` is for people only. */
-  frame(bytes: Uint8Array, describe: () => string): void {
+  recordFrame(bytes: Uint8Array, describe: () => string): void {
     this.#count += 1;
     // The moment counts as well, to the microsecond.
     this.#hash = crc32(bytes, (this.#hash ^ Math.round(this.#now() * 1000)) >>> 0);

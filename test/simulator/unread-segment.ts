@@ -3,10 +3,10 @@ import { parseFileName } from "../../node/catalog/model/names.ts";
 import type { Grant } from "../../node/service/request/grant.ts";
 import type { Service } from "../../node/service/service.ts";
 import { bytesOf, type Credentials } from "./client.ts";
-import { mustBeKept } from "./kept-content.ts";
-import { SeededChance } from "./seeded-chance.ts";
+import { assertContentKept } from "./kept-content.ts";
+import { SeededRandom } from "./seeded-chance.ts";
 import { SimulatedClient } from "./simulated-client.ts";
-import { insist } from "./waiting.ts";
+import { retryUntilDone } from "./waiting.ts";
 import type { World } from "./world.ts";
 
 const name = parseFileName("in an unread segment");
@@ -17,22 +17,26 @@ const startsWithinMs = 300;
  * The only holder of a small file loses its power, and with it what its index had not synced; at its next start the disk shows no segment.
  * Once it shows them again, the file must be there.
  */
-export async function hideSegments(world: World, members: readonly NodeId[], credentials: Credentials): Promise<void> {
+export async function verifyUnreadableSegments(
+  world: World,
+  members: readonly NodeId[],
+  credentials: Credentials,
+): Promise<void> {
   const { plan, timeline } = world;
-  const random = new SeededChance(plan.seed, "unread segment");
+  const random = new SeededRandom(plan.seed, "unread segment");
   const client = new SimulatedClient(world, random, credentials);
   const value = `hidden-${plan.seed}`;
-  const file = { name, door: random.pick(members), bytes: bytesOf(value), metadata: { replicas: 1 } };
-  const { record } = await insist(world, `${name} is deposited`, () => client.deposit(file));
+  const file = { name, coordinator: random.pick(members), bytes: bytesOf(value), metadata: { replicas: 1 } };
+  const { record } = await retryUntilDone(world, `${name} is deposited`, () => client.deposit(file));
   const holders = record.holders.map(({ node }) => world.node(node));
   for (const holder of holders) {
-    holder.disk.refuse("/segments/0", "EIO");
+    holder.disk.failReads("/segments/0", "EIO");
     holder.crash("power-cut");
     holder.start();
   }
-  await timeline.pause(startsWithinMs);
-  for (const holder of holders) holder.disk.relent();
+  await timeline.sleep(startsWithinMs);
+  for (const holder of holders) holder.disk.restoreReads();
   world.coverage.count("segments hidden at a start");
   const find = (service: Service, grant: Grant) => service.retrieve(grant, name);
-  await mustBeKept(world, client, { check: "LastCopy", what: "a file in a hidden segment", value, find });
+  await assertContentKept(world, client, { check: "LastCopy", what: "a file in a hidden segment", value, find });
 }

@@ -7,36 +7,36 @@ import { readLevel } from "../../node/catalog/tables/read-rows.ts";
 import type { Replication } from "../../node/consensus/types.ts";
 import { openDataDirectory } from "../../node/storage/data-directory.ts";
 import { rowsOfFirstFormat } from "../support/first-format.ts";
-import { SeededChance } from "./seeded-chance.ts";
+import { SeededRandom } from "./seeded-chance.ts";
 import type { SimulatedNode } from "./simulated-node.ts";
 import type { World } from "./world.ts";
 
-const longestMs = 5000;
+const rewriteTimeoutMs = 5000;
 
 /** An operator installs a newer release on one node after the other, while clients go on and faults strike. */
 export async function upgradeNodes(world: World): Promise<void> {
   const { plan, timeline } = world;
   if (plan.upgradesAfter === undefined) return;
-  const random = new SeededChance(plan.seed, "upgrade");
-  await timeline.pause(plan.upgradesAfter * plan.durationMs);
+  const random = new SeededRandom(plan.seed, "upgrade");
+  await timeline.sleep(plan.upgradesAfter * plan.durationMs);
   for (const node of random.shuffled(world.nodes)) {
-    world.trace.note("upgrade", node.id);
+    world.trace.record("upgrade", node.id);
     node.crash("kill");
-    node.installed = currentLevel;
+    node.installedLevel = currentLevel;
     node.isKeptDown = true;
     // Another fault may take the disk away meanwhile; then the data stays as it is.
     if (plan.upgradesFrom === firstLevel)
-      await Promise.race([leaveFirstFormat(world, node), timeline.pause(longestMs)]);
+      await Promise.race([rewriteInFirstFormat(world, node), timeline.sleep(rewriteTimeoutMs)]);
     node.disk.crash("kill");
     node.isKeptDown = false;
-    await timeline.pause(random.skewed(200));
+    await timeline.sleep(random.skewed(200));
     node.start();
-    await timeline.pause(random.skewed(500));
+    await timeline.sleep(random.skewed(500));
   }
 }
 
 /** The node's catalog becomes what the first release would have left: the newer one takes it over. */
-async function leaveFirstFormat({ coverage }: World, { id, disk }: SimulatedNode): Promise<void> {
+async function rewriteInFirstFormat({ coverage }: World, { id, disk }: SimulatedNode): Promise<void> {
   try {
     const directory = await openDataDirectory({
       path: `/${id}`,
@@ -59,7 +59,7 @@ async function leaveFirstFormat({ coverage }: World, { id, disk }: SimulatedNode
 
 /** Whether every node that serves decides by the newest rules, and has migrated its rows. */
 export function isUpgraded(world: World): boolean {
-  return [...world.hosts.doors.values()].every(({ options }) => {
+  return [...world.hosts.apis.values()].every(({ options }) => {
     const { catalog }: Partial<Pick<Replication, "catalog" | "raft">> = options.replication;
     try {
       return catalog !== undefined && readLevel(catalog) === currentLevel && catalog.get(migrationKey) === undefined;

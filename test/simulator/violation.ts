@@ -82,7 +82,7 @@ export function violationOf(where: string, error: unknown): Violation {
   return new Violation(check, `${where}: ${String(error)}`, { cause: error });
 }
 
-/** @throws {Violation} unless `fact` holds; the words are only made then. */
-export function must(check: CheckName, fact: unknown, words: () => string): asserts fact {
-  if (!fact) throw new Violation(check, words());
+/** @throws {Violation} unless `condition` holds; the words are only made then. */
+export function assertCheck(check: CheckName, condition: unknown, describe: () => string): asserts condition {
+  if (!condition) throw new Violation(check, describe());
 }

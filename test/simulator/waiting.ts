@@ -1,49 +1,57 @@
 import { hasCode } from "../../node/base/errors.ts";
-import type { Answer } from "./client.ts";
-import { must } from "./violation.ts";
+import type { CallResult } from "./client.ts";
+import { assertCheck } from "./violation.ts";
 import type { World } from "./world.ts";
 
 /** Replicas that must be moved wait for slow retries, whose waits have grown while the faults lasted. */
-export const quietLimitMs = 120_000;
-export const lookEveryMs = 100;
+export const settleTimeoutMs = 120_000;
+export const pollIntervalMs = 100;
 
 /** As a service manager would: damage that lay still may end a node now, and is mended by its next start. */
-export function keepUp(world: World): void {
+export function restartExitedNodes(world: World): void {
   for (const node of world.nodes) if (!node.isLost && !node.wasRemoved) node.start();
 }
 
 /** Damage that lay still may be met at any time: of a catalog that is installed anew nothing is true yet. */
-async function holds(isTrue: () => boolean | Promise<boolean>): Promise<boolean> {
+async function evaluate(condition: () => boolean | Promise<boolean>): Promise<boolean> {
   try {
-    return await isTrue();
+    return await condition();
   } catch (error) {
     if (!hasCode(error, "no-quorum")) throw error;
     return false;
   }
 }
 
-export async function until(
+export async function waitUntil(
   world: World,
   what: string,
-  limitMs: number,
-  isTrue: () => boolean | Promise<boolean>,
-  state: () => string = () => "",
+  timeoutMs: number,
+  condition: () => boolean | Promise<boolean>,
+  describeState: () => string = () => "",
 ): Promise<void> {
-  const endMs = world.timeline.nowMs + limitMs;
-  while (!(await holds(isTrue))) {
-    keepUp(world);
-    must("Liveness", world.timeline.nowMs < endMs, () => `${what}: not within ${limitMs} ms. ${state()}`);
-    await world.timeline.pause(lookEveryMs);
+  const deadlineMs = world.timeline.nowMs + timeoutMs;
+  while (!(await evaluate(condition))) {
+    restartExitedNodes(world);
+    assertCheck(
+      "Liveness",
+      world.timeline.nowMs < deadlineMs,
+      () => `${what}: not within ${timeoutMs} ms. ${describeState()}`,
+    );
+    await world.timeline.sleep(pollIntervalMs);
   }
 }
 
 /** Asks until it is done, which in a quiet world it must be. */
-export async function insist<T>(world: World, what: string, ask: () => Promise<Answer<T>>): Promise<T> {
-  const endMs = world.timeline.nowMs + quietLimitMs;
-  for (; ; await world.timeline.pause(lookEveryMs)) {
-    const answer = await ask();
-    if (answer.type === "done") return answer.value;
-    keepUp(world);
-    must("Liveness", world.timeline.nowMs < endMs, () => `${what}: not within ${quietLimitMs} ms, ${answer.type}`);
+export async function retryUntilDone<T>(world: World, what: string, send: () => Promise<CallResult<T>>): Promise<T> {
+  const deadlineMs = world.timeline.nowMs + settleTimeoutMs;
+  for (; ; await world.timeline.sleep(pollIntervalMs)) {
+    const response = await send();
+    if (response.type === "done") return response.value;
+    restartExitedNodes(world);
+    assertCheck(
+      "Liveness",
+      world.timeline.nowMs < deadlineMs,
+      () => `${what}: not within ${settleTimeoutMs} ms, ${response.type}`,
+    );
   }
 }

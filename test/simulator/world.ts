@@ -5,18 +5,18 @@ import type { Config } from "../../node/config/config.ts";
 import { Checks } from "./checkers/checks.ts";
 import { Coverage } from "./coverage.ts";
 import { DamagedNodes } from "./faults/damaged-nodes.ts";
-import { loggerInto } from "./logger.ts";
+import { createTraceLogger } from "./logger.ts";
 import type { SimulatedHosts } from "./network/hosts.ts";
 import { Links } from "./network/links.ts";
 import type { Plan } from "./plan.ts";
-import { SeededChance } from "./seeded-chance.ts";
+import { SeededRandom } from "./seeded-chance.ts";
 import { SimulatedNode } from "./simulated-node.ts";
 import { Timeline } from "./timeline.ts";
 import { Trace } from "./trace.ts";
-import { must, Violation, violationOf } from "./violation.ts";
+import { assertCheck, Violation, violationOf } from "./violation.ts";
 
 /** The real event loop gets a turn only every so many steps: each step drains its own promises without one. */
-const stepsPerTurn = 4096;
+const stepsPerTick = 4096;
 /** More steps than any world needs: a world that takes more is in an endless loop. */
 const maxSteps = 3_000_000;
 
@@ -44,42 +44,42 @@ export class World {
    */
   mayLoseFiles = false;
   /** How long a client waits for an answer: longer than a node takes to give up a peer that is silent. */
-  patienceMs = 12_000;
+  clientTimeoutMs = 12_000;
   /** Told when a leader lets another node stand for election. */
-  onHandOver: (leader: NodeId) => void = () => undefined;
+  onLeadershipTransfer: (leader: NodeId) => void = () => undefined;
   steps = 0;
-  faultsUnderWay = 0;
+  activeFaults = 0;
   /** Operators that are adding or removing a node, or are about to ask again. */
-  operatorsAtWork = 0;
+  membershipChangesInFlight = 0;
   #violation: Violation | undefined;
 
   constructor(plan: Plan, options: { readonly keepsTrace: boolean }) {
     this.plan = plan;
     this.trace = new Trace(() => this.timeline.nowMs, options.keepsTrace);
-    const random = new SeededChance(plan.seed, "network");
+    const random = new SeededRandom(plan.seed, "network");
     this.checks = new Checks(this);
     this.hosts = {
       timeline: this.timeline,
       links: new Links(this.timeline, random, plan.network),
       random,
-      habits: plan.network,
-      requestsMs: 0,
+      profile: plan.network,
+      drainMs: 0,
       coverage: this.coverage,
       trace: this.trace,
       ports: new Map(),
-      doors: new Map(),
+      apis: new Map(),
       onSent: (from, to, frame) => {
-        this.checks.sent(from, to, frame);
-        if (frame.type === "raft" && frame.message.type === "timeout-now") this.onHandOver(from);
+        this.checks.onSent(from, to, frame);
+        if (frame.type === "raft" && frame.message.type === "timeout-now") this.onLeadershipTransfer(from);
       },
       onBug: (where, error) => this.fail(violationOf(where, error)),
     };
-    const ids = Array.from({ length: plan.nodes }, (_, at) => parseNodeId(`n${at + 1}`) as NodeId);
+    const ids = Array.from({ length: plan.nodes }, (_, index) => parseNodeId(`n${index + 1}`) as NodeId);
     const config = configOf(plan, ids);
     this.nodes = ids.map((id) => new SimulatedNode(this, id, config));
     const spareId = parseNodeId(`n${plan.nodes + 1}`) as NodeId;
     this.spare = new SimulatedNode(this, spareId, configOf(plan, [...ids, spareId]));
-    this.damagedNodes = new DamagedNodes(this, new SeededChance(plan.seed, "damaged nodes"));
+    this.damagedNodes = new DamagedNodes(this, new SeededRandom(plan.seed, "damaged nodes"));
   }
 
   get violation(): Violation | undefined {
@@ -87,8 +87,8 @@ export class World {
   }
 
   /** Where damage lies still, a copy may be the last good one, and bytes may be lost. */
-  get isHarmed(): boolean {
-    return this.nodes.some(({ isLost, isDamaged, hasRotten }) => isLost || isDamaged || hasRotten);
+  get hasDamage(): boolean {
+    return this.nodes.some(({ isLost, isDamaged, hasRot }) => isLost || isDamaged || hasRot);
   }
 
   /** The first violation counts; what comes after it is only its consequence. */
@@ -97,20 +97,20 @@ export class World {
   }
 
   /** Another group begins with these files, and the disks as they are: nothing binds it that the former one promised. */
-  beginAnew(files: readonly FileRecord[]): void {
+  resetForNewCluster(files: readonly FileRecord[]): void {
     this.mayLoseFiles = true;
     this.checks = new Checks(this);
     this.checks.replicas.adopt(files);
   }
 
   /** From now on faults strike it, and clients ask it, like any other. */
-  takeIn(node: SimulatedNode): void {
+  addNode(node: SimulatedNode): void {
     if (!this.nodes.includes(node)) this.nodes.push(node);
   }
 
   /** No node may go on running when it is over. */
-  end(): void {
-    for (const node of this.nodes) node.process?.end();
+  stop(): void {
+    for (const node of this.nodes) node.process?.terminate();
   }
 
   node(id: NodeId): SimulatedNode {
@@ -120,7 +120,7 @@ export class World {
   }
 
   loggerOf(node: NodeId): Logger {
-    return loggerInto(this.trace, node);
+    return createTraceLogger(this.trace, node);
   }
 
   /** Lets virtual time pass until `scenario` has ended, or something was violated. */
@@ -140,21 +140,21 @@ export class World {
       // In production it ends the process; here only a bug leaves a promise that is not awaited.
       const onUnhandled = (error: unknown) => this.fail(violationOf("a promise that is not awaited", error));
       process.on("unhandledRejection", onUnhandled);
-      const end = (settle: () => void) => {
+      const finish = (settle: () => void) => {
         process.off("unhandledRejection", onUnhandled);
         settle();
       };
       const step = () => {
-        if (isDone || this.#violation !== undefined) return end(resolve);
+        if (isDone || this.#violation !== undefined) return finish(resolve);
         this.steps += 1;
         try {
-          must("Liveness", this.timeline.step(), () => "nothing will ever happen any more");
-          must("Liveness", this.steps < maxSteps, () => `it goes on for ever: ${maxSteps} steps`);
+          assertCheck("Liveness", this.timeline.step(), () => "nothing will ever happen any more");
+          assertCheck("Liveness", this.steps < maxSteps, () => `it goes on for ever: ${maxSteps} steps`);
         } catch (error) {
           if (error instanceof Violation) this.fail(error);
-          else return end(() => reject(error));
+          else return finish(() => reject(error));
         }
-        if (this.steps % stepsPerTurn === 0) setImmediate(step);
+        if (this.steps % stepsPerTick === 0) setImmediate(step);
         // From a microtask, so that every promise that this step settles has had its turn before the next tick.
         else queueMicrotask(() => process.nextTick(step));
       };
@@ -164,8 +164,8 @@ export class World {
 }
 
 function configOf(plan: Plan, ids: readonly NodeId[]): Config {
-  const zones = new SeededChance(plan.seed, "zones").pick([2, 3]);
-  const isStorage = (at: number) => at >= plan.nodes - plan.storageNodes && at < plan.nodes;
+  const zones = new SeededRandom(plan.seed, "zones").pick([2, 3]);
+  const isStorage = (index: number) => index >= plan.nodes - plan.storageNodes && index < plan.nodes;
   return {
     cluster: "simulated",
     secret: "the secret of a simulated cluster",
@@ -178,10 +178,10 @@ function configOf(plan: Plan, ids: readonly NodeId[]): Config {
     s3: { domains: [], storageClasses: {} },
     defaultReplicas: Math.max(2, plan.minReplicas),
     keepVersionsDays: 0,
-    nodes: ids.map((id, at) => ({
+    nodes: ids.map((id, index) => ({
       id,
-      role: isStorage(at) ? "storage" : "voter",
-      zone: `z${at % zones}`,
+      role: isStorage(index) ? "storage" : "voter",
+      zone: `z${index % zones}`,
       dataDir: `/${id}`,
       api: { host: id, port: 1 },
       peer: { host: id, port: 2 },

@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { Worker } from "node:worker_threads";
 import { closeServer, listen } from "../../node/startup/listen.ts";
-import { recordedLog } from "../support/recorded-log.ts";
+import { recordingLogger } from "../support/recorded-log.ts";
 
 const hourMs = 3_600_000;
 
@@ -78,12 +78,12 @@ test("Closing a server: an upload that asks before it sends ends its kept-alive 
 
 test("Listening: a connection that the system could not hand over ends nothing, and is told", async (t) => {
   const server = createServer();
-  const { logger, said } = recordedLog("warn");
+  const { logger, messages } = recordingLogger("warn");
   // The port is the system's choice, which no configuration may ask for.
   await listen(server, { host: "127.0.0.1", port: 0 }, "the API port", logger);
   t.after(() => server.close());
   server.emit("error", new Error("accept ENOBUFS")); // as Node tells of it
-  assert.deepEqual(said, ["the API port could not take a connection"]);
+  assert.deepEqual(messages, ["the API port could not take a connection"]);
 });
 
 test("Listening: at another machine's address, as when a node is started on the wrong one, says what to do", async (t) => {
@@ -91,7 +91,7 @@ test("Listening: at another machine's address, as when a node is started on the 
   t.mock.method(server, "listen", () =>
     process.nextTick(() => server.emit("error", Object.assign(new Error("listen"), { code: "EADDRNOTAVAIL" }))),
   );
-  const { logger } = recordedLog("warn");
+  const { logger } = recordingLogger("warn");
   await assert.rejects(listen(server, { host: "n2.test", port: 4001 }, "the API port", logger), {
     code: "config-invalid",
     message:
@@ -100,7 +100,7 @@ test("Listening: at another machine's address, as when a node is started on the 
 });
 
 test("Listening: where this machine's name means the machine itself, the log says that no other machine gets in", async (t) => {
-  const { logger, said } = recordedLog("warn");
+  const { logger, messages } = recordingLogger("warn");
   // As /etc/hosts has it on many machines.
   const found = [{ address: "127.0.0.1", family: 4 }];
   t.mock.method(dns, "lookup", (_host: string, _options: unknown, answer: (...known: unknown[]) => void) =>
@@ -111,8 +111,11 @@ test("Listening: where this machine's name means the machine itself, the log say
     await listen(server, { host, port: 0 }, "the peer port", logger);
     t.after(() => server.close());
   }
-  assert.equal(said.length, 1);
-  assert.match(said[0] ?? "", /^the peer port can be reached from this machine only: n1\.test is 127\.0\.0\.1 here/);
+  assert.equal(messages.length, 1);
+  assert.match(
+    messages[0] ?? "",
+    /^the peer port can be reached from this machine only: n1\.test is 127\.0\.0\.1 here/,
+  );
 });
 
 const count = 1000;
@@ -134,7 +137,7 @@ test("Listening: a node that is busy for a while loses none of a thousand connec
   skip: keptConnections < count,
 }, async () => {
   const server = createServer();
-  const { logger } = recordedLog("warn");
+  const { logger } = recordingLogger("warn");
   await listen(server, { host: "127.0.0.1", port: 0 }, "the API port", logger);
   const connected = new Int32Array(new SharedArrayBuffer(8));
   const { port } = server.address() as AddressInfo;

@@ -22,7 +22,7 @@ export async function flipBit(path: string, offset: number, bit: number): Promis
 }
 
 /** Cuts a file. */
-export async function cut(path: string, sizeBytes: number): Promise<void> {
+export async function truncateFile(path: string, sizeBytes: number): Promise<void> {
   const handle = await open(path, "r+");
   try {
     await handle.truncate(sizeBytes);

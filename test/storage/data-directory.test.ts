@@ -15,8 +15,8 @@ import {
   entries,
   founding,
   openDirectory,
+  openStores,
   temporaryDirectory,
-  use,
   withStores,
 } from "./support.ts";
 import { onEachDisk, putFile } from "./test-disks.ts";
@@ -26,9 +26,9 @@ async function opened(directory: DataDirectory) {
   return { log: stores.log, catalog: stores.catalog, installCatalog: () => stores.installCatalog() };
 }
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   test("data directory: a missing one is blank, and gets nothing but the lock before it is claimed", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     const directory = await openDirectory({ path, disk });
     assert.equal(directory.identity, undefined);
     assert.deepEqual([...(await disk.names(path))], ["lock"]);
@@ -36,7 +36,7 @@ onEachDisk((newPlace) => {
   });
 
   test("data directory: an empty mount point with lost+found is blank", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await disk.makeDirectory(path);
     await disk.makeDirectory(join(path, "lost+found"));
     const directory = await openDirectory({ path, disk });
@@ -45,7 +45,7 @@ onEachDisk((newPlace) => {
   });
 
   test("data directory: one that joined has no catalog until it installs one, and then goes on after it", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     const first = await openDirectory(place);
     const { incarnation } = await first.claim(newIncarnation());
     await first.join(founding.clusterId);
@@ -73,7 +73,7 @@ onEachDisk((newPlace) => {
   });
 
   test("data directory: claim, found and open survive restarts, and every boot is counted once", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     const incarnation = newIncarnation();
     const first = await openDirectory(place);
     await first.claim(incarnation);
@@ -97,7 +97,7 @@ onEachDisk((newPlace) => {
   });
 
   test("data directory: founding that was cut off is done again from the start", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     const failing = spyDisk(disk);
     const cut = await openDirectory({ path, disk: failing });
     await cut.claim(newIncarnation());
@@ -111,7 +111,7 @@ onEachDisk((newPlace) => {
   });
 
   test("data directory: one that holds other files is refused, and nothing is left in it", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await disk.makeDirectory(path);
     await putFile(disk, join(path, "thesis.tex"), Buffer.alloc(0));
     await assert.rejects(
@@ -122,7 +122,7 @@ onEachDisk((newPlace) => {
   });
 
   test("data directory: one without its hard-state file is refused, never taken for blank", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: undefined, append: entries(2, 9, 0 + 1) }));
     await disk.unlink(join(path, "hard-state"));
     await assert.rejects(
@@ -132,8 +132,8 @@ onEachDisk((newPlace) => {
   });
 
   test("data directory: an emptied one has no identity any more", async () => {
-    const { path, disk } = await newPlace();
-    await (await use({ path, disk })).directory.close();
+    const { path, disk } = await newLocation();
+    await (await openStores({ path, disk })).directory.close();
     for (const name of await disk.names(path)) await disk.removeTree(join(path, name));
     const directory = await openDirectory({ path, disk });
     assert.equal(directory.identity, undefined);
@@ -141,8 +141,8 @@ onEachDisk((newPlace) => {
   });
 
   test("data directory: another node's is refused, naming both", async () => {
-    const { path, disk } = await newPlace();
-    await (await use({ path, disk })).directory.close();
+    const { path, disk } = await newLocation();
+    await (await openStores({ path, disk })).directory.close();
     await assert.rejects(
       openDirectory({ path, disk, nodeId: "n2" }),
       (error) => hasCode(error, "data-directory-foreign") && /n1.*n2.*correct the dataDir of n2/.test(error.message),
@@ -151,15 +151,15 @@ onEachDisk((newPlace) => {
   });
 
   test("data directory: two opens at the same moment give one owner", async () => {
-    const place = await newPlace();
-    await (await use(place)).directory.close();
+    const place = await newLocation();
+    await (await openStores(place)).directory.close();
     const results = await Promise.allSettled([openDirectory(place), openDirectory(place)]);
     assert.deepEqual(results.map((result) => result.status).sort(), ["fulfilled", "rejected"]);
     for (const result of results) if (result.status === "fulfilled") await result.value.close();
   });
 
   test("data directory: what an unfinished switch left is removed on open", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: undefined, append: entries(2, 9, 1) }));
     for (const name of ["log-2", "catalog-7"]) await disk.makeDirectory(join(path, name));
     await withStores({ path, disk }, async ({ log }) => assert.equal((await contentOf(log, 2, 9)).length, 8));
@@ -169,7 +169,7 @@ onEachDisk((newPlace) => {
 
 test("data directory: a second open in the same process is refused, by another path too, and does not loosen the lock", async () => {
   const path = await temporaryDirectory();
-  const { directory } = await use(path);
+  const { directory } = await openStores(path);
   const alias = `${path}-alias`;
   await symlink(path, alias);
   await assert.rejects(openDirectory(path), { code: "data-directory-in-use" });
@@ -181,7 +181,7 @@ test("data directory: a second open in the same process is refused, by another p
 
 test("data directory: a damaged lock is told, with what to do", async () => {
   const path = await temporaryDirectory();
-  await (await use(path)).directory.close();
+  await (await openStores(path)).directory.close();
   await writeFile(join(path, "lock", "CURRENT"), "MANIFEST-9\n");
   await assert.rejects(
     openDirectory(path),
@@ -201,7 +201,7 @@ test("data directory: a lock that cannot be taken, such as one of another accoun
 
 test("data directory: the lock of a killed process is free at once", async () => {
   const path = await temporaryDirectory();
-  await (await use(path)).directory.close();
+  await (await openStores(path)).directory.close();
   const holder = child(path);
   await once(holder.stdout, "data");
   await assert.rejects(openDirectory(path), { code: "data-directory-in-use" });

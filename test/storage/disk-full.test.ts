@@ -6,7 +6,7 @@ import { hasCode } from "../../node/base/errors.ts";
 import { logIndex, term } from "../../node/base/ids.ts";
 import { openSmallDisk, whyNoSmallDisk } from "../support/small-disk.ts";
 import { spyDisk } from "./spy-disk.ts";
-import { appliedRow, contentOf, entry, lineOf, temporaryDirectory, use, withStores } from "./support.ts";
+import { appliedRow, contentOf, entry, lineOf, openStores, temporaryDirectory, withStores } from "./support.ts";
 
 const skip = await whyNoSmallDisk();
 const data = "x".repeat(2000);
@@ -15,9 +15,9 @@ test("full disk: after the first failure nothing is accepted, with space free ag
   skip,
 }, async (t) => {
   const { path, filler } = await smallDisk(4);
-  await (await use(path)).directory.close();
+  await (await openStores(path)).directory.close();
   await writeFile(filler, Buffer.alloc(1 << 20));
-  const stores = await use({ path, tuning: { logWriteBufferBytes: 256 * 1024 } });
+  const stores = await openStores({ path, tuning: { logWriteBufferBytes: 256 * 1024 } });
   const acknowledged: string[] = [];
   const failed = (error: unknown) => hasCode(error, "storage-failed");
   for (let index = 2; ; index += 1) {
@@ -73,7 +73,7 @@ test("full disk: a start without space fails, and takes neither log nor catalog 
   });
   const { bavail, bsize } = await statfs(path);
   await writeFile(filler, Buffer.alloc(bavail * bsize));
-  await assert.rejects(use(path), { code: "storage-failed" });
+  await assert.rejects(openStores(path), { code: "storage-failed" });
   await rm(filler);
   await withStores(path, async ({ log, catalog }) => {
     assert.equal(log.recovered.lostAcks, false);

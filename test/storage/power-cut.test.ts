@@ -7,22 +7,30 @@ import { readLevelDbLog } from "../../node/storage/system/leveldb-log-records.ts
 import { repairWal } from "../../node/storage/system/leveldb-wal.ts";
 import { examples, isLongForm } from "../support/long-form.ts";
 import { filesOf, flipBit } from "./damage.ts";
-import { cutPower, pageBytes, randomFrom, replay, type Taken, takeTurns, turnOf } from "./power-cut.ts";
+import {
+  appliedStepOf,
+  cutPower,
+  pageBytes,
+  randomFrom,
+  replay,
+  runWorkload,
+  type WorkloadResult,
+} from "./power-cut.ts";
 import { layout, temporaryDirectory, withStores } from "./support.ts";
-import { groupFrom, rowsOf, writesOf } from "./workload.ts";
+import { lastStepOfGroup, rowsOf, writesOf } from "./workload.ts";
 
 const seeds = examples(4, 16);
 
 /** Made outside of any test, it stays until the last of them. */
 const ownFolder = await temporaryDirectory();
-type When = Parameters<typeof takeTurns>[1];
-const worked = new Map<When, Promise<{ readonly path: string; readonly taken: Taken }>>();
+type When = Parameters<typeof runWorkload>[1];
+const worked = new Map<When, Promise<{ readonly path: string; readonly taken: WorkloadResult }>>();
 
 /** What a killed process left after 100 groups of turns: one process for all tests, each of which has a copy. */
-async function workedBy(when: When): Promise<{ readonly path: string; readonly taken: Taken }> {
+async function workedBy(when: When): Promise<{ readonly path: string; readonly taken: WorkloadResult }> {
   const take = async () => {
     const path = `${ownFolder}-${when}`;
-    return { path, taken: await takeTurns(path, when, 100) };
+    return { path, taken: await runWorkload(path, when, 100) };
   };
   const first = worked.get(when) ?? take();
   worked.set(when, first);
@@ -42,7 +50,7 @@ for (const when of ["one-file", "two-files", "two-synced"] as const) {
       await t.test(`seed ${seed}`, async () => {
         const lost = await cutPower(copy, taken, randomFrom(seed));
         await withStores(copy, async (stores) => {
-          const turn = await turnOf(stores);
+          const turn = await appliedStepOf(stores);
           assert.ok(turn >= taken.turn, `turn ${turn}, ${taken.turn} was synced`);
           if (lost === 0) assert.equal(turn, taken.taken);
           if (turn < taken.taken) earlier += 1;
@@ -66,13 +74,13 @@ test("power cut: with a hole in the catalogs of all three nodes at once, each ha
     (["one-file", "two-files", "two-files"] as const).map(async (when, at) => {
       if (!isLongForm) return workedBy(when);
       const path = await temporaryDirectory();
-      return { path, taken: await takeTurns(path, when, 100 + 7 * at) };
+      return { path, taken: await runWorkload(path, when, 100 + 7 * at) };
     }),
   );
   for (const { path, taken } of nodes) {
     await loseOnePage(path, taken);
     await withStores(path, async (stores) => {
-      const turn = await turnOf(stores);
+      const turn = await appliedStepOf(stores);
       assert.ok(turn >= taken.turn && turn < taken.taken, `turn ${turn} of ${taken.turn} to ${taken.taken}`);
       await replay(stores, taken, turn);
     });
@@ -80,7 +88,7 @@ test("power cut: with a hole in the catalogs of all three nodes at once, each ha
 });
 
 /** Zeros one page that was not synced; what lies behind it stays. */
-async function loseOnePage(path: string, taken: Taken): Promise<void> {
+async function loseOnePage(path: string, taken: WorkloadResult): Promise<void> {
   for (const { path: file, sizeBytes } of await filesOf(layout(path).catalog(1), ".log")) {
     const page = Math.ceil((taken.walBytes[basename(file)] ?? 0) / pageBytes) * pageBytes;
     if (page + 2 * pageBytes > sizeBytes) continue;
@@ -104,7 +112,7 @@ test("power cut: a flipped bit at rest, also where it was synced, gives an earli
       assert.equal(stores.log.recovered.lostAcks, false);
       count[stores.catalog === undefined ? "none" : "earlier"] += 1;
       if (stores.catalog === undefined) return;
-      const turn = await turnOf(stores);
+      const turn = await appliedStepOf(stores);
       assert.ok(turn < taken.taken);
       await replay(stores, taken, turn);
     });
@@ -133,7 +141,7 @@ test("power cut: cutting that was itself cut off, with the newer file gone and t
   const copy = await copyOf(path);
   await rm(newer.path.replace(path, copy));
   const turns = [];
-  for (const one of [path, copy]) turns.push(await withStores(one, turnOf));
+  for (const one of [path, copy]) turns.push(await withStores(one, appliedStepOf));
   assert.ok(turns[0] === turns[1] && (turns[0] ?? 0) >= taken.turn, `${turns.join(", ")} of ${taken.turn}`);
 });
 
@@ -143,7 +151,7 @@ async function someWrites() {
   const turns: number[] = [];
   await withStores(path, async ({ catalog }) => {
     for (let turn = 1; turn <= 9; turn = (turns.at(-1) ?? 0) + 1) {
-      const last = groupFrom(turn);
+      const last = lastStepOfGroup(turn);
       const group = Array.from({ length: last - turn + 1 }, (_, offset) => writesOf(turn + offset));
       await catalog?.write(group.flat(), { sync: false });
       turns.push(last);
@@ -160,14 +168,14 @@ async function someWrites() {
 test("power cut: a write that is missing where all that is left has right checksums ends the history there", async () => {
   const { path, wal, file, ends, turns } = await someWrites();
   await writeFile(wal, Buffer.concat([file.subarray(0, ends[2]), file.subarray(ends[3])]));
-  assert.equal(await withStores(path, turnOf), turns[2]);
+  assert.equal(await withStores(path, appliedStepOf), turns[2]);
 });
 
 test("power cut: batches of a former file behind the last one are not taken for new ones", async () => {
   const { path, wal, file, ends, turns } = await someWrites();
   await appendFile(wal, file.subarray(ends[0], ends[1]));
   assert.match((await repairWal(layout(path).catalog(1)))?.finding ?? "", /is due/);
-  assert.equal(await withStores(path, turnOf), turns.at(-1));
+  assert.equal(await withStores(path, appliedStepOf), turns.at(-1));
 });
 
 test("power cut: zeros from one batch to the end of another, or behind the last, cost nothing but what they cover", async () => {
@@ -177,7 +185,7 @@ test("power cut: zeros from one batch to the end of another, or behind the last,
   assert.equal((await repairWal(layout(path).catalog(1)))?.finding, "zeros");
   assert.deepEqual(await readFile(wal), file);
   await writeFile(wal.replace(path, copy), Buffer.from(file).fill(0, ends[1], ends[2]));
-  assert.equal(await withStores(copy, turnOf), turns[1]);
+  assert.equal(await withStores(copy, appliedStepOf), turns[1]);
 });
 
 test("power cut: nothing is cut from a whole write-ahead log", async () => {

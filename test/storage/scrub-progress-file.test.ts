@@ -8,9 +8,9 @@ import { openScrubProgressFile } from "../../node/storage/scrub-progress-file.ts
 import { spyDisk, systemError } from "./spy-disk.ts";
 import { flipByte, onEachDisk, putFile } from "./test-disks.ts";
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   async function place() {
-    const { path: dataDir, disk } = await newPlace();
+    const { path: dataDir, disk } = await newLocation();
     await disk.makeDirectory(dataDir);
     const options = { dataDir, disk, logger: silentLogger };
     return { ...options, path: layoutOf(dataDir).scrub, open: () => openScrubProgressFile(options) };

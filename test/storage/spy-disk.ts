@@ -50,10 +50,10 @@ export function spyDisk(inner: StorageDisk = systemDisk): SpyDisk {
     bytes: number,
     call: () => Promise<Result>,
   ): Promise<Result> => {
-    const seen = { operation, path, bytes };
-    await spy.before(seen);
+    const diskCall = { operation, path, bytes };
+    await spy.before(diskCall);
     const result = await call();
-    spy.done.push(seen);
+    spy.done.push(diskCall);
     return result;
   };
   const opened = async (path: string, fd: number): Promise<number> => {

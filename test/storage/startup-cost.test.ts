@@ -5,9 +5,9 @@ import type { LevelDbReader } from "../../node/storage/disk/storage-disk.ts";
 import { examples } from "../support/long-form.ts";
 import { blobHarness, tinySegments } from "./blobs/blob-harness.ts";
 import { blobOf } from "./blobs/builders.ts";
-import { rows, there } from "./catalog/catalog-rows.ts";
+import { requireCatalog, rows } from "./catalog/catalog-rows.ts";
 import { type SpyDisk, spyDisk } from "./spy-disk.ts";
-import { temporaryDirectory, use } from "./support.ts";
+import { openStores, temporaryDirectory } from "./support.ts";
 
 /** Counts the rows that are read of any LevelDB. */
 function countReads(disk: SpyDisk): { rows: number } {
@@ -44,7 +44,7 @@ test("Storage: a start reads as few rows, however many versions there are, and b
   const disk = spyDisk();
   const read = countReads(disk);
   const path = await temporaryDirectory();
-  const harness = await blobHarness({ disk, segments: tinySegments, pace: never });
+  const harness = await blobHarness({ disk, segments: tinySegments, throttle: never });
   t.after(() => harness.close());
 
   /** Of a node that has stored one blob since the start before. */
@@ -52,15 +52,15 @@ test("Storage: a start reads as few rows, however many versions there are, and b
     await (await harness.reopen()).store([blobOf(100)]);
     const before = read.rows;
     await harness.reopen();
-    const { directory } = await use({ path, disk });
+    const { directory } = await openStores({ path, disk });
     const cost = read.rows - before;
     await directory.close();
     return cost;
   };
   await startCost();
   const first = await startCost();
-  const { directory, catalog } = await use({ path, disk });
-  await there(catalog).write(rows(1, examples(2000, 100_000)), { sync: true });
+  const { directory, catalog } = await openStores({ path, disk });
+  await requireCatalog(catalog).write(rows(1, examples(2000, 100_000)), { sync: true });
   await directory.close();
   const store = await harness.reopen();
   for (let round = 0; round < examples(10, 500); round++) {

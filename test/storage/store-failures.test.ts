@@ -9,10 +9,20 @@ import {
   type LevelDbReader,
 } from "../../node/storage/disk/storage-disk.ts";
 import { baseKey } from "../../node/storage/log/entry-codec.ts";
-import { everything, key, put, there } from "./catalog/catalog-rows.ts";
+import { everything, key, put, requireCatalog } from "./catalog/catalog-rows.ts";
 import { type SpyDisk, spyDisk, systemError } from "./spy-disk.ts";
-import { appliedRow, entries, entry, layout, openDirectory, position, use, vote, withStores } from "./support.ts";
-import { type DiskPlace, onEachDisk, putFile } from "./test-disks.ts";
+import {
+  appliedRow,
+  entries,
+  entry,
+  layout,
+  openDirectory,
+  openStores,
+  position,
+  vote,
+  withStores,
+} from "./support.ts";
+import { type DiskLocation, onEachDisk, putFile } from "./test-disks.ts";
 
 // What becomes of a data directory when the disk below it refuses, or tells of damage by itself.
 
@@ -33,7 +43,7 @@ function failing(error: Error): LevelDbReader {
   };
 }
 
-interface Disturbed extends DiskPlace {
+interface Disturbed extends DiskLocation {
   readonly disk: SpyDisk;
 }
 
@@ -42,12 +52,12 @@ function disturb({ path, disk }: Disturbed, what: "log" | "catalog", reads: Part
   disk.reads = (level) => (level === layout(path)[what](1) ? reads : {});
 }
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   test("catalog: after a batch that failed every read says so, or shows what was put last", async () => {
-    const { path, disk: bare } = await newPlace();
+    const { path, disk: bare } = await newLocation();
     const disk = spyDisk(bare);
-    const { catalog, directory } = await use({ path, disk });
-    const store = there(catalog);
+    const { catalog, directory } = await openStores({ path, disk });
+    const store = requireCatalog(catalog);
     await store.write([put("k1", "old")], { sync: true });
     disk.before = ({ operation, path: at }) => {
       if (operation === "level-write" && at === layout(path).catalog(1)) throw systemError("ENOSPC");
@@ -63,10 +73,10 @@ onEachDisk((newPlace) => {
 
   /** A directory with entries 2 to 20 and some rows, and its disk to be disturbed. */
   async function filled(): Promise<Disturbed> {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await withStores({ path, disk }, async ({ log, catalog }) => {
       await log.persist({ hardState: vote(2), append: entries(2, 20, 2) });
-      await there(catalog).write([put("k1", "1"), put("k2", "2")], { sync: true });
+      await requireCatalog(catalog).write([put("k1", "1"), put("k2", "2")], { sync: true });
     });
     return { path, disk: spyDisk(disk) };
   }
@@ -81,7 +91,7 @@ onEachDisk((newPlace) => {
       const level: LevelDbHandle = await disk.openLevelDb(layout(path).log(1), memory);
       await level.write([{ key: baseKey, value }], { sync: true });
       await level.close();
-      const { log, directory } = await use({ path, disk });
+      const { log, directory } = await openStores({ path, disk });
       assert.equal(log.recovered.lostAcks, true);
       assert.equal(log.recovered.lastIndex, 1);
       await directory.close();
@@ -91,7 +101,7 @@ onEachDisk((newPlace) => {
     for (const reads of [failing(noticed), { rows: failing(noticed).rows }]) {
       const place = await filled();
       disturb(place, "log", reads);
-      const { log, directory } = await use(place);
+      const { log, directory } = await openStores(place);
       assert.equal(log.recovered.lostAcks, true);
       await directory.close();
     }
@@ -101,7 +111,7 @@ onEachDisk((newPlace) => {
     const place = await filled();
     const closed = new LevelDbClosedError("closed");
     disturb(place, "log", { rows: failing(closed).rows });
-    await assert.rejects(use(place), closed);
+    await assert.rejects(openStores(place), closed);
     disturb(place, "log", {});
     await withStores(place, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
   });
@@ -110,7 +120,7 @@ onEachDisk((newPlace) => {
     test(`${what} failure: rows that LevelDB passes over, because it cannot read them now, end the start and are not called lost`, async () => {
       const place = await filled();
       await withStores(place, async ({ catalog }) => {
-        for (const value of ["3", "4"]) await there(catalog).write([put("k1", value)], { sync: true });
+        for (const value of ["3", "4"]) await requireCatalog(catalog).write([put("k1", value)], { sync: true });
       });
       place.disk.reads = (path, level) => ({
         async *rows(range, groupBytes) {
@@ -120,11 +130,11 @@ onEachDisk((newPlace) => {
           if (isMeant) throw systemError("EMFILE");
         },
       });
-      await assert.rejects(use(place), { ...failed, message: /cannot be read now/ });
+      await assert.rejects(openStores(place), { ...failed, message: /cannot be read now/ });
       place.disk.reads = () => ({});
       await withStores(place, async ({ log, catalog }) => {
         assert.deepEqual([log.recovered.lostAcks, log.recovered.lastIndex], [false, 20]);
-        assert.equal(there(catalog).get(key("k1"))?.toString(), "4");
+        assert.equal(requireCatalog(catalog).get(key("k1"))?.toString(), "4");
       });
     });
 
@@ -133,9 +143,9 @@ onEachDisk((newPlace) => {
     disk.before = (call) => {
       if (call.operation === "open-level" && call.path === layout(path).log(1)) throw systemError("EMFILE");
     };
-    await assert.rejects(use({ path, disk }), failed);
+    await assert.rejects(openStores({ path, disk }), failed);
     disk.before = () => undefined;
-    const { log, catalog, directory } = await use({ path, disk });
+    const { log, catalog, directory } = await openStores({ path, disk });
     assert.ok(catalog !== undefined && !log.recovered.lostAcks);
     await directory.close();
   });
@@ -143,7 +153,7 @@ onEachDisk((newPlace) => {
   test("log failure: an entry that is damaged or gone while the node runs is not built upon", async () => {
     for (const get of [() => Buffer.alloc(60), () => undefined, failing(noticed).get]) {
       const place = await filled();
-      const { log, directory } = await use(place);
+      const { log, directory } = await openStores(place);
       disturb(place, "log", { get });
       await assert.rejects(log.persist({ hardState: vote(3), append: [entry(10, 3)] }), failed);
       await assert.rejects(log.persist({ hardState: undefined, append: entries(21, 22, 2) }), failed);
@@ -153,7 +163,7 @@ onEachDisk((newPlace) => {
 
   test("log failure: a read while entries are replaced hears that this failed, and holds up nothing", async () => {
     const { path, disk } = await filled();
-    const { log, directory } = await use({ path, disk });
+    const { log, directory } = await openStores({ path, disk });
     const begun = Promise.withResolvers<void>();
     const full = Promise.withResolvers<void>();
     disk.before = async ({ operation }) => {
@@ -173,7 +183,7 @@ onEachDisk((newPlace) => {
 
   test("log failure: a walk that ends before the last entry is not taken for the end of the log", async () => {
     const place = await filled();
-    const { log, directory } = await use(place);
+    const { log, directory } = await openStores(place);
     disturb(place, "log", { async *rows() {} });
     await assert.rejects(log.read(logIndex(5), 1 << 20), failed);
     await directory.close();
@@ -181,14 +191,14 @@ onEachDisk((newPlace) => {
 
   test("log failure: reads of a log that was closed say that, and not that it is damaged", async () => {
     const { path, disk } = await filled();
-    const { log, directory } = await use({ path, disk });
+    const { log, directory } = await openStores({ path, disk });
     await directory.close();
     await assert.rejects(log.read(logIndex(5), 1 << 20), { code: "storage-failed", message: "the log is closed" });
   });
 
   test("log: when nothing was lost, the word that all is refilled changes nothing", async () => {
     const { path, disk } = await filled();
-    const { log, directory } = await use({ path, disk });
+    const { log, directory } = await openStores({ path, disk });
     disk.done.length = 0;
     await log.markAcksRestored();
     assert.deepEqual(disk.done, []);
@@ -197,11 +207,11 @@ onEachDisk((newPlace) => {
 
   test("catalog failure: what LevelDB itself notices is damage, on the start and while the node runs", async () => {
     const place = await filled();
-    const running = await use(place);
+    const running = await openStores(place);
     disturb(place, "catalog", failing(noticed));
     const damaged = { code: "catalog-damaged" };
-    assert.throws(() => there(running.catalog).get(key("k1")), damaged);
-    await assert.rejects(there(running.catalog).range(everything), damaged);
+    assert.throws(() => requireCatalog(running.catalog).get(key("k1")), damaged);
+    await assert.rejects(requireCatalog(running.catalog).range(everything), damaged);
     await running.directory.close();
     await withStores(place, async ({ catalog }) => assert.equal(catalog, undefined));
   });
@@ -209,14 +219,14 @@ onEachDisk((newPlace) => {
   test("catalog failure: a start that is broken off while it is read is not called damage", async () => {
     const place = await filled();
     disturb(place, "catalog", failing(new LevelDbClosedError("closed")));
-    await assert.rejects(use(place), LevelDbClosedError);
+    await assert.rejects(openStores(place), LevelDbClosedError);
     disturb(place, "catalog", {});
     await withStores(place, async ({ catalog }) => assert.notEqual(catalog, undefined));
   });
 
   test("catalog failure: an installed one that cannot be read back does not take the place of the former", async () => {
     const { path, disk } = await filled();
-    const { installCatalog, directory } = await use({ path, disk });
+    const { installCatalog, directory } = await openStores({ path, disk });
     const installer = await installCatalog();
     await installer.write([appliedRow(position(50, 2))]);
     disk.before = ({ operation }) => {
@@ -225,7 +235,9 @@ onEachDisk((newPlace) => {
     await assert.rejects(installer.complete(), failed);
     disk.before = () => undefined;
     await directory.close();
-    await withStores({ path, disk }, async ({ catalog }) => assert.notEqual(there(catalog).get(key("k1")), undefined));
+    await withStores({ path, disk }, async ({ catalog }) =>
+      assert.notEqual(requireCatalog(catalog).get(key("k1")), undefined),
+    );
   });
 
   test("catalog failure: one that cannot be opened for want of something else ends the start", async () => {
@@ -233,12 +245,12 @@ onEachDisk((newPlace) => {
     disk.before = (call) => {
       if (call.operation === "open-level" && call.path === layout(path).catalog(1)) throw systemError("EMFILE");
     };
-    await assert.rejects(use({ path, disk }), failed);
+    await assert.rejects(openStores({ path, disk }), failed);
   });
 
   test("catalog: an installation that has ended takes nothing more", async () => {
     const { path, disk } = await filled();
-    const { installCatalog, directory } = await use({ path, disk });
+    const { installCatalog, directory } = await openStores({ path, disk });
     const installer = await installCatalog();
     await installer.cancel();
     await assert.rejects(installer.write([put("k", "v")]), failed);
@@ -247,7 +259,7 @@ onEachDisk((newPlace) => {
   });
 
   test("data directory: a path that is a file is refused as foreign; a blank one was never booted", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     const blank = await openDirectory({ path, disk });
     assert.equal(blank.boots, 0);
     await blank.close();
@@ -256,7 +268,7 @@ onEachDisk((newPlace) => {
   });
 
   test("data directory: a lock that cannot be made ends the start", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await disk.makeDirectory(path);
     await putFile(disk, join(path, "lock"), Buffer.of(1));
     await assert.rejects(openDirectory({ path, disk }), failed);
@@ -275,7 +287,7 @@ onEachDisk((newPlace) => {
   });
 
   test("data directory: a failed claim is told, whatever the disk throws", async () => {
-    const { path, disk: bare } = await newPlace();
+    const { path, disk: bare } = await newLocation();
     const disk = spyDisk(bare);
     const directory = await openDirectory({ path, disk });
     disk.before = ({ operation }) => {

@@ -48,7 +48,7 @@ function appliedOf(catalog: CatalogView): LogPosition {
 }
 
 /** Where a data directory is, and how it is opened; a path alone: on the real disk, by node n1. */
-export type Opening =
+export type OpenOptions =
   | string
   | {
       readonly path: string;
@@ -57,19 +57,19 @@ export type Opening =
       readonly tuning?: Partial<StorageTuning>;
     };
 
-export function openDirectory(opening: Opening): Promise<DataDirectory> {
-  const { path, disk = systemDisk, nodeId = "n1", tuning } = typeof opening === "string" ? { path: opening } : opening;
+export function openDirectory(options: OpenOptions): Promise<DataDirectory> {
+  const { path, disk = systemDisk, nodeId = "n1", tuning } = typeof options === "string" ? { path: options } : options;
   return openDataDirectory({ path, nodeId: node(nodeId), disk, logger: silentLogger, readApplied: appliedOf, tuning });
 }
 
 /** A directory in use, with its stores. */
-export interface InUse extends OpenedStores {
+export interface OpenDirectory extends OpenedStores {
   readonly directory: DataDirectory;
 }
 
 /** Claims and founds the directory when it is blank, and opens its stores. */
-export async function use(opening: Opening): Promise<InUse> {
-  const directory = await openDirectory(opening);
+export async function openStores(options: OpenOptions): Promise<OpenDirectory> {
+  const directory = await openDirectory(options);
   try {
     if (directory.identity === undefined) await directory.claim(newIncarnation());
     if (directory.identity?.clusterId === undefined) await directory.bootstrap(founding, [appliedRow(base)], base);
@@ -90,8 +90,8 @@ export async function use(opening: Opening): Promise<InUse> {
 }
 
 /** Opens the stores of a directory for as long as `work` takes. */
-export async function withStores<T>(opening: Opening, work: (stores: InUse) => Promise<T>): Promise<T> {
-  const stores = await use(opening);
+export async function withStores<T>(options: OpenOptions, work: (stores: OpenDirectory) => Promise<T>): Promise<T> {
+  const stores = await openStores(options);
   try {
     return await work(stores);
   } finally {
@@ -99,26 +99,30 @@ export async function withStores<T>(opening: Opening, work: (stores: InUse) => P
   }
 }
 
-export function entry(index: number, inTerm: number, data: string | Uint8Array = `entry ${index} of ${inTerm}`): Entry {
+export function entry(
+  index: number,
+  entryTerm: number,
+  data: string | Uint8Array = `entry ${index} of ${entryTerm}`,
+): Entry {
   const kind: EntryKind = index % 5 === 0 ? "noop" : "command";
   return {
     index: logIndex(index),
-    term: term(inTerm),
+    term: term(entryTerm),
     kind,
     data: typeof data === "string" ? Buffer.from(data) : data,
   };
 }
 
-export function entries(from: number, through: number, inTerm: number): Entry[] {
-  return Array.from({ length: through - from + 1 }, (_, offset) => entry(from + offset, inTerm));
+export function entries(from: number, through: number, entryTerm: number): Entry[] {
+  return Array.from({ length: through - from + 1 }, (_, offset) => entry(from + offset, entryTerm));
 }
 
-export function position(index: number, inTerm: number): LogPosition {
-  return { index: logIndex(index), term: term(inTerm) };
+export function position(index: number, entryTerm: number): LogPosition {
+  return { index: logIndex(index), term: term(entryTerm) };
 }
 
-export function vote(inTerm: number, votedFor?: string): HardState {
-  return { term: term(inTerm), votedFor: votedFor === undefined ? undefined : node(votedFor) };
+export function vote(entryTerm: number, votedFor?: string): HardState {
+  return { term: term(entryTerm), votedFor: votedFor === undefined ? undefined : node(votedFor) };
 }
 
 /** Everything in the log, as text: one line per entry. */
@@ -127,14 +131,14 @@ export async function contentOf(log: LogStore, from: number, through: number): P
   for (let next = from; next <= through; ) {
     const read = await log.read(logIndex(next), 1 << 20);
     if (read.length === 0) break;
-    for (const one of read) lines.push(lineOf(one));
+    for (const logEntry of read) lines.push(lineOf(logEntry));
     next += read.length;
   }
   return lines;
 }
 
-export function lineOf(one: Entry): string {
-  return `${one.index}/${one.term} ${one.kind} ${Buffer.from(one.data).toString()}`;
+export function lineOf(logEntry: Entry): string {
+  return `${logEntry.index}/${logEntry.term} ${logEntry.kind} ${Buffer.from(logEntry.data).toString()}`;
 }
 
 /** Where things lie in `path`. */

@@ -2,28 +2,28 @@ import { describe } from "node:test";
 import type { StorageDisk } from "../../node/storage/disk/storage-disk.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import { seeded } from "../raft/support/fixtures.ts";
-import { SelfWindingClock } from "../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../simulator/disk/self-winding-clock.ts";
 import { SimulatedDisk } from "../simulator/disk/simulated-disk.ts";
 import { temporaryDirectory } from "./support.ts";
 
 /** A place for a data directory that does not exist yet, and the disk that it is on. */
-export interface DiskPlace {
+export interface DiskLocation {
   readonly path: string;
   readonly disk: StorageDisk;
 }
 
 /** Defines the same tests for the real disk and for the simulated one: the simulator proves what it resembles. */
-export function onEachDisk(define: (newPlace: () => Promise<DiskPlace>) => void): void {
+export function onEachDisk(define: (newLocation: () => Promise<DiskLocation>) => void): void {
   describe("on the real disk", () => define(async () => ({ path: await temporaryDirectory(), disk: systemDisk })));
-  describe("on the simulated disk", () => define(async () => simulatedPlace()));
+  describe("on the simulated disk", () => define(async () => simulatedLocation()));
 }
 
 let seed = 0;
 
 /** A simulated disk that was never used. */
-export function simulatedPlace(): DiskPlace {
+export function simulatedLocation(): DiskLocation {
   seed += 1;
-  const simulated = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(seed), walBytes: 20_000 });
+  const simulated = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(seed), walBytes: 20_000 });
   return { path: "/data", disk: simulated.boot() };
 }
 

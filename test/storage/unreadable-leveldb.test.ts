@@ -3,8 +3,8 @@ import { mkdir, readdir, rename, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 
-import { put, there } from "./catalog/catalog-rows.ts";
-import { entries, layout, temporaryDirectory, use, vote, withStores } from "./support.ts";
+import { put, requireCatalog } from "./catalog/catalog-rows.ts";
+import { entries, layout, openStores, temporaryDirectory, vote, withStores } from "./support.ts";
 
 /** A directory with something in tables and in write-ahead logs. */
 async function written(): Promise<string> {
@@ -12,7 +12,7 @@ async function written(): Promise<string> {
   for (const from of [2, 12]) // the second start makes a table of the former write-ahead log
     await withStores(path, async ({ log, catalog }) => {
       await log.persist({ hardState: vote(2), append: entries(from, from + 9, 2) });
-      await there(catalog).write([put(`k${from}`, "v")], { sync: true });
+      await requireCatalog(catalog).write([put(`k${from}`, "v")], { sync: true });
     });
   return path;
 }
@@ -20,7 +20,7 @@ async function written(): Promise<string> {
 async function assertWhole(path: string): Promise<void> {
   await withStores(path, async ({ log, catalog }) => {
     assert.deepEqual([log.recovered.lostAcks, log.recovered.lastIndex], [false, 21]);
-    assert.equal(there(catalog).get(Buffer.from("k2"))?.toString(), "v");
+    assert.equal(requireCatalog(catalog).get(Buffer.from("k2"))?.toString(), "v");
   });
 }
 
@@ -33,11 +33,11 @@ for (const what of ["log", "catalog"] as const)
     assert.ok(needed.length >= 4, names.join());
     for (const name of needed) {
       await rename(join(folder, name), `${path}-away`);
-      await assert.rejects(use(path), { code: "storage-failed", message: new RegExp(`ENOENT.*${name}`) });
+      await assert.rejects(openStores(path), { code: "storage-failed", message: new RegExp(`ENOENT.*${name}`) });
       await rename(`${path}-away`, join(folder, name));
     }
     await rename(folder, `${path}-away`);
-    await assert.rejects(use(path), { code: "storage-failed", message: /ENOENT.*CURRENT/ });
+    await assert.rejects(openStores(path), { code: "storage-failed", message: /ENOENT.*CURRENT/ });
     await rename(`${path}-away`, folder);
     await assertWhole(path);
   });
@@ -55,7 +55,10 @@ for (const what of ["log", "catalog"] as const)
         await mkdir(join(folder, name));
       }
 
-      await assert.rejects(use(path), { code: "storage-failed", message: /cannot be read now.*start the node again/ });
+      await assert.rejects(openStores(path), {
+        code: "storage-failed",
+        message: /cannot be read now.*start the node again/,
+      });
 
       for (const name of names) {
         await rmdir(join(folder, name));

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { layout, position, use } from "./support.ts";
-import { entryOf, groupFrom, writesOf } from "./workload.ts";
+import { layout, openStores, position } from "./support.ts";
+import { entryOf, lastStepOfGroup, writesOf } from "./workload.ts";
 
 // Takes turns as a node does: the log synced, the catalog mostly not, and kills itself.
 //   argv: data directory · when · groups to write, at least
@@ -13,45 +13,45 @@ import { entryOf, groupFrom, writesOf } from "./workload.ts";
 // Says as a line of JSON what a power cut may not take, after each synced write of the catalog and at the end.
 
 const [path = "", when = "one-file", groups = "0"] = process.argv.slice(2);
-const turnsPerPersist = 100;
+const stepsPerPersist = 100;
 const groupsPerSync = 60;
 const catalogWriteBufferBytes = when === "one-file" ? 64 << 20 : 2 << 20;
-const { log, catalog } = await use({ path, tuning: { catalogWriteBufferBytes } });
+const { log, catalog } = await openStores({ path, tuning: { catalogWriteBufferBytes } });
 assert.ok(catalog !== undefined);
 
 let logged = 0;
-let turn = 0;
+let step = 0;
 let synced = { turn: 0, walBytes: walBytes() };
 
-for (let group = 1; group < Number(groups); group += 1) await take(group % groupsPerSync === 0);
+for (let group = 1; group < Number(groups); group += 1) await writeGroup(group % groupsPerSync === 0);
 if (when !== "one-file") await enterSecondFile();
-writeSync(1, `${JSON.stringify({ ...synced, taken: turn, logged })}\n`);
+writeSync(1, `${JSON.stringify({ ...synced, taken: step, logged })}\n`);
 process.kill(process.pid, "SIGKILL");
 
-async function take(sync: boolean): Promise<void> {
-  assert.ok(turn < 20_000, "it was never so");
-  const last = groupFrom(turn + 1);
+async function writeGroup(sync: boolean): Promise<void> {
+  assert.ok(step < 20_000, "it was never so");
+  const last = lastStepOfGroup(step + 1);
   while (logged < last) {
-    const append = Array.from({ length: turnsPerPersist }, (_, offset) => entryOf(logged + 1 + offset));
+    const append = Array.from({ length: stepsPerPersist }, (_, offset) => entryOf(logged + 1 + offset));
     await log.persist({ hardState: undefined, append });
-    logged += turnsPerPersist;
+    logged += stepsPerPersist;
   }
   const writes = [];
-  while (turn < last) writes.push(...writesOf((turn += 1)));
+  while (step < last) writes.push(...writesOf((step += 1)));
   await catalog?.write(writes, { sync });
   if (!sync) return;
-  synced = { turn, walBytes: walBytes() };
-  if (turn > 30) await log.trim(position(turn - 30, 1));
+  synced = { turn: step, walBytes: walBytes() };
+  if (step > 30) await log.trim(position(step - 30, 1));
 }
 
 /** Goes on until the write-ahead log is two files, which it stays, and there are some writes in the newer one. */
 async function enterSecondFile(): Promise<void> {
   while (walNames().length < 2) {
-    holdTables();
-    await take(false);
+    blockTableWrites();
+    await writeGroup(false);
   }
-  if (when === "two-synced") await take(true);
-  for (let more = 0; more < 4; more += 1) await take(false);
+  if (when === "two-synced") await writeGroup(true);
+  for (let more = 0; more < 4; more += 1) await writeGroup(false);
   assert.equal(walNames().length, 2);
 }
 
@@ -59,7 +59,7 @@ async function enterSecondFile(): Promise<void> {
  * Makes LevelDB wait for ever with its next table, and so keep the older file of its log: opening a named pipe for writing
  * waits for a reader. Which number the table will have is not known, only that it is one of the next.
  */
-function holdTables(): void {
+function blockTableWrites(): void {
   const newest = Math.max(...walNames().map((name) => Number.parseInt(name, 10)));
   const pipes = Array.from({ length: 40 }, (_, offset) => tableName(newest + 1 + offset));
   const missing = pipes.map((name) => join(layout(path).catalog(1), name)).filter((pipe) => !existsSync(pipe));

@@ -5,30 +5,30 @@ import { appliedRow, entry, position } from "./support.ts";
 // A history whose every state differs from all others: turn n is entry n + 1 of the log, and changes these rows.
 
 /** The entry of the log that stands for a turn. */
-export function entryOf(turn: number): Entry {
-  return entry(turn + 1, 1, `turn ${turn}`);
+export function entryOf(step: number): Entry {
+  return entry(step + 1, 1, `turn ${step}`);
 }
 
 /** What a turn writes into the catalog: some rows anew, one away; now and then much more than a block of LevelDB's log. */
-export function writesOf(turn: number): Write[] {
-  const sizeBytes = turn % 23 === 0 ? 70_000 : (turn * 7919) % 3000;
+export function writesOf(step: number): Write[] {
+  const sizeBytes = step % 23 === 0 ? 70_000 : (step * 7919) % 3000;
   return [
-    { key: Buffer.from(`k${turn % 20}`), value: Buffer.from(`${turn} `.padEnd(sizeBytes, `${turn}`)) },
-    { key: Buffer.from(`l${turn}`), value: Buffer.from(`${turn}`) },
-    { key: Buffer.from(`l${turn - 3}`), value: undefined },
-    appliedRow(position(turn + 1, 1)),
+    { key: Buffer.from(`k${step % 20}`), value: Buffer.from(`${step} `.padEnd(sizeBytes, `${step}`)) },
+    { key: Buffer.from(`l${step}`), value: Buffer.from(`${step}`) },
+    { key: Buffer.from(`l${step - 3}`), value: undefined },
+    appliedRow(position(step + 1, 1)),
   ];
 }
 
 /** Turns come in groups, one write each; the last turn of the group that starts with this one. */
-export function groupFrom(turn: number): number {
-  return turn + ((turn * 31) % 5);
+export function lastStepOfGroup(step: number): number {
+  return step + ((step * 31) % 5);
 }
 
 /** The rows after a turn, as text. */
-export function rowsAfter(turn: number): Map<string, string> {
+export function rowsAfter(step: number): Map<string, string> {
   const rows = new Map<string, string>([["applied", JSON.stringify(position(1, 1))]]);
-  for (let done = 1; done <= turn; done += 1) {
+  for (let done = 1; done <= step; done += 1) {
     for (const { key, value } of writesOf(done)) {
       if (value === undefined) rows.delete(Buffer.from(key).toString());
       else rows.set(Buffer.from(key).toString(), Buffer.from(value).toString());

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 import { type Dispatcher, request } from "undici";
 import { basicAuth, type Credentials } from "../../cli/local/cluster-api.ts";
-import { hangsMs } from "./cluster-options.ts";
+import { hangTimeoutMs } from "./cluster-options.ts";
 
 /** A record as it travels (contract, "Depositing"). */
 export interface RecordBody {
@@ -71,17 +71,17 @@ export interface DepositOptions {
   readonly ifNoneMatch: string;
   /** Sends `Repr-Digest`; for bodies held in memory only. */
   readonly digest: boolean;
-  readonly limitMs: number;
+  readonly timeoutMs: number;
 }
 
 /** One that had no whole answer when its limit was over. */
-export interface UnansweredRequest {
+export interface TimedOutRequest {
   readonly node: string;
   readonly method: string;
   readonly path: string;
   /** As `performance.now()` tells it. */
-  readonly beganMs: number;
-  readonly limitMs: number;
+  readonly startMs: number;
+  readonly timeoutMs: number;
 }
 
 /** Answers the URL of a node's API; the client asks anew each time. */
@@ -92,18 +92,18 @@ export class ApiClient {
   readonly credentials: Credentials;
   readonly #locate: Locate;
   readonly #dispatcher: Dispatcher;
-  readonly #onUnanswered: (request: UnansweredRequest) => void;
+  readonly #onTimeout: (request: TimedOutRequest) => void;
 
   constructor(
     credentials: Credentials,
     locate: Locate,
     dispatcher: Dispatcher,
-    onUnanswered: (request: UnansweredRequest) => void = () => undefined,
+    onTimeout: (request: TimedOutRequest) => void = () => undefined,
   ) {
     this.credentials = credentials;
     this.#locate = locate;
     this.#dispatcher = dispatcher;
-    this.#onUnanswered = onUnanswered;
+    this.#onTimeout = onTimeout;
   }
 
   deposit(node: string, name: string, body: Body, options: Partial<DepositOptions> = {}): Promise<Reply> {
@@ -115,21 +115,21 @@ export class ApiClient {
     if (options.digest === true && (typeof body === "string" || body instanceof Uint8Array)) {
       headers["repr-digest"] = `sha-256=:${createHash("sha256").update(body).digest("base64")}:`;
     }
-    return this.send(node, "PUT", `/v1/files/${encodeName(name)}`, { headers, body, limitMs: options.limitMs });
+    return this.send(node, "PUT", `/v1/files/${encodeName(name)}`, { headers, body, timeoutMs: options.timeoutMs });
   }
 
-  retrieve(node: string, name: string, options: { readonly range?: string; readonly limitMs?: number } = {}) {
+  retrieve(node: string, name: string, options: { readonly range?: string; readonly timeoutMs?: number } = {}) {
     const headers = options.range === undefined ? {} : { range: options.range };
-    return this.send(node, "GET", `/v1/files/${encodeName(name)}`, { headers, limitMs: options.limitMs });
+    return this.send(node, "GET", `/v1/files/${encodeName(name)}`, { headers, timeoutMs: options.timeoutMs });
   }
 
-  remove(node: string, name: string, options: { readonly ifMatch?: string; readonly limitMs?: number } = {}) {
+  remove(node: string, name: string, options: { readonly ifMatch?: string; readonly timeoutMs?: number } = {}) {
     const headers = options.ifMatch === undefined ? {} : { "if-match": options.ifMatch };
-    return this.send(node, "DELETE", `/v1/files/${encodeName(name)}`, { headers, limitMs: options.limitMs });
+    return this.send(node, "DELETE", `/v1/files/${encodeName(name)}`, { headers, timeoutMs: options.timeoutMs });
   }
 
-  record(node: string, name: string, options: { readonly limitMs?: number } = {}): Promise<Reply> {
-    return this.send(node, "GET", `/v1/records/${encodeName(name)}`, { limitMs: options.limitMs });
+  record(node: string, name: string, options: { readonly timeoutMs?: number } = {}): Promise<Reply> {
+    return this.send(node, "GET", `/v1/records/${encodeName(name)}`, { timeoutMs: options.timeoutMs });
   }
 
   /** The record, after every holder has read its replica from disk. */
@@ -141,7 +141,7 @@ export class ApiClient {
     node: string,
     name: string,
     change: { readonly replicas?: number; readonly contentType?: string },
-    options: { readonly ifMatch?: string; readonly limitMs?: number } = {},
+    options: { readonly ifMatch?: string; readonly timeoutMs?: number } = {},
   ): Promise<Reply> {
     return this.send(node, "PATCH", `/v1/records/${encodeName(name)}`, {
       headers: {
@@ -149,7 +149,7 @@ export class ApiClient {
         ...(options.ifMatch === undefined ? {} : { "if-match": options.ifMatch }),
       },
       body: JSON.stringify(change),
-      limitMs: options.limitMs,
+      timeoutMs: options.timeoutMs,
     });
   }
 
@@ -179,14 +179,14 @@ export class ApiClient {
     options: {
       readonly headers?: Readonly<Record<string, string>>;
       readonly body?: Body;
-      readonly limitMs?: number | undefined;
+      readonly timeoutMs?: number | undefined;
     } = {},
   ): Promise<Reply> {
-    const { limitMs = hangsMs } = options;
-    const beganMs = performance.now();
-    const signal = AbortSignal.timeout(limitMs);
+    const { timeoutMs = hangTimeoutMs } = options;
+    const startMs = performance.now();
+    const signal = AbortSignal.timeout(timeoutMs);
     try {
-      const answer = await request(`${this.#locate(node)}${path}`, {
+      const response = await request(`${this.#locate(node)}${path}`, {
         method,
         headers: { authorization: basicAuth(this.credentials), ...options.headers },
         body:
@@ -196,9 +196,9 @@ export class ApiClient {
         dispatcher: this.#dispatcher,
         signal,
       });
-      return new Reply(answer.statusCode, answer.headers, Buffer.from(await answer.body.arrayBuffer()));
+      return new Reply(response.statusCode, response.headers, Buffer.from(await response.body.arrayBuffer()));
     } catch (error) {
-      if (signal.aborted) this.#onUnanswered({ node, method, path, beganMs, limitMs });
+      if (signal.aborted) this.#onTimeout({ node, method, path, startMs, timeoutMs });
       throw error;
     }
   }

@@ -8,26 +8,26 @@ export const lacksOpenssl =
   spawnSync("openssl", ["version"]).status === 0 ? false : "NOT RUN: there is no openssl to make certificates with";
 
 /** What a certificate says. */
-export interface Wanted {
+export interface CertificateOptions {
   /** As `subjectAltName` has them. */
   readonly names?: string | undefined;
   /** Until it ends; negative for one that has ended. */
   readonly days?: number | undefined;
 }
 
-const ownNames = "DNS:localhost,IP:127.0.0.1,IP:::1";
+const localNames = "DNS:localhost,IP:127.0.0.1,IP:::1";
 
 /** An authority as a company has it: its root, which clients know, has signed an intermediate one, which signs servers. */
 export class TestAuthority {
   /** The root's certificate, for clients. */
   readonly caFile: string;
   readonly #folder: string;
-  #made = 0;
+  #issued = 0;
 
   constructor(folder: string) {
     this.#folder = folder;
     this.caFile = this.#path("root.pem");
-    this.#write(ownNames);
+    this.#write(localNames);
     const root = ["req", "-x509", "-config", "openssl.cnf", "-extensions", "authority", "-days", "3650"];
     this.#run([...root, "-subj", "/CN=Test root", ...newKey("root.key"), "-out", "root.pem"]);
     this.#request("intermediate", "Test intermediate");
@@ -35,8 +35,8 @@ export class TestAuthority {
   }
 
   /** Makes a key and a certificate with its chain, in files of their own. */
-  issue({ names = ownNames, days = 90 }: Wanted = {}): CertificateFiles {
-    const name = `server-${++this.#made}`;
+  issue({ names = localNames, days = 90 }: CertificateOptions = {}): CertificateFiles {
+    const name = `server-${++this.#issued}`;
     this.#write(names);
     this.#request(name, "Test server");
     this.#sign(name, "intermediate", "server", days);
@@ -52,8 +52,8 @@ export class TestAuthority {
 
   #sign(name: string, by: string, kind: "authority" | "server", days: number): void {
     const signed = ["x509", "-req", "-in", `${name}.csr`, "-CA", `${by}.pem`, "-CAkey", `${by}.key`];
-    const terms = ["-set_serial", String(Date.now()), "-days", String(days), "-extfile", "openssl.cnf"];
-    this.#run([...signed, ...terms, "-extensions", kind, "-out", `${name}.pem`]);
+    const options = ["-set_serial", String(Date.now()), "-days", String(days), "-extfile", "openssl.cnf"];
+    this.#run([...signed, ...options, "-extensions", kind, "-out", `${name}.pem`]);
   }
 
   #write(names: string): void {

@@ -2,18 +2,18 @@ import { readFileSync } from "node:fs";
 import { type ClusterNode } from "../../cli/local/cluster-file.ts";
 import { type Exit, exitText, type NodeProcess } from "../../cli/local/cluster-process.ts";
 import { apiUrl } from "../../cli/profile/api-url.ts";
-import { hangsMs } from "./cluster-options.ts";
+import { hangTimeoutMs } from "./cluster-options.ts";
 
 /** One node of a test's cluster: a real process with a real folder. */
 export class ClusterMember {
   readonly node: ClusterNode;
   readonly logFile: string;
   readonly #process: NodeProcess;
-  readonly #unasked: string[] = [];
+  readonly #crashes: string[] = [];
   #paused = false;
   /** How often it was started; tells the end of one process from that of the next. */
   #starts = 0;
-  #isEndAsked = false;
+  #isExitExpected = false;
 
   constructor(node: ClusterNode, process: NodeProcess, logFile: string) {
     this.node = node;
@@ -37,7 +37,7 @@ export class ClusterMember {
     return this.#process.isRunning;
   }
   /** Running and not paused: it can be expected to answer. */
-  get isAwake(): boolean {
+  get isResponsive(): boolean {
     return this.isRunning && !this.#paused;
   }
   /** How its last start ended. */
@@ -50,49 +50,49 @@ export class ClusterMember {
 
   /** How it ended without having been asked to, each time. */
   get crashes(): readonly string[] {
-    return this.#unasked;
+    return this.#crashes;
   }
 
   start(): void {
     this.#paused = false;
-    this.#isEndAsked = false;
-    const life = ++this.#starts;
+    this.#isExitExpected = false;
+    const startNumber = ++this.#starts;
     this.#process.start();
     void this.#process.exited.then((exit) => {
-      if (life === this.#starts && this.#isEndAsked) return;
-      this.#unasked.push(`${this.id} ended by itself: ${exitText(exit)} ${this.stderr} ${this.logLines(1).join("")}`);
+      if (startNumber === this.#starts && this.#isExitExpected) return;
+      this.#crashes.push(`${this.id} ended by itself: ${exitText(exit)} ${this.stderr} ${this.logLines(1).join("")}`);
     });
   }
 
   /** Returns `crashes` and forgets them, for a test that knows which to expect. */
   takeCrashes(): readonly string[] {
-    return this.#unasked.splice(0);
+    return this.#crashes.splice(0);
   }
 
   /** The test wants this node to end by itself: that is no crash. */
-  expectEnd(): void {
-    this.#isEndAsked = true;
+  expectExit(): void {
+    this.#isExitExpected = true;
   }
 
   /** A start that ends by itself; what it said. */
-  async startRefused(): Promise<string> {
+  async startAndAwaitExit(): Promise<string> {
     this.start();
-    this.expectEnd();
+    this.expectExit();
     await this.exited;
     return this.stderr;
   }
 
   /** `kill -9`; resolves once it is gone. */
   async kill(): Promise<void> {
-    this.#isEndAsked ||= this.isRunning;
+    this.#isExitExpected ||= this.isRunning;
     this.#process.signal("SIGKILL");
     await this.#process.exited;
   }
 
   /** SIGTERM; resolves once it has ended. @throws when it had to be killed. */
   async stop(): Promise<Exit> {
-    this.#isEndAsked ||= this.isRunning;
-    const exit = await this.#process.stop(hangsMs);
+    this.#isExitExpected ||= this.isRunning;
+    const exit = await this.#process.stop(hangTimeoutMs);
     if (exit.forced) throw new Error(`${this.id} did not end after SIGTERM`);
     return exit;
   }

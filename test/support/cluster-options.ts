@@ -5,11 +5,11 @@ export interface ClusterOptions {
   /** Puts proxies between the nodes: `cluster.network` then cuts and delays. */
   readonly proxied: boolean;
   /** How many newcomers there may be in a proxied cluster: the next ids after those of `nodes`. */
-  readonly newcomers: number;
+  readonly spareNodes: number;
   /** Goes into the configuration file, over the fast timings that tests run with. */
   readonly config: Readonly<Record<string, unknown>>;
   /** Makes other nodes of the usual ones: other roles, other folders. */
-  readonly shape: (nodes: readonly ClusterNode[]) => readonly ClusterNode[];
+  readonly mapNodes: (nodes: readonly ClusterNode[]) => readonly ClusterNode[];
   /** Those of a cluster whose folders these nodes take over; new ones if left out. */
   readonly secrets: Secrets;
   /** For every node; secrets are there anyway. */
@@ -17,7 +17,7 @@ export interface ClusterOptions {
 }
 
 /** What has not happened by then never will: far beyond what a busy machine needs. */
-export const hangsMs = 180_000;
+export const hangTimeoutMs = 180_000;
 
 /** Fast enough for tests, slow enough for two busy cores, on which a node may be silent for some seconds: it is not away then. */
 export const testTimings = {

@@ -14,22 +14,22 @@ import {
 import { exitText, NodeProcess } from "../../cli/local/cluster-process.ts";
 import { bearer } from "../../client/base/headers.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
-import { ApiClient, type UnansweredRequest } from "./api-client.ts";
+import { ApiClient, type TimedOutRequest } from "./api-client.ts";
 import { ClusterMember } from "./cluster-member.ts";
-import { type ClusterOptions, hangsMs, testTimings } from "./cluster-options.ts";
-import { endWithProcess, hasEnded } from "./end-with-process.ts";
+import { type ClusterOptions, hangTimeoutMs, testTimings } from "./cluster-options.ts";
+import { cancelCleanup, cleanUpOnExit } from "./end-with-process.ts";
 import { freePorts } from "./free-ports.ts";
-import { bundled, bundledNode, inSource } from "./node-bundle.ts";
+import { bundled, bundledNode, mapToSource } from "./node-bundle.ts";
 import { PeerNetwork } from "./proxy.ts";
 import { type ReplicaOnDisk, replicasIn } from "./replicas-on-disk.ts";
 
 /** What of node:test's context is used: a last act, and whether the test failed. */
 interface TestScope {
   readonly passed?: boolean;
-  after(act: () => Promise<void>): void;
+  after(cleanup: () => Promise<void>): void;
 }
 
-const statusLimitMs = 2000;
+const statusTimeoutMs = 2000;
 const pollMs = 25;
 /** For looking at what a failed test left: its folders, logs included, then stay. */
 const keepFolders = process.env["DEPOSITO_TEST_KEEP"] !== undefined;
@@ -69,15 +69,15 @@ export class Cluster {
     this.#needsAdmin = parts.needsAdmin;
     this.members = parts.nodes.map((node) => this.#member(node, parts.configFile));
     this.#all = [...this.members];
-    endWithProcess(this);
+    cleanUpOnExit(this);
   }
 
   /** Lays out folder, ports and configuration; starts nothing. The caller must `close` it. */
   static async create(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
     const count = options.nodes ?? 3;
-    const newcomers = options.newcomers ?? 0;
+    const spareNodes = options.spareNodes ?? 0;
     const folder = mkdtempSync(join(tmpdir(), "deposito-cluster-"));
-    const ports = await freePorts(2 * (count + newcomers));
+    const ports = await freePorts(2 * (count + spareNodes));
     const local = (nodes: number) =>
       localNodes({
         count: nodes,
@@ -85,9 +85,9 @@ export class Cluster {
         peerPort: (index) => ports[2 * index + 1] ?? 0,
         dataDir: (id) => join(folder, id),
       });
-    const usual = local(count);
-    const nodes = options.shape?.(usual) ?? usual;
-    const reserved = local(count + newcomers).slice(count);
+    const defaults = local(count);
+    const nodes = options.mapNodes?.(defaults) ?? defaults;
+    const reserved = local(count + spareNodes).slice(count);
     const secrets = options.secrets ?? newSecrets();
     const configFile = join(folder, "cluster.json");
     writeFileSync(configFile, JSON.stringify({ cluster: "test", nodes, ...testTimings, ...options.config }, null, 2));
@@ -111,9 +111,9 @@ export class Cluster {
 
   /**
    * One more node, whose configuration names it and those there are. It is blank, and not started; the group does not know
-   * of it. In a proxied cluster there are only as many, and with such ids, as `newcomers` said.
+   * of it. In a proxied cluster there are only as many, and with such ids, as `spareNodes` said.
    */
-  async newcomer(id: string, role: ClusterNode["role"] = "voter"): Promise<ClusterMember> {
+  async createSpareNode(id: string, role: ClusterNode["role"] = "voter"): Promise<ClusterMember> {
     const reserved = this.#reserved.find((node) => node.id === id);
     if (reserved === undefined && this.isProxied) throw new Error(`there are no proxies for ${id}`);
     const node: ClusterNode = { ...(reserved ?? (await this.#unreserved(id))), role, zone: id };
@@ -134,24 +134,24 @@ export class Cluster {
   }
 
   /** A node does not take part any more; it may be let in again. */
-  leave(member: ClusterMember): void {
-    const place = this.members.indexOf(member);
-    if (place >= 0) this.members.splice(place, 1);
+  untrack(member: ClusterMember): void {
+    const index = this.members.indexOf(member);
+    if (index >= 0) this.members.splice(index, 1);
   }
 
   /** A node that left shall take part again. */
-  enter(member: ClusterMember): void {
+  track(member: ClusterMember): void {
     if (!this.members.includes(member)) this.members.push(member);
   }
 
   /** What an operator asks of a node. */
-  async operate(
-    through: string | number,
+  async adminRequest(
+    via: string | number,
     method: "POST" | "DELETE",
     path: string,
     json?: unknown,
   ): Promise<{ readonly status: number; readonly body: unknown }> {
-    const answer = await request(`${this.node(through).api}${path}`, {
+    const response = await request(`${this.node(via).api}${path}`, {
       method,
       headers: {
         authorization: bearer(this.secrets.DEPOSITO_ADMIN_TOKEN),
@@ -159,9 +159,9 @@ export class Cluster {
       },
       body: json === undefined ? null : JSON.stringify(json),
       dispatcher: this.#dispatcher,
-      signal: AbortSignal.timeout(hangsMs),
+      signal: AbortSignal.timeout(hangTimeoutMs),
     });
-    return { status: answer.statusCode, body: await answer.body.json() };
+    return { status: response.statusCode, body: await response.body.json() };
   }
 
   /** Starts every node that is not running and waits until all are ready and there is a leader. */
@@ -172,9 +172,10 @@ export class Cluster {
   }
 
   /** By id, or by place from 0. */
-  node(which: string | number): ClusterMember {
-    const member = typeof which === "number" ? this.members[which] : this.#all.find(({ id }) => id === which);
-    if (member === undefined) throw new Error(`there is no node ${which}`);
+  node(idOrIndex: string | number): ClusterMember {
+    const member =
+      typeof idOrIndex === "number" ? this.members[idOrIndex] : this.#all.find(({ id }) => id === idOrIndex);
+    if (member === undefined) throw new Error(`there is no node ${idOrIndex}`);
     return member;
   }
 
@@ -189,9 +190,11 @@ export class Cluster {
   }
 
   /** What the cluster says of itself: of the nodes that answer now, one that knows a leader, of the newest term; or undefined. */
-  async status(limitMs = statusLimitMs): Promise<ClusterStatusJson | undefined> {
-    const asked = this.members.filter(({ isAwake }) => isAwake).map((member) => this.statusOf(member, limitMs));
-    return (await Promise.all(asked))
+  async status(timeoutMs = statusTimeoutMs): Promise<ClusterStatusJson | undefined> {
+    const statuses = this.members
+      .filter(({ isResponsive }) => isResponsive)
+      .map((member) => this.statusOf(member, timeoutMs));
+    return (await Promise.all(statuses))
       .filter((status) => status !== undefined)
       .toSorted(
         (one, other) => Number(other.leader !== null) - Number(one.leader !== null) || other.term - one.term,
@@ -199,42 +202,42 @@ export class Cluster {
   }
 
   /** What one node says of the cluster; undefined when it does not answer. */
-  statusOf(member: ClusterMember, limitMs = statusLimitMs): Promise<ClusterStatusJson | undefined> {
-    return clusterStatus(member.api, this.secrets, limitMs);
+  statusOf(member: ClusterMember, timeoutMs = statusTimeoutMs): Promise<ClusterStatusJson | undefined> {
+    return clusterStatus(member.api, this.secrets, timeoutMs);
   }
 
   /** What one node answers an operator at `/metrics`. @throws when it does not. */
-  async metricsOf(which: string | number, limitMs = statusLimitMs): Promise<string> {
-    const { api, id } = this.node(which);
-    const answer = await fetch(`${api}/metrics`, {
+  async metricsOf(idOrIndex: string | number, timeoutMs = statusTimeoutMs): Promise<string> {
+    const { api, id } = this.node(idOrIndex);
+    const response = await fetch(`${api}/metrics`, {
       headers: { Authorization: bearer(this.secrets.DEPOSITO_ADMIN_TOKEN) },
-      signal: AbortSignal.timeout(limitMs),
+      signal: AbortSignal.timeout(timeoutMs),
     });
-    if (!answer.ok) throw new Error(`${id} says nothing at /metrics: ${answer.status}`);
-    return await answer.text();
+    if (!response.ok) throw new Error(`${id} says nothing at /metrics: ${response.status}`);
+    return await response.text();
   }
 
   /** The leader, if a node that is awake says so now. */
-  async leader(limitMs = statusLimitMs): Promise<ClusterMember | undefined> {
-    const leader = (await this.status(limitMs))?.leader;
+  async leader(timeoutMs = statusTimeoutMs): Promise<ClusterMember | undefined> {
+    const leader = (await this.status(timeoutMs))?.leader;
     if (leader === undefined || leader === null) return undefined;
     const member = this.node(leader);
-    return member.isAwake ? member : undefined;
+    return member.isResponsive ? member : undefined;
   }
 
   /** Waits for a leader that is awake; with `otherThan`, for another one than that. */
-  async waitForLeader(otherThan?: ClusterMember, limitMs = hangsMs): Promise<ClusterMember> {
-    const ask = async () => {
+  async waitForLeader(otherThan?: ClusterMember, timeoutMs = hangTimeoutMs): Promise<ClusterMember> {
+    const check = async () => {
       const leader = await this.leader();
       return leader === otherThan ? undefined : leader;
     };
-    return await this.eventually("there is a leader", ask, undefined, limitMs);
+    return await this.eventually("there is a leader", check, undefined, timeoutMs);
   }
 
   /** Waits until the nodes, all that are awake if left out, answer 200 on /readyz. */
   async waitReady(
-    members: readonly ClusterMember[] = this.members.filter(({ isAwake }) => isAwake),
-    limitMs = hangsMs,
+    members: readonly ClusterMember[] = this.members.filter(({ isResponsive }) => isResponsive),
+    timeoutMs = hangTimeoutMs,
   ): Promise<void> {
     let reasons: readonly string[] = [];
     await this.eventually(
@@ -249,73 +252,74 @@ export class Cluster {
         return states.every(({ ready }) => ready) ? true : undefined;
       },
       () => reasons.join("; "),
-      limitMs,
+      timeoutMs,
     );
   }
 
   /** Waits until the nodes that are awake see each other as up, so that each can be chosen for replicas. */
-  async waitConnected(limitMs = hangsMs): Promise<void> {
-    const awake = this.members.filter(({ isAwake }) => isAwake);
-    const ask = async () => {
-      for (const member of awake) {
+  async waitConnected(timeoutMs = hangTimeoutMs): Promise<void> {
+    const responsive = this.members.filter(({ isResponsive }) => isResponsive);
+    const check = async () => {
+      for (const member of responsive) {
         const status = await this.statusOf(member);
         const up = status?.nodes.filter(({ state }) => state === "up").map(({ id }) => id) ?? [];
-        if (!awake.every(({ id }) => up.includes(id))) return undefined;
+        if (!responsive.every(({ id }) => up.includes(id))) return undefined;
       }
       return true;
     };
-    await this.eventually("the nodes are connected with each other", ask, undefined, limitMs);
+    await this.eventually("the nodes are connected with each other", check, undefined, timeoutMs);
   }
 
   /** Waits until every wanted replica is present, as the cluster itself counts them. */
-  async waitWhole(limitMs = hangsMs): Promise<void> {
+  async waitFullyReplicated(timeoutMs = hangTimeoutMs): Promise<void> {
     let last: ClusterStatusJson | undefined;
     await this.eventually(
       "every replica is present",
       async () => {
         // Each of them: one that has not applied the last change yet does not know what is missing.
-        const awake = this.members.filter(({ isAwake }) => isAwake);
-        for (const member of awake) {
+        const responsive = this.members.filter(({ isResponsive }) => isResponsive);
+        for (const member of responsive) {
           last = await this.statusOf(member);
           if (last === undefined || last.replicas.missing + last.replicas.unplaced > 0) return undefined;
           // What is on a node that was away counts once that was heard of.
           const away = last.nodes.filter(({ condition }) => condition === "away");
-          if (awake.some(({ id }) => away.some((node) => node.id === id))) return undefined;
+          if (responsive.some(({ id }) => away.some((node) => node.id === id))) return undefined;
         }
         return true;
       },
       () => JSON.stringify(last?.replicas),
-      limitMs,
+      timeoutMs,
     );
   }
 
-  /** Asks again and again until `ask` answers something. @throws when it seems never to do so, with `why`. */
+  /** Asks again and again until `check` answers something. @throws when it seems never to do so, with `details`. */
   async eventually<T>(
-    what: string,
-    ask: () => Promise<T | undefined>,
-    why: () => string | Promise<string> = () => "",
-    limitMs = hangsMs,
+    description: string,
+    check: () => Promise<T | undefined>,
+    details: () => string | Promise<string> = () => "",
+    timeoutMs = hangTimeoutMs,
   ): Promise<T> {
-    const giveUpAt = performance.now() + limitMs;
+    const deadlineMs = performance.now() + timeoutMs;
     for (;;) {
-      const askedMs = performance.now();
-      const answer = await ask();
-      if (answer !== undefined) return answer;
-      if (performance.now() > giveUpAt) throw new Error(`not within ${limitMs} ms: ${what}. ${await why()}`);
+      const checkedMs = performance.now();
+      const result = await check();
+      if (result !== undefined) return result;
+      if (performance.now() > deadlineMs)
+        throw new Error(`not within ${timeoutMs} ms: ${description}. ${await details()}`);
       // Half of the time at least is left to the nodes.
-      await delay(Math.max(pollMs, performance.now() - askedMs));
+      await delay(Math.max(pollMs, performance.now() - checkedMs));
     }
   }
 
   /** A new depositor. */
-  async registerClient(through: string | number = 0): Promise<ApiClient> {
+  async registerClient(via: string | number = 0): Promise<ApiClient> {
     const secrets = this.#needsAdmin ? this.secrets : undefined;
-    const credentials = await registerClient(this.node(through).api, { secrets });
+    const credentials = await registerClient(this.node(via).api, { secrets });
     return this.clientOf(credentials);
   }
 
   /** A depositor that is registered already. */
-  clientOf(credentials: Credentials, onUnanswered?: (request: UnansweredRequest) => void): ApiClient {
+  clientOf(credentials: Credentials, onUnanswered?: (request: TimedOutRequest) => void): ApiClient {
     return new ApiClient(credentials, (node) => this.node(node).api, this.#dispatcher, onUnanswered);
   }
 
@@ -337,9 +341,9 @@ export class Cluster {
   describe(lines = 30): string {
     return this.#all
       .map((member) => {
-        const state = member.isAwake ? "running" : member.isRunning ? "paused" : "ended";
+        const state = member.isResponsive ? "running" : member.isRunning ? "paused" : "ended";
         const log = member.pid === undefined ? [] : member.logLines(lines);
-        return `── ${member.id} ${state}, process ${member.pid}\n${inSource(log.join("\n"))}\n${inSource(member.stderr)}`;
+        return `── ${member.id} ${state}, process ${member.pid}\n${mapToSource(log.join("\n"))}\n${mapToSource(member.stderr)}`;
       })
       .join("\n");
   }
@@ -365,7 +369,7 @@ export class Cluster {
 
   /** Ends all of it and removes the folder. */
   async close(): Promise<void> {
-    hasEnded(this);
+    cancelCleanup(this);
     await Promise.all(this.#all.map((member) => member.kill()));
     await this.#network?.close();
     await this.#dispatcher.destroy();
@@ -375,7 +379,7 @@ export class Cluster {
 
 /**
  * A cluster that is up, for one test; it ends with the test, and says what its nodes logged when the test failed. A node that
- * ended by itself fails the test, unless it was told to `expectEnd`. `prepare` is called before any of them is started.
+ * ended by itself fails the test, unless it was told to `expectExit`. `prepare` is called before any of them is started.
  */
 export async function startCluster(
   scope: TestScope,

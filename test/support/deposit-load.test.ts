@@ -14,7 +14,7 @@ test("Deposit load: a file is not called lost by a node that has no leader for a
   ];
   const client = { retrieve: async () => replies.shift() ?? assert.fail("asked too often") } as unknown as ApiClient;
   const load = new DepositLoad({ client, nodes: [], writers: 0, replicas: 1, sizeBytes: 0 });
-  load.acknowledged.set("f", { sha256: sha256Of(bytes), replicas: 1, beganMs: 0, atMs: 0 });
+  load.acknowledged.set("f", { sha256: sha256Of(bytes), replicas: 1, startMs: 0, atMs: 0 });
   assert.deepEqual(await load.lostFrom("n1"), []);
   assert.deepEqual(await load.lostFrom("n1"), [`f: 200 ${sha256Of(others)}`]);
 });

@@ -6,7 +6,7 @@ import type { ApiClient, Reply } from "./api-client.ts";
 interface Acknowledged {
   readonly sha256: string;
   readonly replicas: number;
-  readonly beganMs: number;
+  readonly startMs: number;
   readonly atMs: number;
 }
 
@@ -46,20 +46,20 @@ export class DepositLoad {
 
   /** When the first deposit was acknowledged that was begun after `ms`: others may have been decided before. */
   firstAfter(ms: number): number | undefined {
-    const later = [...this.acknowledged.values()].filter(({ beganMs }) => beganMs > ms);
+    const later = [...this.acknowledged.values()].filter(({ startMs }) => startMs > ms);
     return later.length === 0 ? undefined : Math.min(...later.map(({ atMs }) => atMs));
   }
 
   /** Names whose acknowledged bytes do not come back from `node`, with what came instead. */
   async lostFrom(node: string): Promise<string[]> {
     const lost: string[] = [];
-    const waiting = [...this.acknowledged];
+    const queue = [...this.acknowledged];
     const reader = async () => {
-      for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+      for (let next = queue.pop(); next !== undefined; next = queue.pop()) {
         const [name, { sha256 }] = next;
         const reply = await this.#retrieve(node, name);
-        const found = createHash("sha256").update(reply.bytes).digest("hex");
-        if (reply.status !== 200 || found !== sha256) lost.push(`${name}: ${reply.status} ${found}`);
+        const actual = createHash("sha256").update(reply.bytes).digest("hex");
+        if (reply.status !== 200 || actual !== sha256) lost.push(`${name}: ${reply.status} ${actual}`);
       }
     };
     await Promise.all(Array.from({ length: readers }, reader));
@@ -77,16 +77,16 @@ export class DepositLoad {
 
   async #write(writer: number): Promise<void> {
     const { client, nodes, replicas, sizeBytes } = this.#options;
-    for (let turn = 0; !this.#stopped; turn++) {
-      const name = `load/${writer}/${turn}`;
+    for (let iteration = 0; !this.#stopped; iteration++) {
+      const name = `load/${writer}/${iteration}`;
       const bytes = randomBytes(sizeBytes);
-      const node = nodes[(writer + turn) % nodes.length] ?? "n1";
-      const beganMs = performance.now();
+      const node = nodes[(writer + iteration) % nodes.length] ?? "n1";
+      const startMs = performance.now();
       try {
         const reply = await client.deposit(node, name, bytes, { replicas });
         if (reply.status === 201) {
           const sha256 = createHash("sha256").update(bytes).digest("hex");
-          this.acknowledged.set(name, { sha256, replicas, beganMs, atMs: performance.now() });
+          this.acknowledged.set(name, { sha256, replicas, startMs, atMs: performance.now() });
           continue;
         }
         if (reply.slug === "no-quorum") {

@@ -43,10 +43,10 @@ import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import type { BlobStore } from "../../node/storage/types.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
 import { UploadStore } from "../../node/storage/uploads/upload-store.ts";
-import { hangsMs } from "./cluster-options.ts";
+import { hangTimeoutMs } from "./cluster-options.ts";
 import { byClientId, grantOf } from "./grants.ts";
 import { InProcessLog, InProcessReplication } from "./in-process-log.ts";
-import { type HolderCall, InProcessPeers, type Wire, watchedHolder } from "./in-process-peers.ts";
+import { type HolderCall, InProcessPeers, type TestNetwork, watchedHolder } from "./in-process-peers.ts";
 import { ManualClock } from "./manual-clock.ts";
 import { nodeStatus } from "./node-status.ts";
 import { stagesIn } from "./replicas-on-disk.ts";
@@ -56,7 +56,7 @@ export const minFreeBytes = 1_000_000;
 export const noPreconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 
 /** One node without consensus and network: real catalog, real blobs on disk, real holder, real depot. */
-export interface DepotNode {
+export interface InProcessNode {
   readonly id: NodeId;
   readonly dataDir: string;
   readonly replication: InProcessReplication;
@@ -71,15 +71,15 @@ export type TestDeposit = FileMetadata &
   Partial<Omit<DepositRequest, "name" | "body" | "metadata">> & { readonly body?: AsyncIterable<Uint8Array> };
 
 /** Several nodes in one process, with one client registered. */
-export class DepotCluster implements Wire {
+export class InProcessCluster implements TestNetwork {
   readonly clock = new ManualClock();
-  readonly nodes: DepotNode[] = [];
+  readonly nodes: InProcessNode[] = [];
   readonly calls: HolderCall[] = [];
   readonly fatal: unknown[] = [];
-  readonly breaksReadsAt = new Map<NodeId, number>();
+  readonly readFailureOffsets = new Map<NodeId, number>();
   readonly freeBytes = new Map<NodeId, number>();
   /** Fields of the nodes' status that differ from those of an idle node. */
-  readonly told = new Map<NodeId, Partial<NodeStatus>>();
+  readonly statusOverrides = new Map<NodeId, Partial<NodeStatus>>();
   client: ClientId = newClientId();
   secret = "";
   /** Interferes with calls to holders; see `HolderCall`. */
@@ -90,15 +90,15 @@ export class DepotCluster implements Wire {
   };
   readonly #down = new Set<NodeId>();
   readonly #folder: string;
-  readonly #options: DepotClusterOptions;
+  readonly #options: InProcessClusterOptions;
   readonly #log: InProcessLog;
   readonly #nodeClock: Clock;
   #stopped: Promise<void> | undefined;
 
   /** Stopped after the test, suite or file that called this; a `beforeEach` hands on the context of the test. */
-  static async start(options: DepotClusterOptions, t?: SuiteContext | TestContext): Promise<DepotCluster> {
+  static async start(options: InProcessClusterOptions, t?: SuiteContext | TestContext): Promise<InProcessCluster> {
     const folder = await mkdtemp(join(tmpdir(), "deposito-depot-"));
-    const cluster = new DepotCluster(folder, options);
+    const cluster = new InProcessCluster(folder, options);
     const stop = () => cluster.stop();
     if (t !== undefined && "after" in t) t.after(stop);
     else after(stop);
@@ -111,7 +111,7 @@ export class DepotCluster implements Wire {
 
   readonly #sealedSecrets: SealedSecrets | undefined;
 
-  private constructor(folder: string, options: DepotClusterOptions) {
+  private constructor(folder: string, options: InProcessClusterOptions) {
     const { clusterSecret: secret, otherClusterSecret: otherSecret } = options;
     this.#sealedSecrets =
       secret === undefined ? undefined : new SealedSecrets({ secret, otherSecret, random: systemRandom });
@@ -142,7 +142,7 @@ export class DepotCluster implements Wire {
     assert.deepEqual(this.fatal, []);
   }
 
-  node(at: number): DepotNode {
+  node(at: number): InProcessNode {
     const node = this.nodes[at];
     assert.ok(node, `no node ${at}`);
     return node;
@@ -170,7 +170,7 @@ export class DepotCluster implements Wire {
     const { service, replication } = this.node(at);
     return byClientId(service, replication.catalog);
   }
-  prove: Wire["prove"] = (id, blobs, signal) => {
+  prove: TestNetwork["prove"] = (id, blobs, signal) => {
     const node = this.nodes.find((each) => each.id === id);
     assert.ok(node, `no node ${id}`);
     return node.service.prove(blobs, signal);
@@ -179,7 +179,7 @@ export class DepotCluster implements Wire {
     this.nodes.find((each) => each.id === id)?.service.reportLost(lost);
   }
   /** Another replica count for a file, asked for at the first node. */
-  recount(name: string, replicas: number): Promise<FileRecord> {
+  setReplicas(name: string, replicas: number): Promise<FileRecord> {
     return this.node(0).service.edit({
       grant: this.grant,
       name: parseFileName(name),
@@ -188,7 +188,10 @@ export class DepotCluster implements Wire {
     });
   }
   /** The holders of these replicas report them lost, and their bytes are gone unless `keepsBytes`. */
-  async lose({ blob, holders }: Pick<FileRecord, "blob" | "holders">, { keepsBytes = false } = {}): Promise<void> {
+  async loseReplicas(
+    { blob, holders }: Pick<FileRecord, "blob" | "holders">,
+    { keepsBytes = false } = {},
+  ): Promise<void> {
     const { blobId } = blob;
     for (const { id: node, blobs, replication } of this.nodes) {
       if (!holders.some((holder) => holder.node === node)) continue;
@@ -210,37 +213,37 @@ export class DepotCluster implements Wire {
   /** The node falls silent: no call reaches it and it hears nothing of the log. */
   takeDown(at: number): void {
     this.#down.add(this.node(at).id);
-    this.node(at).replication.isCut = true;
+    this.node(at).replication.isPartitioned = true;
   }
-  bringBack(at: number): void {
+  bringUp(at: number): void {
     this.#down.delete(this.node(at).id);
-    this.node(at).replication.isCut = false;
+    this.node(at).replication.isPartitioned = false;
     this.node(at).replication.catchUp();
   }
 
   /** Deposits through node `at`. */
-  deposit(at: number, name: string, bytes: Uint8Array, more: TestDeposit = {}): Promise<DepositResult> {
+  deposit(at: number, name: string, bytes: Uint8Array, overrides: TestDeposit = {}): Promise<DepositResult> {
     return this.node(at).service.deposit({
       grant: this.grant,
       name: parseFileName(name),
       body: chunksOf(bytes),
       declaredBytes: bytes.length,
       declaredSha256: undefined,
-      metadata: pickMetadata(more),
+      metadata: pickMetadata(overrides),
       preconditions: noPreconditions,
       expectsContinue: false,
       requestBody: () => undefined,
-      ...more,
+      ...overrides,
     });
   }
 
   /** Reads a file whole through node `at`. */
   async retrieve(at: number, name: string, range?: { readonly start: number; readonly end: number }): Promise<Buffer> {
     const retrieval = await this.node(at).service.retrieve(this.grant, parseFileName(name));
-    const whole = { start: 0, end: retrieval.record.blob.sizeBytes };
-    const atHand = retrieval.readCached(range ?? whole);
-    if (atHand !== undefined) return Buffer.from(atHand);
-    return collect(retrieval.read(range ?? whole, new AbortController().signal));
+    const fullRange = { start: 0, end: retrieval.record.blob.sizeBytes };
+    const cached = retrieval.readCached(range ?? fullRange);
+    if (cached !== undefined) return Buffer.from(cached);
+    return collect(retrieval.read(range ?? fullRange, new AbortController().signal));
   }
 
   record(at: number, name: string): Promise<FileRecord> {
@@ -262,29 +265,29 @@ export class DepotCluster implements Wire {
   }
 
   /** What comes of work that waits for the clock now and then. */
-  async during<Result>(work: Promise<Result>): Promise<Result> {
-    let isOver = false;
+  async advanceUntilSettled<Result>(work: Promise<Result>): Promise<Result> {
+    let isSettled = false;
     const end = () => {
-      isOver = true;
+      isSettled = true;
     };
     work.then(end, end);
-    await this.until(() => isOver, "the work ends");
+    await this.until(() => isSettled, "the work ends");
     return work;
   }
 
   /** Moves the clock on until `isTrue`, letting whatever is under way happen in between. */
-  async until(isTrue: () => boolean | Promise<boolean>, what: string): Promise<void> {
-    const deadlineMs = performance.now() + hangsMs;
+  async until(isTrue: () => boolean | Promise<boolean>, description: string): Promise<void> {
+    const deadlineMs = performance.now() + hangTimeoutMs;
     while (performance.now() < deadlineMs) {
       if (await isTrue()) return;
       this.clock.advance(100);
       await new Promise((resolve) => setImmediate(resolve));
     }
-    assert.fail(`never happened: ${what}`);
+    assert.fail(`never happened: ${description}`);
   }
 
   /** Resolves when every replica of the file is where its record says, and nowhere else. */
-  async untilWhole(name: string, count: number): Promise<void> {
+  async untilReplicated(name: string, count: number): Promise<void> {
     await this.until(async () => {
       const { holders, blob } = await this.record(0, name);
       const present = holders.filter(({ state }) => state === "present").map((holder) => holder.node);
@@ -298,11 +301,11 @@ export class DepotCluster implements Wire {
     }, `${name} with ${count} replicas`);
   }
 
-  async #startNode(id: NodeId): Promise<DepotNode> {
-    const { path: dataDir, disk } = this.#options.newPlace?.() ?? { path: join(this.#folder, id), disk: systemDisk };
+  async #startNode(id: NodeId): Promise<InProcessNode> {
+    const { path: dataDir, disk } = this.#options.newLocation?.() ?? { path: join(this.#folder, id), disk: systemDisk };
     const onFatal = (error: unknown) => this.fatal.push(error);
     await disk.makeDirectory(dataDir);
-    if (this.#options.isRestored) this.told.set(id, { isCompared: false });
+    if (this.#options.isRestored) this.statusOverrides.set(id, { isCompared: false });
     const blobs = await openBlobStore({
       dataDir,
       boots: 1,
@@ -348,12 +351,12 @@ export class DepotCluster implements Wire {
       },
       repair: { graceMs: 30_000, scrubIntervalHours: 168, maxMiBPerSecond: 64, ...this.#options.repair },
       keeping: { collectEveryMs: 60_000 },
-      blobCacheBytes: this.#options.recentBytes ?? 0,
+      blobCacheBytes: this.#options.blobCacheBytes ?? 0,
       metrics,
       snapshotCatalog: async () => replication.catalog.snapshot(),
       uploadFiles: await UploadStore.open({ dataDir, disk, logger }),
       sealedSecrets: this.#sealedSecrets,
-      onDiskCompared: this.#options.isRestored ? () => void this.told.delete(id) : undefined,
+      onDiskCompared: this.#options.isRestored ? () => void this.statusOverrides.delete(id) : undefined,
       scrubRecord: { saved: undefined, save: async () => undefined },
       freeBytes,
       onFatal,
@@ -382,7 +385,7 @@ export class DepotCluster implements Wire {
             applied: replica.applied,
             freeBytes,
             takesBytes: freeBytes >= minFreeBytes,
-            ...this.told.get(node),
+            ...this.statusOverrides.get(node),
           }),
           lastSeenWallMs: this.#nodeClock.wallMs(),
           alive: !this.isDown(node),
@@ -392,11 +395,11 @@ export class DepotCluster implements Wire {
   }
 }
 
-export interface DepotClusterOptions {
+export interface InProcessClusterOptions {
   /** The rule that new clients begin with. */
   readonly keepFormerMs?: number;
   /** Nothing is kept in memory otherwise: what a test reads comes from the disks. */
-  readonly recentBytes?: number;
+  readonly blobCacheBytes?: number;
   readonly nodes: number;
   /** Of each node; left out: each has one of its own. */
   readonly zones?: readonly string[];
@@ -415,7 +418,7 @@ export interface DepotClusterOptions {
   /** What the nodes go by; left out: the cluster's `clock`, which `until` moves. */
   readonly clock?: Clock;
   /** A data directory for each node; left out: in a temporary folder on the real disk. */
-  readonly newPlace?: () => { readonly path: string; readonly disk: StorageDisk };
+  readonly newLocation?: () => { readonly path: string; readonly disk: StorageDisk };
 }
 
 export async function* chunksOf(bytes: Uint8Array, size = 64 * 1024): AsyncGenerator<Uint8Array> {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 // What goes wrong on a disk, done by hand to the files of a node. Where things lie is drawn in node/storage/disk/layout.ts.
 
 /** The LevelDB folder in use, by its kind; after a new installation it has another number. */
-export function levelFolder(dataDir: string, kind: "log" | "catalog"): string {
+export function levelDbFolder(dataDir: string, kind: "log" | "catalog"): string {
   const names = readdirSync(dataDir).filter((name) => name.startsWith(`${kind}-`));
   const newest = names.toSorted((a, b) => Number(b.slice(kind.length + 1)) - Number(a.slice(kind.length + 1)))[0];
   if (newest === undefined) throw new Error(`${dataDir} has no ${kind}`);
@@ -25,7 +25,7 @@ export function damage(path: string, offset: number, mask = 0xff): void {
 }
 
 /** Files of a LevelDB folder that hold data (tables, write-ahead logs, manifests), without empty and deleted ones. */
-export function levelFiles(folder: string): readonly { readonly path: string; readonly sizeBytes: number }[] {
+export function levelDbFiles(folder: string): readonly { readonly path: string; readonly sizeBytes: number }[] {
   return readdirSync(folder)
     .filter((name) => /\.(ldb|log)$|^MANIFEST/.test(name))
     .toSorted()

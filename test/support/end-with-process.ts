@@ -1,25 +1,25 @@
 /** What starts processes and keeps a folder. */
-interface Live {
+interface Resource {
   killAll(): void;
   removeFolder(): void;
 }
 
-const live = new Set<Live>();
+const resources = new Set<Resource>();
 
-/** However this process ends short of SIGKILL, what `each` started ends first; after SIGKILL the leashes of its nodes end them. */
-export function endWithProcess(each: Live): void {
-  live.add(each);
+/** However this process ends short of SIGKILL, what `resource` started ends first; after SIGKILL the leashes of its nodes end them. */
+export function cleanUpOnExit(resource: Resource): void {
+  resources.add(resource);
 }
 
 /** It has ended by itself. */
-export function hasEnded(each: Live): void {
-  live.delete(each);
+export function cancelCleanup(resource: Resource): void {
+  resources.delete(resource);
 }
 
 process.on("exit", () => {
-  for (const each of live) {
-    each.killAll();
-    each.removeFolder();
+  for (const resource of resources) {
+    resource.killAll();
+    resource.removeFolder();
   }
 });
 for (const signal of ["SIGINT", "SIGTERM"] as const) {

@@ -27,7 +27,7 @@ import { openDataDirectory } from "../../node/storage/data-directory.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import type { CatalogStore, DataDirectory, LogStore } from "../../node/storage/types.ts";
 import type { ClusterMember } from "./cluster-member.ts";
-import { ReplicasPutThere } from "./replicas-on-disk.ts";
+import { SegmentWriter } from "./replicas-on-disk.ts";
 import { sha256Of } from "./sha256.ts";
 
 const entriesPerWrite = 256;
@@ -35,7 +35,7 @@ const writesPerSync = 100;
 /** What a busy node keeps in its log behind the catalog. */
 export const logEntries = 10_000;
 
-export interface Filling {
+export interface FillOptions {
   readonly clusterName: string;
   readonly members: readonly Omit<MemberInfo, "incarnation">[];
   /** Where the nodes that are to be filled have their directories; others are only members. */
@@ -60,7 +60,7 @@ export function filledName(number: number): string {
   return `photos/${number % 1000}/${number}.jpg`;
 }
 
-interface Filled {
+interface FilledNode {
   readonly directory: DataDirectory;
   readonly catalog: CatalogStore;
   readonly log: LogStore;
@@ -90,14 +90,14 @@ export async function fillNodes({
   files,
   replicas,
   withBytes,
-}: Filling): Promise<readonly DataDirectory[]> {
+}: FillOptions): Promise<readonly DataDirectory[]> {
   const founding = createFounding(
     clusterName,
     members.map((member) => ({ ...member, incarnation: newIncarnation() })),
   );
   const first = foundingWrites(founding);
-  const nodes: Filled[] = [];
-  const replicasOf = new Map<NodeId, ReplicasPutThere>();
+  const nodes: FilledNode[] = [];
+  const segmentWriters = new Map<NodeId, SegmentWriter>();
   for (const { id, incarnation } of founding.members) {
     const folder = folders.get(id);
     if (folder === undefined) continue;
@@ -106,11 +106,11 @@ export async function fillNodes({
     await directory.bootstrap(founding, first.writes, first.meta.applied);
     const { catalog, log } = await directory.open();
     if (catalog === undefined) throw new Error(`${folder} has no catalog`);
-    if (withBytes) replicasOf.set(id, new ReplicasPutThere(folder));
+    if (withBytes) segmentWriters.set(id, new SegmentWriter(folder));
     nodes.push({ directory, catalog, log });
   }
-  const [one] = nodes;
-  if (one === undefined) throw new Error("there is no node to fill");
+  const [firstNode] = nodes;
+  if (firstNode === undefined) throw new Error("there is no node to fill");
   let { meta } = first;
   const lastIndex = meta.applied.index + 1 + files;
   const logged = Math.max(meta.applied.index, lastIndex - logEntries);
@@ -121,8 +121,8 @@ export async function fillNodes({
     const through = Math.min(index + entriesPerWrite, index < logged ? logged : lastIndex);
     const commands = Array.from({ length: through - index }, (_, at) => commandAt(index + 1 + at));
     const entries = commands.map((command, at) => entryOf(index + 1 + at, command));
-    for (const command of commands) writeReplicas(command, replicasOf);
-    const applied = applyEntries(one.catalog, meta, entries);
+    for (const command of commands) writeReplicas(command, segmentWriters);
+    const applied = applyEntries(firstNode.catalog, meta, entries);
     const refused = applied.results.find(({ outcome }) => outcome.type === "refused");
     if (refused !== undefined) throw new Error(`refused: ${JSON.stringify(refused.outcome)}`);
     meta = applied.meta;
@@ -130,16 +130,16 @@ export async function fillNodes({
     const sync = writes % writesPerSync === 0;
     const hardState = { term: term(1), votedFor: undefined };
     if (index >= logged) await Promise.all(nodes.map(({ log }) => log.persist({ hardState, append: entries })));
-    await one.catalog.write(applied.writes, { sync });
+    await firstNode.catalog.write(applied.writes, { sync });
   }
-  for (const replicasThere of replicasOf.values()) replicasThere.end();
+  for (const writer of segmentWriters.values()) writer.flush();
   return nodes.map(({ directory }) => directory);
 }
 
 /** The same for members of a cluster that was not started yet; closed, so that they can be. */
 export async function fillMembers(
   members: readonly ClusterMember[],
-  { owner, files, replicas }: Pick<Filling, "owner" | "files" | "replicas">,
+  { owner, files, replicas }: Pick<FillOptions, "owner" | "files" | "replicas">,
 ): Promise<void> {
   const directories = await fillNodes({
     clusterName: "test",
@@ -170,18 +170,18 @@ function entryOf(index: number, command: Command): Entry {
   return { index: logIndex(index), term: term(1), kind: "command", data };
 }
 
-/** The command at an index: a client after `founded`, and then its deposits. */
+/** The command at an index: a client after `foundingIndex`, and then its deposits. */
 function commandsOf(
   { clientId: owner, secret }: Credentials,
   members: readonly MemberInfo[],
   replicas: ReplicaCount,
-  founded: LogIndex,
+  foundingIndex: LogIndex,
 ): (index: number) => Command {
   const clientId = owner as ClientId;
   const secretHash = sha256Of(Buffer.from(secret));
   return (index) => {
     const at = 1_700_000_000_000;
-    const number = index - founded - 1;
+    const number = index - foundingIndex - 1;
     if (number === 0) return { type: "register-client", clientId, secretHash, label: "filled", at };
     const name = filledName(number);
     const holders = Array.from({ length: replicas }, (_, each) => members[(number + each) % members.length]?.id);
@@ -195,7 +195,7 @@ function commandsOf(
       contentType: "image/jpeg",
       replicas,
       defaultReplicas: replicas,
-      copies: holders.flatMap((node) => (node === undefined ? [] : { node, life: founded, staged: staged(1) })),
+      copies: holders.flatMap((node) => (node === undefined ? [] : { node, life: foundingIndex, staged: staged(1) })),
       ranking: [],
       preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
       at,
@@ -204,8 +204,9 @@ function commandsOf(
 }
 
 /** The bytes of each file are its name. */
-function writeReplicas(command: Command, replicasOf: ReadonlyMap<NodeId, ReplicasPutThere>): void {
+function writeReplicas(command: Command, segmentWriters: ReadonlyMap<NodeId, SegmentWriter>): void {
   if (command.type !== "deposit" || command.blobId === undefined) return;
   const { name, copies, blobId } = command;
-  for (const { node, staged } of copies) replicasOf.get(node)?.put({ ...command, blobId, staged }, Buffer.from(name));
+  for (const { node, staged } of copies)
+    segmentWriters.get(node)?.put({ ...command, blobId, staged }, Buffer.from(name));
 }

@@ -18,26 +18,26 @@ export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) {
     const port = free.shift();
-    if (port === undefined) free = await takeBlock();
+    if (port === undefined) free = await reserveBlock();
     else if (await isPortFree("127.0.0.1", port)) ports.push(port);
   }
   return ports;
 }
 
 /** The ports of a block that no other process has, without the one that marks it as taken. */
-async function takeBlock(): Promise<number[]> {
+async function reserveBlock(): Promise<number[]> {
   for (let tried = 0; tried < blocks; tried++) {
     const first = firstPort + nextBlock * portsInBlock;
     nextBlock = (nextBlock + 1) % blocks;
-    if (await takes(first)) return Array.from({ length: portsInBlock - 1 }, (_, index) => first + 1 + index);
+    if (await tryReserve(first)) return Array.from({ length: portsInBlock - 1 }, (_, index) => first + 1 + index);
   }
   throw new Error(`other processes have all ${blocks} blocks of ports from ${firstPort} to ${endPort}`);
 }
 
-function takes(port: number): Promise<boolean> {
+function tryReserve(port: number): Promise<boolean> {
   return new Promise((resolve) => {
-    const mark = createServer((socket) => socket.destroy());
-    mark.on("error", () => resolve(false));
-    mark.listen({ port, host: "127.0.0.1", exclusive: true }, () => resolve(true)).unref();
+    const marker = createServer((socket) => socket.destroy());
+    marker.on("error", () => resolve(false));
+    marker.listen({ port, host: "127.0.0.1", exclusive: true }, () => resolve(true)).unref();
   });
 }

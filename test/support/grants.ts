@@ -17,24 +17,24 @@ export function grantOf(catalog: CatalogView, clientId: ClientId, provenBy?: Sec
 
 /** The same of a client that need not be in a catalog. */
 export function grantTo(client: Pick<ClientRecord, "clientId"> & Partial<ClientRecord>): Grant {
-  const nothing = { label: undefined, files: 0, bytes: 0, replicaBytes: 0, createdAt: 0 };
-  const record = { ...nothing, secretHash: "0".repeat(64) as Sha256, ...client };
+  const defaults = { label: undefined, files: 0, bytes: 0, replicaBytes: 0, createdAt: 0 };
+  const record = { ...defaults, secretHash: "0".repeat(64) as Sha256, ...client };
   return grantOf(catalogWith(record), client.clientId);
 }
 
 /** A catalog that has this client alone. */
 export function catalogWith(client: ClientRecord): CatalogView {
-  const own = keyText(clientKey(client.clientId));
-  return { get: (key) => (keyText(key) === own ? encodeClient(client) : undefined) };
+  const clientRowKey = keyText(clientKey(client.clientId));
+  return { get: (key) => (keyText(key) === clientRowKey ? encodeClient(client) : undefined) };
 }
 
 /** What a door does with uploads, asked for by the client's id. */
 export function byClientId({ uploads }: Pick<Service, "uploads">, catalog: CatalogView): UploadHolder {
-  const by = (clientId: ClientId, provenBy?: SecretFingerprint) => grantOf(catalog, clientId, provenBy);
+  const grantFor = (clientId: ClientId, provenBy?: SecretFingerprint) => grantOf(catalog, clientId, provenBy);
   return {
-    create: async (facts, left, provenBy) => uploads.create(by(facts.clientId, provenBy), facts, left),
-    status: async ({ clientId, uploadId }) => uploads.status(by(clientId), uploadId),
-    append: async ({ clientId, uploadId }, part) => uploads.append(by(clientId, part.provenBy), uploadId, part),
-    remove: async ({ clientId, uploadId }) => uploads.remove(by(clientId), uploadId),
+    create: async (info, signal, provenBy) => uploads.create(grantFor(info.clientId, provenBy), info, signal),
+    status: async ({ clientId, uploadId }) => uploads.status(grantFor(clientId), uploadId),
+    append: async ({ clientId, uploadId }, part) => uploads.append(grantFor(clientId, part.provenBy), uploadId, part),
+    remove: async ({ clientId, uploadId }) => uploads.remove(grantFor(clientId), uploadId),
   };
 }

@@ -16,13 +16,13 @@ import { nextPosition } from "./report-positions.ts";
 /** A log that is always agreed on: every connected replica applies an entry before its proposer hears of it. */
 export class InProcessLog {
   readonly founding: Founding;
-  readonly found: typeof foundingWrites;
+  readonly createWrites: typeof foundingWrites;
   readonly entries: Entry[] = [];
   readonly replicas: InProcessReplication[] = [];
 
-  constructor(founding: Founding, found = foundingWrites) {
+  constructor(founding: Founding, createWrites = foundingWrites) {
     this.founding = founding;
-    this.found = found;
+    this.createWrites = createWrites;
   }
 
   append(data: Uint8Array, kind: Entry["kind"] = "command"): LogIndex {
@@ -37,16 +37,16 @@ export class InProcessLog {
 export class InProcessReplication implements Replication {
   readonly #catalog = new MapCatalog();
   /** Cut off from the log: nothing is proposed, read or applied. */
-  isCut = false;
+  isPartitioned = false;
   barriers = 0;
   readonly files = new FileWatch();
   readonly proposed: Command[] = [];
   /** Stands between a proposal and the log: may throw before or after `order`. */
-  interfere: (command: Command, order: () => Outcome) => Outcome | Promise<Outcome> = (_, order) => order();
+  intercept: (command: Command, order: () => Outcome) => Outcome | Promise<Outcome> = (_, order) => order();
   readonly #self: NodeId;
   readonly #log: InProcessLog;
   readonly #listeners = new Set<(rows: readonly TaskRow[]) => void>();
-  readonly #groupListeners = new Listeners<void>();
+  readonly #clusterListeners = new Listeners<void>();
   /** The leader: this node, unless a test says otherwise. */
   #leader: NodeId | undefined;
   /** The nodes that leadership was to be transferred to, in order; a test may carry it out. */
@@ -57,7 +57,7 @@ export class InProcessReplication implements Replication {
     this.#self = self;
     this.#leader = self;
     this.#log = log;
-    const { writes, meta } = log.found(log.founding);
+    const { writes, meta } = log.createWrites(log.founding);
     this.#catalog.write(writes);
     this.#meta = meta;
     log.replicas.push(this);
@@ -67,7 +67,7 @@ export class InProcessReplication implements Replication {
   async propose({ requester: { id = newCommandId(), isAborted } = {}, ...command }: ProposalRequest): Promise<Outcome> {
     if (isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
     this.proposed.push(command);
-    return this.interfere(command, () => {
+    return this.intercept(command, () => {
       this.#requireQuorum();
       this.#outcomes.delete(id);
       const index = this.#log.append(encodeProposal({ id, basis: this.applied, command }));
@@ -77,8 +77,8 @@ export class InProcessReplication implements Replication {
     });
   }
 
-  proposeAll(orders: readonly ProposalRequest[]): Promise<readonly ProposalResult[]> {
-    return Promise.all(orders.map((order) => this.propose(order).catch(asExpectedError)));
+  proposeAll(requests: readonly ProposalRequest[]): Promise<readonly ProposalResult[]> {
+    return Promise.all(requests.map((order) => this.propose(order).catch(asExpectedError)));
   }
 
   async barrier(): Promise<void> {
@@ -89,17 +89,17 @@ export class InProcessReplication implements Replication {
 
   /** Applies everything that this replica has not seen yet, one entry at a time. */
   catchUp(): void {
-    while (!this.isCut && this.applied - 1 < this.#log.entries.length) {
+    while (!this.isPartitioned && this.applied - 1 < this.#log.entries.length) {
       const entry = this.#log.entries[this.applied - 1] as Entry;
       const applied = applyEntries(this.#catalog, this.#meta, [entry]);
       const { writes, meta, results, tasks, fileRows, members, configured } = applied;
       this.#catalog.write(writes);
       this.#meta = meta;
       for (const { id: decided, outcome } of results) this.#outcomes.set(decided, outcome);
-      if (members !== undefined || configured) this.#groupListeners.emit();
+      if (members !== undefined || configured) this.#clusterListeners.emit();
       this.files.notify(fileRows);
-      const own = tasks.filter(({ node }) => node === this.#self);
-      if (own.length > 0) for (const listener of this.#listeners) listener(own);
+      const localTasks = tasks.filter(({ node }) => node === this.#self);
+      if (localTasks.length > 0) for (const listener of this.#listeners) listener(localTasks);
     }
   }
 
@@ -112,9 +112,9 @@ export class InProcessReplication implements Replication {
   caughtUp: Promise<void> = Promise.resolve();
   readonly startCounter = new StartCounter(nextPosition(), async () => undefined);
   get epoch(): LogIndex {
-    const life = this.members().find(({ id }) => id === this.#self)?.life;
-    if (life === undefined) throw new Error(`${this.#self} is no member`);
-    return life;
+    const epoch = this.members().find(({ id }) => id === this.#self)?.life;
+    if (epoch === undefined) throw new Error(`${this.#self} is no member`);
+    return epoch;
   }
   totals(): CatalogTotals {
     return this.#meta.totals;
@@ -129,12 +129,12 @@ export class InProcessReplication implements Replication {
     this.transfers.push(to);
   }
   onClusterChange(listener: () => void): () => void {
-    return this.#groupListeners.add(listener);
+    return this.#clusterListeners.add(listener);
   }
   /** Another node leads now, or none. */
-  follow(leader: NodeId | undefined): void {
+  setLeader(leader: NodeId | undefined): void {
     this.#leader = leader;
-    this.#groupListeners.emit();
+    this.#clusterListeners.emit();
   }
   raft(): RaftStatus {
     const { applied, configuration } = this.#meta;
@@ -166,6 +166,6 @@ export class InProcessReplication implements Replication {
   readonly #outcomes = new Map<CommandId, Outcome>();
 
   #requireQuorum(): void {
-    if (this.isCut) throw new DepositoError("no-quorum", "this node is cut off");
+    if (this.isPartitioned) throw new DepositoError("no-quorum", "this node is cut off");
   }
 }

@@ -32,16 +32,16 @@ export interface HolderCall {
 }
 
 /** What stands between the nodes of a test: sees every call to a holder, and may fail it or make it wait. */
-export interface Wire {
+export interface TestNetwork {
   holder(node: NodeId): LocalHolder;
   uploads(node: NodeId): UploadHolder;
-  prove: (node: NodeId, ...asked: Parameters<ReplicaMaintenance["prove"]>) => ReturnType<ReplicaMaintenance["prove"]>;
+  prove: (node: NodeId, ...args: Parameters<ReplicaMaintenance["prove"]>) => ReturnType<ReplicaMaintenance["prove"]>;
   /** Tells a node what a peer's read found wrong there. */
   reportLost(node: NodeId, lost: LostReplica): void;
   isDown(node: NodeId): boolean;
   before(call: HolderCall): void | Promise<void>;
   /** The byte of a blob at which reading it from this node breaks off. */
-  readonly breaksReadsAt: Map<NodeId, number>;
+  readonly readFailureOffsets: Map<NodeId, number>;
   /** The node at an address. */
   hello(address: Address): Promise<Hello>;
 }
@@ -53,87 +53,87 @@ export function unreachable(node: NodeId): DepositoError {
 /** Calls to other nodes' holders without a network. */
 export class InProcessPeers implements PeerClient {
   readonly #self: NodeId;
-  readonly #wire: Wire;
+  readonly #network: TestNetwork;
 
-  constructor(self: NodeId, wire: Wire) {
+  constructor(self: NodeId, network: TestNetwork) {
     this.#self = self;
-    this.#wire = wire;
+    this.#network = network;
   }
 
   async storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<readonly (Staged | undefined)[]> {
-    await this.#pass("store", to);
-    const results = await this.#wire.holder(to).storeSmall(blobs);
+    await this.#intercept("store", to);
+    const results = await this.#network.holder(to).storeSmall(blobs);
     return results.map((stored) => ("failed" in stored ? undefined : stored.staged));
   }
 
   async openSink(to: NodeId, blobId: BlobId, expectedBytes?: number, hasChecksum?: boolean): Promise<BlobSink> {
-    await this.#pass("open", to);
-    const sink = await this.#wire.holder(to).openSink(blobId, expectedBytes, hasChecksum);
-    return watchedSink(sink, this.#self, this.#wire);
+    await this.#intercept("open", to);
+    const sink = await this.#network.holder(to).openSink(blobId, expectedBytes, hasChecksum);
+    return watchedSink(sink, this.#self, this.#network);
   }
 
   async readBlob(from: NodeId, blobId: BlobId, range: { readonly start: number; readonly end: number }) {
-    await this.#pass("read", from);
-    return breaking(this.#read(from, blobId, range), range.start, from, this.#wire);
+    await this.#intercept("read", from);
+    return withReadFailure(this.#read(from, blobId, range), range.start, from, this.#network);
   }
 
   async *readBlobs(from: NodeId, blobs: readonly BlobInfo[]): AsyncGenerator<BlobRead> {
     for (const { blobId, sizeBytes } of blobs) {
-      await this.#pass("read", from);
-      const pieces: Uint8Array[] = [];
+      await this.#intercept("read", from);
+      const parts: Uint8Array[] = [];
       try {
         const chunks = this.#read(from, blobId, { start: 0, end: sizeBytes });
-        for await (const chunk of breaking(chunks, 0, from, this.#wire)) pieces.push(chunk);
+        for await (const chunk of withReadFailure(chunks, 0, from, this.#network)) parts.push(chunk);
       } catch (error) {
         if (!(error instanceof DepositoError) || hasCode(error, "peer-unreachable")) throw error;
         yield { failed: hasCode(error, "blob-not-found") ? "blob-not-found" : "blob-damaged" };
         continue;
       }
-      yield { bytes: Buffer.concat(pieces) };
+      yield { bytes: Buffer.concat(parts) };
     }
   }
 
   async verify(on: NodeId, blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]> {
-    await this.#pass("prove", on);
+    await this.#intercept("prove", on);
     // As over a real wire, whoever gives up waits for nothing that the other node is still at.
-    return unlessAborted(signal, this.#wire.prove(on, blobs, signal));
+    return unlessAborted(signal, this.#network.prove(on, blobs, signal));
   }
 
-  async requestPull(on: NodeId, from: NodeId, facts: BlobInfo): Promise<Staged> {
-    await this.#pass("pull", on);
-    return this.#wire.holder(on).pull(from, facts);
+  async requestPull(on: NodeId, from: NodeId, info: BlobInfo): Promise<Staged> {
+    await this.#intercept("pull", on);
+    return this.#network.holder(on).pull(from, info);
   }
 
-  async requestCopy(on: NodeId, source: BlobId, facts: BlobInfo): Promise<Staged> {
-    await this.#pass("copy", on);
-    return this.#wire.holder(on).copy(source, facts);
+  async requestCopy(on: NodeId, source: BlobId, info: BlobInfo): Promise<Staged> {
+    await this.#intercept("copy", on);
+    return this.#network.holder(on).copy(source, info);
   }
 
   async linkParts(on: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts> {
-    await this.#pass("link", on);
-    return watchedLink(await this.#wire.holder(on).linkParts(request, signal), this.#self, this.#wire);
+    await this.#intercept("link", on);
+    return watchedLink(await this.#network.holder(on).linkParts(request, signal), this.#self, this.#network);
   }
 
   async discard(on: NodeId, blobIds: readonly BlobId[]): Promise<void> {
-    await this.#pass("discard", on);
-    await this.#wire.holder(on).discard(blobIds);
+    await this.#intercept("discard", on);
+    await this.#network.holder(on).discard(blobIds);
   }
 
   uploads(on: NodeId): UploadHolder {
-    const ask = async <T>(work: (uploads: UploadHolder) => Promise<T>): Promise<T> => {
-      if (this.#wire.isDown(on)) throw unreachable(on);
-      return work(this.#wire.uploads(on));
+    const call = async <T>(work: (uploads: UploadHolder) => Promise<T>): Promise<T> => {
+      if (this.#network.isDown(on)) throw unreachable(on);
+      return work(this.#network.uploads(on));
     };
     return {
-      create: (facts, left) => ask((uploads) => uploads.create(facts, left)),
-      status: (key) => ask((uploads) => uploads.status(key)),
-      append: (key, part) => ask((uploads) => uploads.append(key, part)),
-      remove: (key) => ask((uploads) => uploads.remove(key)),
+      create: (info, signal) => call((uploads) => uploads.create(info, signal)),
+      status: (key) => call((uploads) => uploads.status(key)),
+      append: (key, part) => call((uploads) => uploads.append(key, part)),
+      remove: (key) => call((uploads) => uploads.remove(key)),
     };
   }
 
   hello(address: Address): Promise<Hello> {
-    return this.#wire.hello(address);
+    return this.#network.hello(address);
   }
   snapshotChunk(): Promise<SnapshotChunk> {
     throw new Error("not part of these tests");
@@ -148,49 +148,49 @@ export class InProcessPeers implements PeerClient {
     range: { readonly start: number; readonly end: number },
   ): AsyncGenerator<Uint8Array> {
     try {
-      yield* await this.#wire.holder(from).read(blobId, range);
+      yield* await this.#network.holder(from).read(blobId, range);
     } catch (error) {
-      reportLoss({ reportLost: (lost) => this.#wire.reportLost(from, lost) }, blobId, error);
+      reportLoss({ reportLost: (lost) => this.#network.reportLost(from, lost) }, blobId, error);
       throw error;
     }
   }
 
-  async #pass(type: HolderCall["type"], to: NodeId): Promise<void> {
-    if (this.#wire.isDown(to)) throw unreachable(to);
-    await this.#wire.before({ type, from: this.#self, to, bytes: 0 });
+  async #intercept(type: HolderCall["type"], to: NodeId): Promise<void> {
+    if (this.#network.isDown(to)) throw unreachable(to);
+    await this.#network.before({ type, from: this.#self, to, bytes: 0 });
   }
 }
 
 /** A node's own holder, with the same interference as between nodes. */
-export function watchedHolder(self: NodeId, holder: LocalDisk, wire: Wire): LocalDisk {
-  const pass = (type: HolderCall["type"]) => wire.before({ type, from: self, to: self, bytes: 0 });
+export function watchedHolder(self: NodeId, holder: LocalDisk, network: TestNetwork): LocalDisk {
+  const intercept = (type: HolderCall["type"]) => network.before({ type, from: self, to: self, bytes: 0 });
   return {
     async openSink(...blob) {
-      await pass("open");
-      return watchedSink(await holder.openSink(...blob), self, wire);
+      await intercept("open");
+      return watchedSink(await holder.openSink(...blob), self, network);
     },
     async storeSmall(blobs) {
-      await pass("store");
+      await intercept("store");
       return holder.storeSmall(blobs);
     },
     async read(blobId, range, buffers) {
-      await pass("read");
-      return breaking(await holder.read(blobId, range, buffers), range.start, self, wire);
+      await intercept("read");
+      return withReadFailure(await holder.read(blobId, range, buffers), range.start, self, network);
     },
-    async pull(from, facts, onBytes) {
-      await pass("pull");
-      return holder.pull(from, facts, onBytes);
+    async pull(from, info, onBytes) {
+      await intercept("pull");
+      return holder.pull(from, info, onBytes);
     },
-    async copy(source, facts) {
-      await pass("copy");
-      return holder.copy(source, facts);
+    async copy(source, info) {
+      await intercept("copy");
+      return holder.copy(source, info);
     },
     async linkParts(request, signal) {
-      await pass("link");
-      return watchedLink(await holder.linkParts(request, signal), self, wire);
+      await intercept("link");
+      return watchedLink(await holder.linkParts(request, signal), self, network);
     },
     async discard(blobIds) {
-      await pass("discard");
+      await intercept("discard");
       return holder.discard(blobIds);
     },
     blobIds: (after) => holder.blobIds(after),
@@ -204,17 +204,17 @@ export function watchedHolder(self: NodeId, holder: LocalDisk, wire: Wire): Loca
   };
 }
 
-function watchedLink(linked: LinkedParts, from: NodeId, wire: Wire): LinkedParts {
-  return { ...linked, ...watchedSink({ ...linked, write: async () => undefined }, from, wire) };
+function watchedLink(linked: LinkedParts, from: NodeId, network: TestNetwork): LinkedParts {
+  return { ...linked, ...watchedSink({ ...linked, write: async () => undefined }, from, network) };
 }
 
-function watchedSink(sink: BlobSink, from: NodeId, wire: Wire): BlobSink {
+function watchedSink(sink: BlobSink, from: NodeId, network: TestNetwork): BlobSink {
   let bytes = 0;
   const to = sink.node;
-  const pass = async (type: HolderCall["type"]) => {
+  const intercept = async (type: HolderCall["type"]) => {
     try {
-      if (wire.isDown(to)) throw unreachable(to);
-      await wire.before({ type, from, to, bytes });
+      if (network.isDown(to)) throw unreachable(to);
+      await network.before({ type, from, to, bytes });
     } catch (error) {
       await sink.abort(); // as the holder does when the connection breaks
       throw error;
@@ -223,33 +223,33 @@ function watchedSink(sink: BlobSink, from: NodeId, wire: Wire): BlobSink {
   return {
     node: to,
     async write(chunks) {
-      await pass("write");
+      await intercept("write");
       await sink.write(chunks);
       bytes += totalLength(chunks);
     },
-    async commit(...facts) {
-      await pass("commit");
-      return sink.commit(...facts);
+    async commit(...info) {
+      await intercept("commit");
+      return sink.commit(...info);
     },
     async abort() {
-      await pass("abort");
+      await intercept("abort");
       await sink.abort();
     },
   };
 }
 
-async function* breaking(
+async function* withReadFailure(
   chunks: AsyncIterable<Uint8Array>,
   start: number,
   node: NodeId,
-  wire: Wire,
+  network: TestNetwork,
 ): AsyncGenerator<Uint8Array> {
   let at = start;
   for await (const chunk of chunks) {
-    const breakAt = wire.breaksReadsAt.get(node) ?? Number.POSITIVE_INFINITY;
-    const left = wire.isDown(node) ? 0 : breakAt - at;
-    if (left < chunk.length) {
-      if (left > 0) yield chunk.subarray(0, left);
+    const breakAt = network.readFailureOffsets.get(node) ?? Number.POSITIVE_INFINITY;
+    const remaining = network.isDown(node) ? 0 : breakAt - at;
+    if (remaining < chunk.length) {
+      if (remaining > 0) yield chunk.subarray(0, remaining);
       throw unreachable(node);
     }
     yield chunk;

@@ -1,4 +1,4 @@
 /** The file that says of a node with `older-release` that its next start is of the release of this source. */
-export function installedFile(configFile: string, node: string): string {
+export function upgradeMarkerFile(configFile: string, node: string): string {
   return `${configFile}.${node}.installed`;
 }

@@ -2,6 +2,6 @@
 export const isLongForm = process.env["DEPOSITO_TEST_LONG"] === "1";
 
 /** How many examples a test plays. A file that asks for this belongs to the tests that take long, too. */
-export function examples(few: number, many: number): number {
-  return isLongForm ? many : few;
+export function examples(shortCount: number, longCount: number): number {
+  return isLongForm ? longCount : shortCount;
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { bundled, inSource } from "./node-bundle.ts";
+import { bundled, mapToSource } from "./node-bundle.ts";
 
 test("Bundle: where a process says an error was, is told as the place in the source", () => {
   const lineOf = (file: string) =>
@@ -10,6 +10,6 @@ test("Bundle: where a process says an error was, is told as the place in the sou
       .split("\n")
       .findIndex((line) => line.includes("process.kill(")) + 1;
   const source = join(import.meta.dirname, "..", "..", "cli", "local", "leash.ts");
-  const said = `Error: over\n    at end (file://${bundled("leash")}:${lineOf(bundled("leash"))}:3)`;
-  assert.equal(inSource(said), `Error: over\n    at end (${source}:${lineOf(source)})`);
+  const output = `Error: over\n    at end (file://${bundled("leash")}:${lineOf(bundled("leash"))}:3)`;
+  assert.equal(mapToSource(output), `Error: over\n    at end (${source}:${lineOf(source)})`);
 });

@@ -37,15 +37,15 @@ export const bundledNode: NodeCode = { main: bundled("main"), leash: bundled("le
 const maps = new Map<string, SourceMap>();
 
 /** What a process said, with its places in the bundle told as places in the source. */
-export function inSource(text: string): string {
+export function mapToSource(text: string): string {
   return text.replaceAll(
     /(?:file:\/\/)?(\/[^\s:]+\/nodes\/[^\s:]+\.js):(\d+):(\d+)/g,
-    (place, file: string, line, column) => {
-      if (!existsSync(`${file}.map`)) return place;
+    (location, file: string, line, column) => {
+      if (!existsSync(`${file}.map`)) return location;
       const map = maps.get(file) ?? new SourceMap(JSON.parse(readFileSync(`${file}.map`, "utf8")));
       maps.set(file, map);
       const origin = map.findOrigin(Number(line), Number(column));
-      return "fileName" in origin ? `${join(dirname(file), origin.fileName)}:${origin.lineNumber}` : place;
+      return "fileName" in origin ? `${join(dirname(file), origin.fileName)}:${origin.lineNumber}` : location;
     },
   );
 }
@@ -60,7 +60,7 @@ function digestOfSource(): string {
 }
 
 /** What looks for a file beside itself finds it beside the source; it stays on its line. */
-const sourcePlaces: Plugin = {
+const sourceLocations: Plugin = {
   name: "source-places",
   transform: {
     filter: { id: /\.ts$/, code: /import\.meta\.(url|dirname)/ },
@@ -74,23 +74,23 @@ const sourcePlaces: Plugin = {
 };
 
 /** Another test file may make the same at the same time: the first one's stays. */
-async function make(): Promise<void> {
+async function buildBundle(): Promise<void> {
   const { rolldown } = await import("rolldown");
   const build = await rolldown({
     cwd: root,
     input: entries,
     platform: "node",
     external: ["classic-level"], // it looks for its binary beside itself
-    plugins: [sourcePlaces],
+    plugins: [sourceLocations],
   });
-  const own = `${folder}.${process.pid}`;
-  await build.write({ dir: own, format: "esm", sourcemap: true, sourcemapExcludeSources: true });
+  const tempFolder = `${folder}.${process.pid}`;
+  await build.write({ dir: tempFolder, format: "esm", sourcemap: true, sourcemapExcludeSources: true });
   await build.close();
   try {
-    renameSync(own, folder);
+    renameSync(tempFolder, folder);
   } catch (error) {
     if (!existsSync(folder)) throw error;
-    rmSync(own, { recursive: true });
+    rmSync(tempFolder, { recursive: true });
   }
   for (const name of readdirSync(bundles)) {
     const other = join(bundles, name);
@@ -99,6 +99,6 @@ async function make(): Promise<void> {
   }
 }
 
-if (!existsSync(folder)) await make();
+if (!existsSync(folder)) await buildBundle();
 const now = new Date();
 utimesSync(folder, now, now);

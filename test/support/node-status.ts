@@ -2,7 +2,7 @@ import { logIndex, type NodeId, term } from "../../node/base/ids.ts";
 import type { ConsensusReport, NodeStatus } from "../../node/peers/streams/node-status.ts";
 
 /** What a quiet follower tells of consensus. */
-export const quietFollower: ConsensusReport = {
+export const idleFollower: ConsensusReport = {
   role: "follower",
   commitIndex: logIndex(1),
   log: { entries: 0, sizeBytes: 0 },
@@ -14,7 +14,7 @@ export const quietFollower: ConsensusReport = {
 };
 
 /** What a node with an empty disk tells of itself, and what a test has otherwise. */
-export function nodeStatus(node: NodeId, told: Partial<NodeStatus> = {}): NodeStatus {
+export function nodeStatus(node: NodeId, overrides: Partial<NodeStatus> = {}): NodeStatus {
   return {
     node,
     api: { host: "127.0.0.1", port: 1 },
@@ -29,7 +29,7 @@ export function nodeStatus(node: NodeId, told: Partial<NodeStatus> = {}): NodeSt
     checkpoint: undefined,
     scrub: undefined,
     door: undefined,
-    consensus: quietFollower,
-    ...told,
+    consensus: idleFollower,
+    ...overrides,
   };
 }

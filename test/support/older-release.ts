@@ -3,9 +3,9 @@
 import { existsSync } from "node:fs";
 import { firstLevel } from "../../node/catalog/model/level.ts";
 import { systemEnvironment } from "../../node/startup/environment.ts";
-import { installedFile } from "./installed-file.ts";
+import { upgradeMarkerFile } from "./installed-file.ts";
 
 const valueOf = (option: string) => process.argv[process.argv.indexOf(option) + 1] ?? "";
 
-if (!existsSync(installedFile(valueOf("--config"), valueOf("--node"))))
+if (!existsSync(upgradeMarkerFile(valueOf("--config"), valueOf("--node"))))
   Object.assign(systemEnvironment, { level: firstLevel });

@@ -1,6 +1,6 @@
 import type { Cluster } from "./cluster.ts";
 import type { ClusterMember } from "./cluster-member.ts";
-import { hangsMs } from "./cluster-options.ts";
+import { hangTimeoutMs } from "./cluster-options.ts";
 
 // What an operator asks of a cluster about its nodes, and waits for.
 
@@ -10,29 +10,34 @@ export async function membershipOf(cluster: Cluster, id: string): Promise<string
   return status && (status.nodes.find((node) => node.id === id)?.membership ?? "removed");
 }
 
-export async function becomes(cluster: Cluster, id: string, wanted: string, limitMs = hangsMs): Promise<void> {
+export async function waitForMembership(
+  cluster: Cluster,
+  id: string,
+  expected: string,
+  timeoutMs = hangTimeoutMs,
+): Promise<void> {
   let seen: string | undefined;
   await cluster.eventually(
-    `${id} is ${wanted}`,
+    `${id} is ${expected}`,
     async () => {
       seen = await membershipOf(cluster, id);
-      return seen === wanted ? true : undefined;
+      return seen === expected ? true : undefined;
     },
     () => `it is ${seen}`,
-    limitMs,
+    timeoutMs,
   );
 }
 
 /** Waits until the blank node asks to be added; the line of its log that does. */
-export async function asksToBeAdded(cluster: Cluster, member: ClusterMember): Promise<string> {
+export async function waitForJoinHint(cluster: Cluster, member: ClusterMember): Promise<string> {
   const line = () => member.logLines(3).find((each) => each.includes("POST /v1/cluster/nodes"));
   return cluster.eventually(`${member.id} says how to add it`, async () => line());
 }
 
-export function addNode(cluster: Cluster, through: string, { id, node }: ClusterMember) {
-  return cluster.operate(through, "POST", "/v1/cluster/nodes", { id, peer: node.peer });
+export function addNode(cluster: Cluster, via: string, { id, node }: ClusterMember) {
+  return cluster.adminRequest(via, "POST", "/v1/cluster/nodes", { id, peer: node.peer });
 }
 
-export function removeNode(cluster: Cluster, through: string, id: string) {
-  return cluster.operate(through, "DELETE", `/v1/cluster/nodes/${id}`);
+export function removeNode(cluster: Cluster, via: string, id: string) {
+  return cluster.adminRequest(via, "DELETE", `/v1/cluster/nodes/${id}`);
 }

@@ -80,7 +80,7 @@ test("Proxy: jitter keeps the order, and ends with its disturbance", async (t) =
   const { network, dial } = await echoNetwork(t);
   const socket = await dial();
   socket.setNoDelay(true);
-  const heal = network.disturb([["n1", "n2"]], { delayMs: 5, jitterMs: 40 });
+  const heal = network.injectFault([["n1", "n2"]], { delayMs: 5, jitterMs: 40 });
   const expected = "0123456789";
   let received = "";
   const all = new Promise<void>((resolve) => {
@@ -96,7 +96,7 @@ test("Proxy: jitter keeps the order, and ends with its disturbance", async (t) =
   await all;
   assert.equal(received, expected);
   heal();
-  network.disturb([["n1", "n2"]], { delayMs: 60_000 })();
+  network.injectFault([["n1", "n2"]], { delayMs: 60_000 })();
   socket.write("at once");
   assert.equal(await heard(socket), "at once");
 });

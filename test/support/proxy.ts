@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, connect as dial, type Server, type Sock
 export type Direction = readonly [from: string, to: string];
 
 /** What happens to bytes on their way. */
-export interface Disturbance {
+export interface NetworkFault {
   /** Nothing passes. */
   readonly isCut?: boolean;
   readonly delayMs?: number;
@@ -28,16 +28,16 @@ export type Heal = () => void;
 export class PeerNetwork {
   readonly #links: readonly Link[];
   /** `from→to`: what holds for bytes said by `from` to `to`. */
-  readonly #ways = new Map<string, Way>();
+  readonly #channels = new Map<string, Channel>();
 
   private constructor(links: readonly Link[]) {
     this.#links = links;
-    for (const { from, to } of links) this.#ways.set(`${from}→${to}`, new Way());
+    for (const { from, to } of links) this.#channels.set(`${from}→${to}`, new Channel());
   }
 
   /** Shows `onBytes` all that arrives at a proxy from now on. */
-  overhear(onBytes: (chunk: Buffer) => void): void {
-    for (const way of this.#ways.values()) way.onBytes = onBytes;
+  tap(onBytes: (chunk: Buffer) => void): void {
+    for (const channel of this.#channels.values()) channel.onBytes = onBytes;
   }
 
   /** Opens the proxies in front of the peers' real ports. */
@@ -46,7 +46,7 @@ export class PeerNetwork {
       peers.filter((to) => to !== from).map((to) => new Link(from.id, to.id, to.port)),
     );
     const network = new PeerNetwork(links);
-    await Promise.all(links.map((link) => link.open((from, to) => network.#way(from, to))));
+    await Promise.all(links.map((link) => link.open((from, to) => network.#channel(from, to))));
     return network;
   }
 
@@ -58,37 +58,37 @@ export class PeerNetwork {
   }
 
   /** Disturbs the given ways until it is healed. */
-  disturb(directions: readonly Direction[], disturbance: Disturbance): Heal {
-    const ways = directions.map(([from, to]) => this.#way(from, to));
+  injectFault(directions: readonly Direction[], fault: NetworkFault): Heal {
+    const channels = directions.map(([from, to]) => this.#channel(from, to));
     // Of its own: the same object may disturb twice.
-    const own = { ...disturbance };
-    for (const way of ways) way.disturbances.add(own);
-    this.#pump(ways);
+    const faultCopy = { ...fault };
+    for (const channel of channels) channel.faults.add(faultCopy);
+    this.#pump(channels);
     return () => {
-      for (const way of ways) way.disturbances.delete(own);
-      this.#pump(ways);
+      for (const channel of channels) channel.faults.delete(faultCopy);
+      this.#pump(channels);
     };
   }
 
   /** Neither hears the other. */
   cut(one: string, other: string): Heal {
-    return this.disturb(bothWays(one, other), { isCut: true });
+    return this.injectFault(bothDirections(one, other), { isCut: true });
   }
 
   /** `to` hears nothing from `from`, but `from` still hears `to`. */
   cutOneWay(from: string, to: string): Heal {
-    return this.disturb([[from, to]], { isCut: true });
+    return this.injectFault([[from, to]], { isCut: true });
   }
 
   /** Cuts one node off from all others. */
   isolate(id: string): Heal {
-    const directions = this.#othersThan(id).flatMap((other) => bothWays(id, other));
-    return this.disturb(directions, { isCut: true });
+    const directions = this.#othersThan(id).flatMap((other) => bothDirections(id, other));
+    return this.injectFault(directions, { isCut: true });
   }
 
   /** Everything between the two arrives that much later, each way. */
   delay(one: string, other: string, delayMs: number): Heal {
-    return this.disturb(bothWays(one, other), { delayMs });
+    return this.injectFault(bothDirections(one, other), { delayMs });
   }
 
   /** Resets the connections between the two that are open now; new ones are welcome. */
@@ -98,7 +98,7 @@ export class PeerNetwork {
 
   /** Ends every cut and delay; what was held back arrives. */
   heal(): void {
-    for (const way of this.#ways.values()) way.disturbances.clear();
+    for (const channel of this.#channels.values()) channel.faults.clear();
     for (const link of this.#links) link.pump();
   }
 
@@ -106,14 +106,14 @@ export class PeerNetwork {
     await Promise.all(this.#links.map((link) => link.close()));
   }
 
-  #way(from: string, to: string): Way {
-    const way = this.#ways.get(`${from}→${to}`);
-    if (way === undefined) throw new Error(`there is no way from ${from} to ${to}`);
-    return way;
+  #channel(from: string, to: string): Channel {
+    const channel = this.#channels.get(`${from}→${to}`);
+    if (channel === undefined) throw new Error(`there is no way from ${from} to ${to}`);
+    return channel;
   }
 
-  #pump(ways: readonly Way[]): void {
-    for (const link of this.#links) link.pump(ways);
+  #pump(channels: readonly Channel[]): void {
+    for (const link of this.#links) link.pump(channels);
   }
 
   #othersThan(id: string): string[] {
@@ -122,7 +122,7 @@ export class PeerNetwork {
 }
 
 /** What each says to the other. */
-export function bothWays(one: string, other: string): readonly Direction[] {
+export function bothDirections(one: string, other: string): readonly Direction[] {
   return [
     [one, other],
     [other, one],
@@ -130,8 +130,8 @@ export function bothWays(one: string, other: string): readonly Direction[] {
 }
 
 /** What holds for bytes in one direction between two nodes. */
-class Way {
-  readonly disturbances = new Set<Disturbance>();
+class Channel {
+  readonly faults = new Set<NetworkFault>();
   onBytes: ((chunk: Buffer) => void) | undefined;
 
   get isCut(): boolean {
@@ -144,8 +144,8 @@ class Way {
     return Math.max(0, ...this.#all().map(({ jitterMs }) => jitterMs ?? 0));
   }
 
-  #all(): readonly Disturbance[] {
-    return [...this.disturbances];
+  #all(): readonly NetworkFault[] {
+    return [...this.faults];
   }
 }
 
@@ -171,23 +171,26 @@ class Link {
     return (this.from === one && this.to === other) || (this.from === other && this.to === one);
   }
 
-  open(way: (from: string, to: string) => Way): Promise<void> {
-    this.#server.on("connection", (near) => {
-      const far = dial({ port: this.targetPort, host: "127.0.0.1", allowHalfOpen: true, noDelay: true });
-      near.setNoDelay(true);
-      const flows = [new Flow(near, far, way(this.from, this.to)), new Flow(far, near, way(this.to, this.from))];
-      const connection = { sockets: [near, far], flows };
+  open(channel: (from: string, to: string) => Channel): Promise<void> {
+    this.#server.on("connection", (inbound) => {
+      const outbound = dial({ port: this.targetPort, host: "127.0.0.1", allowHalfOpen: true, noDelay: true });
+      inbound.setNoDelay(true);
+      const flows = [
+        new Flow(inbound, outbound, channel(this.from, this.to)),
+        new Flow(outbound, inbound, channel(this.to, this.from)),
+      ];
+      const connection = { sockets: [inbound, outbound], flows };
       this.#connections.add(connection);
       const end = () => {
         // A node that is gone resets; so does its proxy. A reset is not held back by a cut: no test needs that.
-        reset(near);
-        reset(far);
+        reset(inbound);
+        reset(outbound);
         this.#connections.delete(connection);
       };
       for (const socket of connection.sockets) {
         socket.on("error", end);
         socket.on("close", () => {
-          if (near.destroyed && far.destroyed) this.#connections.delete(connection);
+          if (inbound.destroyed && outbound.destroyed) this.#connections.delete(connection);
         });
       }
     });
@@ -198,9 +201,9 @@ class Link {
   }
 
   /** Lets pass what may pass now; on some ways only, if they are given. */
-  pump(ways?: readonly Way[]): void {
+  pump(channels?: readonly Channel[]): void {
     for (const { flows } of this.#connections)
-      for (const flow of flows) if (ways === undefined || ways.includes(flow.way)) flow.pump();
+      for (const flow of flows) if (channels === undefined || channels.includes(flow.channel)) flow.pump();
   }
 
   resetConnections(): void {
@@ -220,28 +223,28 @@ function reset(socket: Socket): void {
   else socket.resetAndDestroy();
 }
 
-const maxHeldBytes = 1 << 20;
+const maxBufferedBytes = 1 << 20;
 
 /** Bytes in one direction of one connection, in order, each when the way lets it pass. */
 class Flow {
-  readonly way: Way;
+  readonly channel: Channel;
   readonly #source: Socket;
   readonly #target: Socket;
-  /** `luck`: which part of the jitter it gets. */
-  readonly #held: { readonly chunk: Buffer; readonly arrivedAt: number; readonly luck: number }[] = [];
-  #heldBytes = 0;
+  /** `jitterFraction`: which part of the jitter it gets. */
+  readonly #buffered: { readonly chunk: Buffer; readonly arrivedAt: number; readonly jitterFraction: number }[] = [];
+  #bufferedBytes = 0;
   #ended = false;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(source: Socket, target: Socket, way: Way) {
+  constructor(source: Socket, target: Socket, channel: Channel) {
     this.#source = source;
     this.#target = target;
-    this.way = way;
+    this.channel = channel;
     source.on("data", (chunk: Buffer) => {
-      this.way.onBytes?.(chunk);
-      this.#held.push({ chunk, arrivedAt: performance.now(), luck: Math.random() });
-      this.#heldBytes += chunk.length;
-      if (this.#heldBytes > maxHeldBytes) source.pause();
+      this.channel.onBytes?.(chunk);
+      this.#buffered.push({ chunk, arrivedAt: performance.now(), jitterFraction: Math.random() });
+      this.#bufferedBytes += chunk.length;
+      if (this.#bufferedBytes > maxBufferedBytes) source.pause();
       this.pump();
     });
     source.on("end", () => {
@@ -255,19 +258,19 @@ class Flow {
   /** Passes on all that may pass now. */
   pump(): void {
     clearTimeout(this.#timer);
-    const { isCut, delayMs, jitterMs } = this.way;
+    const { isCut, delayMs, jitterMs } = this.channel;
     if (isCut || this.#target.destroyed) return;
-    for (let first = this.#held[0]; first !== undefined; first = this.#held[0]) {
-      const waitMs = first.arrivedAt + delayMs + first.luck * jitterMs - performance.now();
+    for (let first = this.#buffered[0]; first !== undefined; first = this.#buffered[0]) {
+      const waitMs = first.arrivedAt + delayMs + first.jitterFraction * jitterMs - performance.now();
       if (waitMs > 0) {
         this.#timer = setTimeout(() => this.pump(), waitMs);
         return;
       }
-      this.#held.shift();
-      this.#heldBytes -= first.chunk.length;
+      this.#buffered.shift();
+      this.#bufferedBytes -= first.chunk.length;
       if (!this.#target.write(first.chunk)) return; // "drain" goes on
     }
-    if (this.#heldBytes <= maxHeldBytes) this.#source.resume();
+    if (this.#bufferedBytes <= maxBufferedBytes) this.#source.resume();
     if (this.#ended && !this.#target.writableEnded) this.#target.end();
   }
 }

@@ -7,10 +7,10 @@ import type { ClusterMember } from "./cluster-member.ts";
 export const fileLimitBytes = 128 << 10;
 
 /** Why no writes can be refused on this machine; false: they can. */
-export const whyNoRefusals =
+export const whyNoFileSizeLimit =
   process.platform === "linux" ? false : "NOT RUN: only Linux limits the files of a process that runs";
 
 /** From now on the kernel refuses what would make a file of this process larger (EFBIG, as it is with a full disk). */
-export function refuseWrites(member: ClusterMember): void {
+export function limitFileSize(member: ClusterMember): void {
   execFileSync("prlimit", ["--pid", String(member.pid), `--fsize=${fileLimitBytes}:`]);
 }

@@ -3,6 +3,6 @@ import { firstLevel } from "../../node/catalog/model/level.ts";
 import type { Founding } from "../../node/catalog/model/types.ts";
 
 /** The first catalog of a group as the first release wrote it: without a level. */
-export function releasedFounding(founding: Founding): ReturnType<typeof foundingWrites> {
+export function firstReleaseFounding(founding: Founding): ReturnType<typeof foundingWrites> {
   return foundingWrites({ ...founding, level: firstLevel });
 }

@@ -7,16 +7,16 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { StoredBlob } from "../../node/storage/blobs/blob-format.ts";
 import { layoutOf } from "../../node/storage/disk/layout.ts";
-import { placesIn, ReplicasPutThere, replicasIn } from "./replicas-on-disk.ts";
+import { locateReplicas, replicasIn, SegmentWriter } from "./replicas-on-disk.ts";
 import { sha256Of } from "./sha256.ts";
 
 const replicas = 5;
 
-for (const look of [placesIn, replicasIn])
+for (const look of [locateReplicas, replicasIn])
   test(`Replicas on a disk: ${look.name} misses none, whenever their segment is rewritten meanwhile`, async (t) => {
     const dataDir = mkdtempSync(join(tmpdir(), "replicas-on-disk-"));
     t.after(() => rmSync(dataDir, { recursive: true }));
-    const segment = new ReplicasPutThere(dataDir);
+    const segment = new SegmentWriter(dataDir);
     for (let staged = 1; staged <= replicas; staged++) {
       const bytes = Buffer.from(`replica ${staged}`);
       segment.put(
@@ -24,7 +24,7 @@ for (const look of [placesIn, replicasIn])
         bytes,
       );
     }
-    segment.end();
+    segment.flush();
     const pathOf = (number: number) => join(layoutOf(dataDir).segments, String(number).padStart(8, "0"));
 
     // The rewrite comes later each time, until the look is over before it.
@@ -33,7 +33,7 @@ for (const look of [placesIn, replicasIn])
       const looking = look(dataDir).finally(() => {
         isOver = true;
       });
-      for (let turn = 0; turn < turns; turn++) await nextTurn();
+      for (let iteration = 0; iteration < turns; iteration++) await nextTurn();
       const wasOver: boolean = isOver;
       renameSync(pathOf(number), pathOf(number + 1));
       assert.equal((await looking).length, replicas, `after ${turns} turns`);

@@ -14,8 +14,8 @@ import {
 } from "../../node/storage/blobs/segments/segment-format.ts";
 import { layoutOf } from "../../node/storage/disk/layout.ts";
 import { damage } from "./disk-faults.ts";
-import { type HeaderFacts, headerBytes, headerFacts, inOneFile, isIntact } from "./encoded-replica.ts";
-import { blobsIn, isCovered, type RemovedBlob, removedIn } from "./segment-records.ts";
+import { flattenLinked, headerBytes, isIntact, parseHeader, type ReplicaHeader } from "./encoded-replica.ts";
+import { blobsIn, isRemoved, type RemovedBlob, removedIn } from "./segment-records.ts";
 
 // The one place in the tests that knows how replicas lie in a data directory, be its node up or down:
 //
@@ -26,74 +26,74 @@ import { blobsIn, isCovered, type RemovedBlob, removedIn } from "./segment-recor
 //
 // What counts is what lies on the disk: the store is not asked.
 
-const writtenAtOnceBytes = 1 << 20;
-const copiesTried = 20;
+const flushBytes = 1 << 20;
+const maxCopyAttempts = 20;
 
 /** The bytes of a file that one replica takes: header, plain bytes, checksums. */
-export interface ReplicaPlace {
+export interface ReplicaLocation {
   readonly path: string;
   readonly offsetBytes: number;
   readonly lengthBytes: number;
 }
 
 /** One visible replica, unread. */
-export interface PlacedReplica {
+export interface LocatedReplica {
   readonly blobId: BlobId;
-  readonly place: ReplicaPlace;
+  readonly location: ReplicaLocation;
 }
 
 /** One visible replica; what its header says, and whether all of it is as it was written. */
-export interface ReplicaOnDisk extends PlacedReplica {
+export interface ReplicaOnDisk extends LocatedReplica {
   readonly sha256: string;
   readonly sizeBytes: number;
   readonly intact: boolean;
 }
 
 /** Where each visible replica of a node lies. Those that go away meanwhile are left out. */
-export function placesIn(dataDir: string): Promise<readonly PlacedReplica[]> {
-  return betweenRewrites(dataDir, () => placesNow(dataDir));
+export function locateReplicas(dataDir: string): Promise<readonly LocatedReplica[]> {
+  return retryAcrossCompactions(dataDir, () => locateReplicasOnce(dataDir));
 }
 
 /**
  * Looks again until no segment has gone meanwhile: its replicas would be missed, and removed ones would be back, as the index forgets
  * them with their segment. A node rewrites its last segment after each start.
  */
-async function betweenRewrites<T>(dataDir: string, look: () => Promise<T>): Promise<T> {
+async function retryAcrossCompactions<T>(dataDir: string, read: () => Promise<T>): Promise<T> {
   for (;;) {
     const before = await segmentsIn(dataDir);
-    const seen = await look();
+    const result = await read();
     const after = new Set(await segmentsIn(dataDir));
-    if (before.every((path) => after.has(path))) return seen;
+    if (before.every((path) => after.has(path))) return result;
   }
 }
 
-async function placesNow(dataDir: string): Promise<readonly PlacedReplica[]> {
+async function locateReplicasOnce(dataDir: string): Promise<readonly LocatedReplica[]> {
   const paths = (await filesBelow(layoutOf(dataDir).blobs)).filter((path) => !path.includes(".links/"));
-  const placed = paths.map(async (path) => {
-    const file = await unlessGone(stat(path));
-    const place = { path, offsetBytes: 0, lengthBytes: file?.size ?? 0 };
-    return file === undefined ? [] : [{ blobId: basename(path) as BlobId, place }];
+  const located = paths.map(async (path) => {
+    const file = await unlessMissing(stat(path));
+    const location = { path, offsetBytes: 0, lengthBytes: file?.size ?? 0 };
+    return file === undefined ? [] : [{ blobId: basename(path) as BlobId, location }];
   });
-  const small = await smallIn(dataDir);
-  const large = (await Promise.all(placed)).flat().filter(({ blobId }) => !small.has(blobId));
-  return [...large, ...[...small].map(([blobId, place]) => ({ blobId: blobId as BlobId, place }))];
+  const small = await smallReplicasIn(dataDir);
+  const large = (await Promise.all(located)).flat().filter(({ blobId }) => !small.has(blobId));
+  return [...large, ...[...small].map(([blobId, location]) => ({ blobId: blobId as BlobId, location }))];
 }
 
-async function smallIn(dataDir: string): Promise<ReadonlyMap<string, ReplicaPlace>> {
+async function smallReplicasIn(dataDir: string): Promise<ReadonlyMap<string, ReplicaLocation>> {
   const segments: { readonly path: string; readonly bytes: Buffer }[] = [];
   for (const path of [...(await filesBelow(layoutOf(dataDir).segments))].sort()) {
-    const bytes = await unlessGone(readFile(path));
+    const bytes = await unlessMissing(readFile(path));
     if (bytes !== undefined) segments.push({ path, bytes });
   }
   const removed = await removedFrom(dataDir);
-  return new Map([...blobsIn(segments)].filter(([blobId, place]) => !isCovered(place, removed.get(blobId))));
+  return new Map([...blobsIn(segments)].filter(([blobId, location]) => !isRemoved(location, removed.get(blobId))));
 }
 
 /** Which of them were removed, from a copy of the index: the node may be using it. */
 async function removedFrom(dataDir: string): Promise<ReadonlyMap<string, RemovedBlob>> {
   const copy = await mkdtemp(join(tmpdir(), "segment-index-"));
   try {
-    for (let tries = 0; tries < copiesTried; tries += 1) {
+    for (let tries = 0; tries < maxCopyAttempts; tries += 1) {
       const rows = await rowsOfCopy(layoutOf(dataDir).segmentIndex, copy).catch(() => undefined);
       if (rows === undefined) continue; // LevelDB has put a new file in the place of an old one meanwhile
       const removed = rows.flatMap(([key, value]) => removedIn(key, value) ?? []);
@@ -106,7 +106,7 @@ async function removedFrom(dataDir: string): Promise<ReadonlyMap<string, Removed
 }
 
 async function rowsOfCopy(path: string, copy: string): Promise<readonly (readonly [Uint8Array, Uint8Array])[]> {
-  const names = await unlessGone(readdir(path));
+  const names = await unlessMissing(readdir(path));
   if (names === undefined) return [];
   await rm(copy, { recursive: true });
   await cp(path, copy, { recursive: true });
@@ -124,25 +124,25 @@ async function rowsOfCopy(path: string, copy: string): Promise<readonly (readonl
 }
 
 /** Where a node's replica of a blob lies. @throws when it has none. */
-export async function whereLies(dataDir: string, blobId: BlobId): Promise<ReplicaPlace> {
-  const replica = (await placesIn(dataDir)).find((each) => each.blobId === blobId);
+export async function locateBlob(dataDir: string, blobId: BlobId): Promise<ReplicaLocation> {
+  const replica = (await locateReplicas(dataDir)).find((each) => each.blobId === blobId);
   if (replica === undefined) throw new Error(`${dataDir} has no replica of ${blobId}`);
-  return replica.place;
+  return replica.location;
 }
 
 /** Where a node's replica of bytes with this digest lies. @throws when it has none. */
-export async function whereBytesLie(dataDir: string, sha256: string): Promise<ReplicaPlace> {
+export async function locateByDigest(dataDir: string, sha256: string): Promise<ReplicaLocation> {
   const replica = (await replicasIn(dataDir)).find((each) => each.sha256 === sha256);
   if (replica === undefined) throw new Error(`${dataDir} has no replica of ${sha256}`);
-  return replica.place;
+  return replica.location;
 }
 
 /** Every visible replica of a node, read whole. Those without a header, or that go away meanwhile, are left out. */
 export function replicasIn(dataDir: string): Promise<ReplicaOnDisk[]> {
-  return betweenRewrites(dataDir, async () => {
+  return retryAcrossCompactions(dataDir, async () => {
     const replicas: ReplicaOnDisk[] = [];
-    for (const placed of await placesNow(dataDir)) {
-      const replica = await readReplica(placed);
+    for (const located of await locateReplicasOnce(dataDir)) {
+      const replica = await readReplica(located);
       if (replica !== undefined) replicas.push(replica);
     }
     return replicas;
@@ -150,20 +150,20 @@ export function replicasIn(dataDir: string): Promise<ReplicaOnDisk[]> {
 }
 
 /** One replica, read whole; undefined when it is gone, or has no header. */
-export async function readReplica({ blobId, place }: PlacedReplica): Promise<ReplicaOnDisk | undefined> {
-  const encoded = await readEncoded(place);
-  const facts = encoded === undefined ? undefined : headerFacts(encoded);
-  if (encoded === undefined || facts === undefined) return undefined;
+export async function readReplica({ blobId, location }: LocatedReplica): Promise<ReplicaOnDisk | undefined> {
+  const encoded = await readEncoded(location);
+  const header = encoded === undefined ? undefined : parseHeader(encoded);
+  if (encoded === undefined || header === undefined) return undefined;
   const readExtent = (name: string) => {
-    const path = join(`${place.path}.links`, name);
+    const path = join(`${location.path}.links`, name);
     return existsSync(path) ? readFileSync(path) : undefined;
   };
-  return { blobId, place, ...facts, intact: isIntact(inOneFile(encoded, readExtent)) };
+  return { blobId, location, ...header, intact: isIntact(flattenLinked(encoded, readExtent)) };
 }
 
 /** What the visible replicas of a node take. */
 export async function replicaBytesIn(dataDir: string): Promise<number> {
-  return (await placesIn(dataDir)).reduce((sum, { place }) => sum + place.lengthBytes, 0);
+  return (await locateReplicas(dataDir)).reduce((sum, { location }) => sum + location.lengthBytes, 0);
 }
 
 /** The files that a node's replicas lie in. */
@@ -173,23 +173,23 @@ export async function replicaFilesIn(dataDir: string): Promise<readonly string[]
 }
 
 /** A replica as it lies there; undefined when it is gone. */
-export async function readEncoded({ path, offsetBytes, lengthBytes }: ReplicaPlace): Promise<Buffer | undefined> {
-  await using file = await unlessGone(open(path));
+export async function readEncoded({ path, offsetBytes, lengthBytes }: ReplicaLocation): Promise<Buffer | undefined> {
+  await using file = await unlessMissing(open(path));
   if (file === undefined) return undefined;
   const { bytesRead, buffer } = await file.read(Buffer.alloc(lengthBytes), 0, lengthBytes, offsetBytes);
   return buffer.subarray(0, bytesRead);
 }
 
 /** What the header of a replica says; undefined when it is gone, or has none. */
-export async function readHeader({ path, offsetBytes }: ReplicaPlace): Promise<HeaderFacts | undefined> {
-  await using file = await unlessGone(open(path));
+export async function readHeader({ path, offsetBytes }: ReplicaLocation): Promise<ReplicaHeader | undefined> {
+  await using file = await unlessMissing(open(path));
   const header = Buffer.alloc(headerBytes);
   await file?.read(header, 0, headerBytes, offsetBytes);
-  return headerFacts(header);
+  return parseHeader(header);
 }
 
-/** Lays small replicas into the directory of a node that never ran; they are not synced, and there once `end` was called. */
-export class ReplicasPutThere {
+/** Lays small replicas into the directory of a node that never ran; they are not synced, and there once `flush` was called. */
+export class SegmentWriter {
   readonly #path: string;
   readonly #salt = randomBytes(16);
   #end = firstRecordAt;
@@ -209,10 +209,10 @@ export class ReplicasPutThere {
     this.#end += record.length;
     this.#records.push(record);
     this.#recordBytes += record.length;
-    if (this.#recordBytes >= writtenAtOnceBytes) this.end();
+    if (this.#recordBytes >= flushBytes) this.flush();
   }
 
-  end(): void {
+  flush(): void {
     appendFileSync(this.#path, Buffer.concat(this.#records));
     this.#records = [];
     this.#recordBytes = 0;
@@ -220,30 +220,30 @@ export class ReplicasPutThere {
 }
 
 /** Turns the bits of `mask` in one byte of a replica, counted from the first of its header. */
-export function flipIn({ path, offsetBytes }: ReplicaPlace, at: number, mask = 0xff): void {
+export function flipReplicaByte({ path, offsetBytes }: ReplicaLocation, at: number, mask = 0xff): void {
   damage(path, offsetBytes + at, mask);
 }
 
 /** Whether the file has other replicas, too. */
-export function isShared({ path }: ReplicaPlace): boolean {
+export function isShared({ path }: ReplicaLocation): boolean {
   return path.includes("/segments/");
 }
 
 /** Takes a replica away by hand; fine if it is gone. Of one that shares its file, zeros are left. */
-export async function takeAway(place: ReplicaPlace): Promise<void> {
-  const { path, offsetBytes, lengthBytes } = place;
-  if (!isShared(place)) return await rm(path, { force: true });
-  await using file = await unlessGone(open(path, "r+"));
+export async function deleteReplica(location: ReplicaLocation): Promise<void> {
+  const { path, offsetBytes, lengthBytes } = location;
+  if (!isShared(location)) return await rm(path, { force: true });
+  await using file = await unlessMissing(open(path, "r+"));
   await file?.write(Buffer.alloc(lengthBytes), 0, lengthBytes, offsetBytes);
 }
 
 /** Takes away all replicas of a node by hand; the folders stay, as on a disk that was not mounted they would not. */
-export async function takeFilesAway(dataDir: string): Promise<void> {
+export async function deleteReplicaFiles(dataDir: string): Promise<void> {
   for (const path of await replicaFilesIn(dataDir)) await rm(path);
 }
 
 /** Takes away all replicas of a node by hand, as on a disk that was not mounted. */
-export async function takeAllAway(dataDir: string): Promise<void> {
+export async function emptyBlobFolders(dataDir: string): Promise<void> {
   const { blobs, segments } = layoutOf(dataDir);
   for (const folder of [blobs, segments])
     for (const name of await readdir(folder)) await rm(join(folder, name), { recursive: true });
@@ -264,13 +264,13 @@ export function isKeptOpen(path: string): boolean {
 }
 
 async function filesBelow(folder: string): Promise<readonly string[]> {
-  const entries = await unlessGone(readdir(folder, { recursive: true, withFileTypes: true }));
+  const entries = await unlessMissing(readdir(folder, { recursive: true, withFileTypes: true }));
   return (entries ?? []).filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
 }
 
-async function unlessGone<T>(looking: Promise<T>): Promise<T | undefined> {
+async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
   try {
-    return await looking;
+    return await operation;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;

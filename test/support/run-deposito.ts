@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import type { Credentials } from "../../cli/local/cluster-api.ts";
-import { hangsMs } from "./cluster-options.ts";
+import { hangTimeoutMs } from "./cluster-options.ts";
 import { bundled } from "./node-bundle.ts";
 
 /** The result of a command. */
@@ -35,7 +35,7 @@ export function runDeposito(
   { folder, input = "" }: RunIn = {},
 ): Promise<Ran> {
   return new Promise((resolve, reject) => {
-    const options = { env: { ...process.env, ...environment }, cwd: folder, timeout: hangsMs };
+    const options = { env: { ...process.env, ...environment }, cwd: folder, timeout: hangTimeoutMs };
     const child = execFile(process.execPath, [bundled("main"), ...args], options, (error, stdout, stderr) => {
       const code = error === null ? 0 : error.code;
       if (typeof code === "number") resolve({ code, stdout, stderr });

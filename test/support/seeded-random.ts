@@ -31,7 +31,7 @@ export function between({ from, to }: Range, random: Random): number {
 /** All of `items` in an order of chance. */
 export function shuffled<T>(items: readonly T[], random: Random): T[] {
   return items
-    .map((item) => ({ item, place: random() }))
-    .toSorted((one, other) => one.place - other.place)
+    .map((item) => ({ item, sortKey: random() }))
+    .toSorted((one, other) => one.sortKey - other.sortKey)
     .map(({ item }) => item);
 }

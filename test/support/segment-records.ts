@@ -63,7 +63,7 @@ export function removedIn(key: Uint8Array, value: Uint8Array | undefined): Remov
 }
 
 /** Whether a record of that blob does not count any more. */
-export function isCovered(
+export function isRemoved(
   { path, offsetBytes }: Pick<SmallBlobOnDisk, "path" | "offsetBytes">,
   removed: RemovedBlob | undefined,
 ): boolean {
@@ -78,7 +78,7 @@ export function indexKeyOf(blobId: string): Buffer {
 }
 
 /** Whether a segment holds the blob with every byte as it was written. */
-export function holdsWhole(segment: Buffer, blobId: string): boolean {
+export function holdsIntact(segment: Buffer, blobId: string): boolean {
   if (!segment.includes(bytesOfId(blobId))) return false;
   return recordsIn(segment).some((record) => {
     if (record.type !== "blob" || record.blobId !== blobId) return false;
@@ -109,12 +109,12 @@ export function blobsIn(
 
 function recordAt(segment: Buffer, at: number): SegmentRecord | undefined {
   const magic = segment.toString("latin1", at, at + 8);
-  if (magic === "removals" && standsAt(segment, at, 16)) {
+  if (magic === "removals" && isWrittenAt(segment, at, 16)) {
     const count = segment.readUInt32BE(at + 8);
     const blobIds = Array.from({ length: count }, (_, each) => idAt(segment, at + 32 + 16 * each));
     return { type: "removals", blobIds };
   }
-  if (magic !== "deposito" || at + headerBytes > segment.length || !standsAt(segment, at, 84)) return undefined;
+  if (magic !== "deposito" || at + headerBytes > segment.length || !isWrittenAt(segment, at, 84)) return undefined;
   const sizeBytes = Number(segment.readBigUInt64BE(at + 64));
   const lengthBytes = headerBytes + sizeBytes + 4 * Math.ceil(sizeBytes / 65_536);
   if (at + lengthBytes > segment.length) return undefined;
@@ -122,12 +122,12 @@ function recordAt(segment: Buffer, at: number): SegmentRecord | undefined {
 }
 
 /** Whether the record was written to where it is: depositors may have bytes that look like one. */
-function standsAt(segment: Buffer, at: number, spotAt: number): boolean {
-  const salt = segment.subarray(at + spotAt, at + spotAt + 8);
+function isWrittenAt(segment: Buffer, at: number, locationOffset: number): boolean {
+  const salt = segment.subarray(at + locationOffset, at + locationOffset + 8);
   const isSalt = [...saltsAt, ...saltAtEnd(segment)].some((saltAt) =>
     segment.subarray(saltAt, saltAt + 8).equals(salt),
   );
-  return isSalt && Number(segment.readBigUInt64BE(at + spotAt + 8)) === at;
+  return isSalt && Number(segment.readBigUInt64BE(at + locationOffset + 8)) === at;
 }
 
 /** What a sealed segment says of itself has the salt once more. */
@@ -140,8 +140,8 @@ function saltAtEnd(segment: Buffer): readonly number[] {
 /** What is there for certain: a damaged header may tell any size, and must not hide the records behind it. */
 function knownLengthOf(segment: Buffer, at: number, record: SegmentRecord): number {
   if (record.type === "removals") return 32 + 16 * record.blobIds.length + 4;
-  const isTrue = segment.readUInt32BE(at + 124) === crc32(segment.subarray(at, at + 124));
-  return isTrue ? record.lengthBytes : alignment;
+  const isHeaderIntact = segment.readUInt32BE(at + 124) === crc32(segment.subarray(at, at + 124));
+  return isHeaderIntact ? record.lengthBytes : alignment;
 }
 
 function bytesOfId(blobId: string): Buffer {

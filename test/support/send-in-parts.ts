@@ -1,6 +1,6 @@
 import { type HttpResponse, Upload } from "tus-js-client";
 
-export interface PartsOptions {
+export interface TusUploadOptions {
   /** Of the node that is asked. */
   readonly api: string;
   /** The value of `Authorization`. */
@@ -11,11 +11,11 @@ export interface PartsOptions {
   readonly retryDelaysMs?: readonly number[];
   /** Goes on with this upload, where there is one. */
   readonly uploadUrl?: string;
-  readonly onAnswer?: (method: string, answer: HttpResponse) => void;
+  readonly onResponse?: (method: string, response: HttpResponse) => void;
 }
 
 /** Sends a file with the tus client that most people use; the last answer once it says that all is done. */
-export function sendInParts(bytes: Buffer, options: PartsOptions): Promise<HttpResponse> {
+export function tusUpload(bytes: Buffer, options: TusUploadOptions): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const upload = new Upload(bytes, {
       endpoint: `${options.api}/v1/uploads`,
@@ -24,7 +24,7 @@ export function sendInParts(bytes: Buffer, options: PartsOptions): Promise<HttpR
       metadata: { ...options.metadata },
       chunkSize: options.partBytes ?? Number.POSITIVE_INFINITY,
       retryDelays: [...(options.retryDelaysMs ?? [])],
-      onAfterResponse: (request, answer) => options.onAnswer?.(request.getMethod(), answer),
+      onAfterResponse: (request, response) => options.onResponse?.(request.getMethod(), response),
       onError: reject,
       onSuccess: ({ lastResponse }) => resolve(lastResponse),
     });

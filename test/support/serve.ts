@@ -3,11 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ClusterNode, Secrets } from "../../cli/local/cluster-file.ts";
 import { type Exit, NodeProcess } from "../../cli/local/cluster-process.ts";
-import { hangsMs } from "./cluster-options.ts";
+import { hangTimeoutMs } from "./cluster-options.ts";
 import { bundledNode } from "./node-bundle.ts";
 
 interface Scope {
-  after(act: () => Promise<void> | void): void;
+  after(cleanup: () => Promise<void> | void): void;
 }
 
 export interface ServeOptions {
@@ -18,21 +18,21 @@ export interface ServeOptions {
 }
 
 /** How a `deposito serve` ended that could not run. */
-export interface Refusal extends Exit {
+export interface StartupFailure extends Exit {
   readonly stderr: string;
 }
 
-const endings = new WeakMap<Scope, (() => Promise<void> | void)[]>();
+const cleanupsByScope = new WeakMap<Scope, (() => Promise<void> | void)[]>();
 
 /** In reverse order, so that a process ends before its folder is removed. */
-function atEnd(scope: Scope, act: () => Promise<void> | void): void {
-  const acts = endings.get(scope);
-  if (acts !== undefined) {
-    acts.push(act);
+function atEnd(scope: Scope, cleanup: () => Promise<void> | void): void {
+  const cleanups = cleanupsByScope.get(scope);
+  if (cleanups !== undefined) {
+    cleanups.push(cleanup);
     return;
   }
-  const first = [act];
-  endings.set(scope, first);
+  const first = [cleanup];
+  cleanupsByScope.set(scope, first);
   scope.after(async () => {
     for (const end of first.toReversed()) await end();
   });
@@ -52,16 +52,16 @@ export function serve(scope: Scope, options: ServeOptions): NodeProcess & { read
 }
 
 /** Starts a node that shall refuse to run. @throws when it still runs after minutes, with what it logged. */
-export async function refusalOf(scope: Scope, options: ServeOptions): Promise<Refusal> {
+export async function startupFailureOf(scope: Scope, options: ServeOptions): Promise<StartupFailure> {
   const node = serve(scope, options);
-  let isLate = false;
+  let hasTimedOut = false;
   const timer = setTimeout(() => {
-    isLate = true;
+    hasTimedOut = true;
     node.signal("SIGKILL");
-  }, hangsMs);
+  }, hangTimeoutMs);
   const exit = await node.exited;
   clearTimeout(timer);
-  if (isLate) throw new Error(`${options.id} still runs: ${readFileSync(node.logFile, "utf8")}`);
+  if (hasTimedOut) throw new Error(`${options.id} still runs: ${readFileSync(node.logFile, "utf8")}`);
   return { ...exit, stderr: node.stderr };
 }
 

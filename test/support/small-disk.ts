@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Readable, Writable } from "node:stream";
-import { endWithProcess, hasEnded } from "./end-with-process.ts";
+import { cancelCleanup, cleanUpOnExit } from "./end-with-process.ts";
 
 /** A disk of its own in memory, as large as it is told to be. */
 export interface SmallDisk {
@@ -35,7 +35,7 @@ const namespaces: readonly Namespace[] = [
   { unshare: ["--mount"], nsenter: ["--mount"] },
 ];
 const fillAttempts = 5;
-const wholeInodes = 100_000;
+const totalInodes = 100_000;
 
 /**
  * Opens a disk in a mount namespace that one small process holds: the rest of the machine never sees the mount, and however
@@ -48,17 +48,17 @@ const wholeInodes = 100_000;
  * @throws where this machine allows neither kind of namespace, with what it said.
  */
 export async function openSmallDisk(sizeMiB: number): Promise<SmallDisk> {
-  const refusals: string[] = [];
+  const failures: string[] = [];
   for (const namespace of namespaces) {
     const mountPoint = mkdtempSync(join(tmpdir(), "deposito-disk-"));
     try {
       return await open(namespace, mountPoint, sizeMiB);
     } catch (error) {
       rmSync(mountPoint, { recursive: true });
-      refusals.push(String(error));
+      failures.push(String(error));
     }
   }
-  throw new Error(refusals.join("; "));
+  throw new Error(failures.join("; "));
 }
 
 /** Why this machine has no small disks; false: it has. What a test says that cannot run without. */
@@ -72,8 +72,8 @@ export async function whyNoSmallDisk(): Promise<string | false> {
 }
 
 async function open(namespace: Namespace, mountPoint: string, sizeMiB: number): Promise<SmallDisk> {
-  const whole = `size=${sizeMiB}m,nr_inodes=${wholeInodes}`;
-  const script = `mount -t tmpfs -o ${whole} tmpfs "$0" && echo mounted && exec cat`;
+  const fullSize = `size=${sizeMiB}m,nr_inodes=${totalInodes}`;
+  const script = `mount -t tmpfs -o ${fullSize} tmpfs "$0" && echo mounted && exec cat`;
   const holder = spawn("unshare", [...namespace.unshare, "sh", "-c", script, mountPoint], {
     stdio: ["pipe", "pipe", "pipe"],
   });
@@ -82,11 +82,11 @@ async function open(namespace: Namespace, mountPoint: string, sizeMiB: number): 
   // A test that fails in the middle may leave it behind: it must not keep this process alive.
   const pipes = [holder.stdin, holder.stdout, holder.stderr] as readonly (Readable | Writable)[] as readonly Socket[];
   for (const each of [holder, ...pipes]) each.unref();
-  const live = {
+  const resource = {
     killAll: () => void holder.kill("SIGKILL"),
     removeFolder: () => rmSync(mountPoint, { recursive: true, force: true }),
   };
-  endWithProcess(live);
+  cleanUpOnExit(resource);
   const path = `/proc/${holder.pid}/root${mountPoint}`;
   const enter = ["--target", `${holder.pid}`, ...namespace.nsenter];
   // Type and source are named: without them mount looks for the disk in files that others may not read.
@@ -110,13 +110,13 @@ async function open(namespace: Namespace, mountPoint: string, sizeMiB: number): 
     fill: (freeBytes) =>
       shrink(({ blocks, bfree, bsize }) => `size=${Math.max(bsize, (blocks - bfree) * bsize + freeBytes)}`),
     fillInodes: (freeInodes) => shrink(({ files, ffree }) => `nr_inodes=${files - ffree + freeInodes}`),
-    free: () => remount(whole),
+    free: () => remount(fullSize),
     close: async () => {
       holder.ref();
       holder.stdin.end();
       await ended;
-      hasEnded(live);
-      live.removeFolder();
+      cancelCleanup(resource);
+      resource.removeFolder();
     },
   };
 }
@@ -124,12 +124,12 @@ async function open(namespace: Namespace, mountPoint: string, sizeMiB: number): 
 /** Resolves once the holder says that the disk is there. @throws when it ends before, with what it said. */
 function mounted(holder: ChildProcessByStdio<Writable, Readable, Readable>): Promise<void> {
   return new Promise((resolve, reject) => {
-    let said = "";
+    let output = "";
     holder.stderr.on("data", (chunk: Buffer) => {
-      said += chunk.toString();
+      output += chunk.toString();
     });
     holder.stdout.once("data", () => resolve());
     holder.on("error", reject);
-    holder.on("close", (code) => reject(new Error(said.trim() || `unshare ended with ${code}`)));
+    holder.on("close", (code) => reject(new Error(output.trim() || `unshare ended with ${code}`)));
   });
 }

@@ -6,12 +6,12 @@ import type { Cluster } from "./cluster.ts";
 import { replicasIn } from "./replicas-on-disk.ts";
 import { sha256Of } from "./sha256.ts";
 
-const atOnce = 16;
+const concurrency = 16;
 
 /** Small files that were acknowledged, and not removed since; each has a replica on every node. */
 export class SmallFiles {
   /** Digests by name. */
-  readonly standing = new Map<string, string>();
+  readonly existing = new Map<string, string>();
   readonly #cluster: Cluster;
   readonly #client: ApiClient;
   readonly #replicas: number;
@@ -25,33 +25,33 @@ export class SmallFiles {
 
   /** Deposits through all nodes in turn; from nothing to `maxBytes`. */
   async deposit(count: number, maxBytes = 20_000): Promise<void> {
-    const doors = this.#cluster.members.map(({ id }) => id);
+    const coordinators = this.#cluster.members.map(({ id }) => id);
     await inParallel(
       Array.from({ length: count }, () => this.#next++),
-      atOnce,
+      concurrency,
       async (at) => {
         const [name, bytes] = [`small/${at}`, randomBytes(at % 7 === 0 ? at % 3 : Math.ceil(Math.random() * maxBytes))];
-        const reply = await this.#client.deposit(doors[at % doors.length] ?? "n1", name, bytes, {
+        const reply = await this.#client.deposit(coordinators[at % coordinators.length] ?? "n1", name, bytes, {
           replicas: this.#replicas,
         });
         assert.equal(reply.status, 201, `${name}: ${reply.slug}`);
-        this.standing.set(name, sha256Of(bytes));
+        this.existing.set(name, sha256Of(bytes));
       },
     );
   }
 
   /** Removes every so many-th of those that stand. */
-  async removeEach(nth: number): Promise<void> {
-    const names = [...this.standing.keys()].filter((_, at) => at % nth === 0);
-    await inParallel(names, atOnce, async (name) => {
+  async removeEvery(nth: number): Promise<void> {
+    const names = [...this.existing.keys()].filter((_, at) => at % nth === 0);
+    await inParallel(names, concurrency, async (name) => {
       assert.equal((await this.#client.remove("n1", name)).status, 204);
-      this.standing.delete(name);
+      this.existing.delete(name);
     });
   }
 
   /** Reads each of them through a node. */
   async assertServedBy(node: string): Promise<void> {
-    await inParallel([...this.standing], atOnce, async ([name, sha256]) => {
+    await inParallel([...this.existing], concurrency, async ([name, sha256]) => {
       const reply = await this.#client.retrieve(node, name);
       assert.equal(reply.status, 200, `${name} from ${node}: ${reply.slug}`);
       assert.equal(sha256Of(reply.bytes), sha256, `${name} from ${node} has other bytes`);
@@ -63,7 +63,7 @@ export class SmallFiles {
    * segment until that is rewritten.
    */
   async waitExact(nodes: readonly string[]): Promise<void> {
-    const wanted = [...this.standing.values()];
+    const expected = [...this.existing.values()];
     let found = "";
     await this.#cluster.eventually(
       "the disks have what stands and nothing else",
@@ -73,21 +73,21 @@ export class SmallFiles {
           const intact = new Set(
             (await replicasIn(member.dataDir)).filter((each) => each.intact).map((each) => each.sha256),
           );
-          const present = wanted.filter((sha256) => intact.has(sha256)).length;
+          const present = expected.filter((sha256) => intact.has(sha256)).length;
           const counted = (await this.#cluster.statusOf(member))?.nodes.find(({ id }) => id === node)?.files;
-          found = `${node} has ${present} of ${wanted.length}, and counts ${counted}`;
-          if (present < wanted.length || counted !== wanted.length) return undefined;
+          found = `${node} has ${present} of ${expected.length}, and counts ${counted}`;
+          if (present < expected.length || counted !== expected.length) return undefined;
         }
         return true;
       },
       () => found,
     );
-    await this.#cluster.waitWhole();
+    await this.#cluster.waitFullyReplicated();
   }
 }
 
 /** Replicas that the records name on a node and that its disk lacks, whether the node runs or not. */
-export async function lackingOn(
+export async function missingOn(
   { id, dataDir }: { readonly id: string; readonly dataDir: string },
   records: readonly RecordBody[],
 ): Promise<readonly string[]> {
@@ -99,11 +99,11 @@ export async function lackingOn(
 }
 
 /** How many replicas a node has found damaged or gone since it started; asked once it has compared its disk with the catalog. */
-export async function lostBy(cluster: Cluster, node: string): Promise<number> {
+export async function lostReplicaCount(cluster: Cluster, node: string): Promise<number> {
   return cluster.eventually(`${node} has looked at its replicas`, async () => {
     const text = await cluster.metricsOf(node);
-    const looks = Number(/^deposito_sweep_looks_total (\d+)$/m.exec(text)?.[1] ?? 0);
-    if (looks < 2) return undefined;
+    const checks = Number(/^deposito_sweep_looks_total (\d+)$/m.exec(text)?.[1] ?? 0);
+    if (checks < 2) return undefined;
     return [...text.matchAll(/^deposito_replicas_lost_total\{.*\} (\d+)$/gm)].reduce(
       (sum, [, n]) => sum + Number(n),
       0,

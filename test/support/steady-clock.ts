@@ -10,13 +10,13 @@ const stepMs = 10;
 export class SteadyClock implements Clock {
   readonly #timers = new Set<{ readonly dueMs: number; readonly task: () => void }>();
   #nowMs = 0;
-  #lookedMs = performance.now();
+  #lastReadMs = performance.now();
   #isTicking = false;
 
   monotonicMs(): number {
     const realMs = performance.now();
-    this.#nowMs += Math.min(stepMs, realMs - this.#lookedMs);
-    this.#lookedMs = realMs;
+    this.#nowMs += Math.min(stepMs, realMs - this.#lastReadMs);
+    this.#lastReadMs = realMs;
     return this.#nowMs;
   }
 

@@ -1,6 +1,6 @@
 import { spawn } from "@lydell/node-pty";
 import xterm from "@xterm/headless";
-import { hangsMs } from "./cluster-options.ts";
+import { hangTimeoutMs } from "./cluster-options.ts";
 import { bundled } from "./node-bundle.ts";
 
 /** Keys that a person presses, as a terminal sends them. */
@@ -65,9 +65,10 @@ export class Terminal {
   }
 
   /** Resolves once the screen shows it, with what it matched. @throws with the screen when it does not come. */
-  async see(what: string | RegExp): Promise<string> {
-    const pattern = typeof what === "string" ? new RegExp(what.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&")) : what;
-    const limit = AbortSignal.timeout(hangsMs);
+  async waitFor(expected: string | RegExp): Promise<string> {
+    const pattern =
+      typeof expected === "string" ? new RegExp(expected.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&")) : expected;
+    const limit = AbortSignal.timeout(hangTimeoutMs);
     for (;;) {
       const found = pattern.exec(this.text);
       if (found !== null) return found[1] ?? found[0];

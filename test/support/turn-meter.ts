@@ -2,56 +2,59 @@ import type { Profiler } from "node:inspector";
 import { Session } from "node:inspector/promises";
 
 /** A time in which nothing else had its turn on the event loop, timers included. */
-export interface LongTurn {
+export interface EventLoopStall {
   /** Processor time of this thread: other programs, and a disk that is slow, do not change it. */
-  readonly workedMs: number;
+  readonly cpuMs: number;
   /** Who did it: functions of the product, the one that took most first. */
-  readonly by: string;
+  readonly culprits: string;
 }
 
-const everyMs = 5;
+const intervalMs = 5;
 const product = new URL("../../node/", import.meta.url).href;
 
-interface Stop {
+interface StallInterval {
   readonly fromUs: number;
   readonly untilUs: number;
-  readonly workedMs: number;
+  readonly cpuMs: number;
 }
 
 /**
- * Runs `work` and tells which pieces of it held the event loop for more than `limitMs` of processor time, the longest first. A timer
+ * Runs `work` and tells which pieces of it held the event loop for more than `thresholdMs` of processor time, the longest first. A timer
  * that comes late says that there was one, and a profile of the same moment says whose.
  */
-export async function longTurnsIn(limitMs: number, work: () => Promise<void>): Promise<readonly LongTurn[]> {
+export async function findEventLoopStalls(
+  thresholdMs: number,
+  work: () => Promise<void>,
+): Promise<readonly EventLoopStall[]> {
   const session = new Session();
   session.connect();
   await session.post("Profiler.enable");
   await session.post("Profiler.setSamplingInterval", { interval: 1000 });
   await session.post("Profiler.start");
-  const stops: Stop[] = [];
+  const stalls: StallInterval[] = [];
   let [used, fromUs] = [process.threadCpuUsage(), nowUs()];
   const timer = setInterval(() => {
     const { user, system } = process.threadCpuUsage(used);
     const untilUs = nowUs();
-    const workedMs = (user + system) / 1000;
-    if (workedMs > limitMs) stops.push({ fromUs, untilUs, workedMs });
+    const cpuMs = (user + system) / 1000;
+    if (cpuMs > thresholdMs) stalls.push({ fromUs, untilUs, cpuMs });
     [used, fromUs] = [process.threadCpuUsage(), nowUs()];
-  }, everyMs);
+  }, intervalMs);
   try {
     await work();
     // What held the loop last is seen by the timer that comes behind it.
-    await new Promise((resolve) => setTimeout(resolve, 2 * everyMs));
+    await new Promise((resolve) => setTimeout(resolve, 2 * intervalMs));
   } finally {
     clearInterval(timer);
   }
   const { profile } = await session.post("Profiler.stop");
   session.disconnect();
-  const workers = workersIn(profile);
-  return stops
-    .toSorted((one, other) => other.workedMs - one.workedMs)
-    .map(({ workedMs, fromUs: from, untilUs: until }) => ({
-      workedMs: Math.round(workedMs),
-      by: busiest(workers.filter(({ atUs }) => atUs >= from && atUs <= until).map(({ name }) => name)),
+  const samples = productSamplesIn(profile);
+  return stalls
+    .toSorted((one, other) => other.cpuMs - one.cpuMs)
+    .map(({ cpuMs, fromUs: from, untilUs: until }) => ({
+      cpuMs: Math.round(cpuMs),
+      culprits: busiest(samples.filter(({ atUs }) => atUs >= from && atUs <= until).map(({ name }) => name)),
     }));
 }
 
@@ -60,7 +63,7 @@ function nowUs(): number {
 }
 
 /** Who was at work at each moment: the innermost function of the product. */
-function workersIn({ nodes, samples = [], timeDeltas = [], startTime }: Profiler.Profile) {
+function productSamplesIn({ nodes, samples = [], timeDeltas = [], startTime }: Profiler.Profile) {
   const parents = new Map(nodes.flatMap(({ id, children = [] }) => children.map((child) => [child, id] as const)));
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const nameOf = (sample: number): string | undefined => {

@@ -39,7 +39,7 @@ describe("the status table", async () => {
   Reflect.set(logger, "error", (facts: { err: Error; requestId: string }) =>
     logged.push(`${facts.requestId} ${facts.err.stack}`),
   );
-  const api = await startApi({ logger, isMadeUp: true });
+  const api = await startApi({ logger, allowsUndocumented: true });
   const { http, client, service } = api;
   const auth = { Authorization: client.basic };
 

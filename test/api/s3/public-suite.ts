@@ -35,21 +35,21 @@ async function configurationFor(cluster: Cluster, port: number): Promise<string>
 
 const ports = await freePorts(3);
 const cluster = await Cluster.create({
-  shape: (nodes) => nodes.map((node, at) => ({ ...node, s3: { host: "127.0.0.1", port: ports[at] ?? 0 } })),
+  mapNodes: (nodes) => nodes.map((node, at) => ({ ...node, s3: { host: "127.0.0.1", port: ports[at] ?? 0 } })),
 });
 try {
   await cluster.start();
   const configuration = join(cluster.folder, "s3tests.conf");
   writeFileSync(configuration, await configurationFor(cluster, ports[0] ?? 0));
-  const wanted = isUpdate ? files : readFileSync(list, "utf8").trim().split("\n");
-  const python = spawn("python3", ["-m", "pytest", "-q", "--tb=native", isUpdate ? "-rp" : "-rf", ...wanted], {
+  const selected = isUpdate ? files : readFileSync(list, "utf8").trim().split("\n");
+  const python = spawn("python3", ["-m", "pytest", "-q", "--tb=native", isUpdate ? "-rp" : "-rf", ...selected], {
     cwd: folder,
     env: { ...process.env, S3TEST_CONF: configuration },
     stdio: ["ignore", isUpdate ? "pipe" : "inherit", "inherit"],
   });
-  const said = python.stdout === null ? "" : await text(python.stdout);
+  const output = python.stdout === null ? "" : await text(python.stdout);
   if (python.exitCode === null) await once(python, "exit");
-  if (isUpdate) writeFileSync(list, `${[...said.matchAll(/^PASSED (\S+)$/gm)].map(([, id]) => id).join("\n")}\n`);
+  if (isUpdate) writeFileSync(list, `${[...output.matchAll(/^PASSED (\S+)$/gm)].map(([, id]) => id).join("\n")}\n`);
   else process.exitCode = python.exitCode ?? 1;
 } finally {
   await cluster.close();

@@ -4,7 +4,7 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import { startS3Server } from "./support/start-server.ts";
 
-const { cluster, door } = await startS3Server(1, { failedAuthenticationsPerMinute: 2 });
+const { cluster, s3 } = await startS3Server(1, { failedAuthenticationsPerMinute: 2 });
 
 test("S3: what no HTTP parser takes is refused in S3's words, too", async () => {
   const cases = [
@@ -12,7 +12,7 @@ test("S3: what no HTTP parser takes is refused in S3's words, too", async () => 
     [`GET / HTTP/1.1\r\nHost: x\r\nx-amz-meta-a: ${"a".repeat(17_000)}\r\n\r\n`, "RequestHeaderSectionTooLarge"],
   ] as const;
   for (const [request, code] of cases) {
-    const socket = connect(door.port, "127.0.0.1");
+    const socket = connect(s3.port, "127.0.0.1");
     socket.write(request);
     const answer = await text(socket);
     assert.match(answer, /^HTTP\/1\.1 400 [^]*\r\nContent-Type: application\/xml\r\n/);
@@ -27,9 +27,9 @@ test("S3: an address that signs wrongly again and again has to wait, and a clien
     { clientId: "unknown", secret: cluster.secret },
     { clientId: cluster.client, secret: "wrong" },
   ])
-    statuses.push((await door.ask("GET", "/", { as })).status);
+    statuses.push((await s3.request("GET", "/", { as })).status);
   assert.deepEqual(statuses, [403, 403, 503]);
-  assert.equal((await door.ask("GET", "/")).status, 200);
+  assert.equal((await s3.request("GET", "/")).status, 200);
 });
 
 test("S3: a body in another coding, an ambiguous host and a service worker are refused as at the HTTP API", async () => {
@@ -39,7 +39,7 @@ test("S3: a body in another coding, an ambiguous host and a service worker are r
     ["GET /all-files/worker.js HTTP/1.1\r\nHost: x\r\nService-Worker: script\r\n\r\n", "AccessDenied"],
   ] as const;
   for (const [request, code] of cases) {
-    const socket = connect(door.port, "127.0.0.1");
+    const socket = connect(s3.port, "127.0.0.1");
     socket.write(request.replace("\r\n", "\r\nConnection: close\r\n"));
     const answer = await text(socket);
     assert.ok(answer.includes(`<Error><Code>${code}</Code>`), answer);

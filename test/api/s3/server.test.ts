@@ -13,13 +13,13 @@ import { elements, uploadIdOf } from "./support/responses.ts";
 import { S3Client, type S3Response } from "./support/s3-client.ts";
 import { startS3Server } from "./support/start-server.ts";
 
-const { cluster, door } = await startS3Server(3);
-const doors = [door, await S3Client.open(cluster, 1), await S3Client.open(cluster, 2)] as const;
+const { cluster, s3 } = await startS3Server(3);
+const s3Clients = [s3, await S3Client.open(cluster, 1), await S3Client.open(cluster, 2)] as const;
 assert.equal((await ask("PUT", "/photos")).status, 200);
 
 /** At the first node. */
-function ask(...asked: Parameters<S3Client["ask"]>): Promise<S3Response> {
-  return door.ask(...asked);
+function ask(...asked: Parameters<S3Client["request"]>): Promise<S3Response> {
+  return s3.request(...asked);
 }
 
 async function newClient() {
@@ -36,8 +36,8 @@ test("S3: an object is the file of the other door, at every node, and the other 
   });
   assert.equal(put.headers.etag, `"${md5("a cat")}"`);
   assert.equal((await cluster.retrieve(1, "photos/2026/cat #1.txt")).toString(), "a cat");
-  for (const each of doors) {
-    const got = await each.ask("GET", "/photos/2026/cat%20%231.txt");
+  for (const each of s3Clients) {
+    const got = await each.request("GET", "/photos/2026/cat%20%231.txt");
     const { etag, "x-amz-meta-mood": mood, "cache-control": cached, "content-type": type } = got.headers;
     assert.deepEqual([got.status, got.text], [200, "a cat"]);
     assert.deepEqual([etag, mood, cached, type], [`"${md5("a cat")}"`, "content", "no-store", "text/plain"]);
@@ -118,7 +118,7 @@ test("S3: buckets are listed in pages, each once, and the whole depot is not amo
 test("S3: of many writers through many nodes, one makes an object that must not be there", async () => {
   const headers = { "if-none-match": "*" };
   const writers = Array.from({ length: 12 }, async (_, at) => {
-    const answer = await doors[at % 3]?.ask("PUT", "/photos/lock", { headers, body: `${at}` });
+    const answer = await s3Clients[at % 3]?.request("PUT", "/photos/lock", { headers, body: `${at}` });
     return answer?.status ?? 0;
   });
   const statuses = await Promise.all(writers);
@@ -317,7 +317,7 @@ test("S3: parts become one object, and a repeated completion is answered the sam
   const tags = await Promise.all(
     parts.map(async (body, at) => {
       const url = `/photos/a%20film?partNumber=${at + 1}&uploadId=${id}`;
-      const { headers } = (await doors[at]?.ask("PUT", url, { body })) ?? { headers: { etag: undefined } };
+      const { headers } = (await s3Clients[at]?.request("PUT", url, { body })) ?? { headers: { etag: undefined } };
       return headers.etag;
     }),
   );
@@ -331,7 +331,7 @@ test("S3: parts become one object, and a repeated completion is answered the sam
   });
   assert.deepEqual([short.status, elements(short.text, "Code")], [400, ["InvalidRequest"]]);
   const answers = [];
-  for (const each of doors) answers.push(await each.ask("POST", `/photos/a%20film?uploadId=${id}`, { body }));
+  for (const each of s3Clients) answers.push(await each.request("POST", `/photos/a%20film?uploadId=${id}`, { body }));
   for (const { status, text } of answers) {
     assert.equal(status, 200, text);
     assert.match(elements(text, "ETag")[0] ?? "", /^&quot;[0-9a-f]{32}-2&quot;$/);
@@ -368,8 +368,8 @@ test("S3: a completion that another one has overtaken does not bring back what w
   t.mock.method(service, "deposit", async (request: Parameters<typeof deposit>[0]) => {
     async function* overtaken() {
       yield* request.body;
-      assert.equal((await doors[1].ask("POST", url, { body })).status, 200);
-      assert.equal((await doors[1].ask("PUT", "/photos/overtaken", { body: "new" })).status, 200);
+      assert.equal((await s3Clients[1].request("POST", url, { body })).status, 200);
+      assert.equal((await s3Clients[1].request("PUT", "/photos/overtaken", { body: "new" })).status, 200);
     }
     return deposit({ ...request, body: overtaken() });
   });
@@ -383,7 +383,7 @@ test("S3: a part that comes again while its upload is completed does not make th
   const { service } = cluster.node(0);
   const { deposit } = service;
   t.mock.method(service, "deposit", async (request: Parameters<typeof deposit>[0]) => {
-    assert.equal((await doors[1].ask("PUT", `${url}&partNumber=1`, { body: "a part" })).status, 200);
+    assert.equal((await s3Clients[1].request("PUT", `${url}&partNumber=1`, { body: "a part" })).status, 200);
     return deposit(request);
   });
   assert.deepEqual(elements((await ask("POST", url, { body })).text, "Code"), []);
@@ -395,7 +395,7 @@ test("S3: a deletion by size takes what was looked at, and nothing that came sin
   const { service } = cluster.node(0);
   const { remove } = service;
   t.mock.method(service, "remove", async (...asked: Parameters<typeof remove>) => {
-    assert.equal((await doors[1].ask("PUT", "/photos/sized", { body: "something larger" })).status, 200);
+    assert.equal((await s3Clients[1].request("PUT", "/photos/sized", { body: "something larger" })).status, 200);
     return remove(...asked);
   });
   const headers = { "if-match": "*", "x-amz-if-match-size": "5" };
@@ -408,7 +408,7 @@ test("S3: a part that comes when its upload has ended is refused, and leaves not
   const { service } = cluster.node(0);
   const { deposit } = service;
   t.mock.method(service, "deposit", async (request: Parameters<typeof deposit>[0]) => {
-    assert.equal((await doors[1].ask("DELETE", url)).status, 204);
+    assert.equal((await s3Clients[1].request("DELETE", url)).status, 204);
     return deposit(request);
   });
   assert.equal((await ask("PUT", `${url}&partNumber=2`, { body: "late" })).status, 404);
@@ -684,7 +684,7 @@ async function putByLink(path: string, headers: Readonly<Record<string, string>>
   const query =
     `X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=${cluster.client}%2F${credential.replaceAll("/", "%2F")}` +
     `&X-Amz-Date=${signedAt}&X-Amz-Expires=60&X-Amz-SignedHeaders=host`;
-  const host = `127.0.0.1:${door.port}`;
+  const host = `127.0.0.1:${s3.port}`;
   const signed = ["PUT", path, query, `host:${host}`, "", "host", "UNSIGNED-PAYLOAD"].join("\n");
   const text = ["AWS4-HMAC-SHA256", signedAt, credential, sha256Of(signed)].join("\n");
   const url = `http://${host}${path}?${query}&X-Amz-Signature=${signPolicy(cluster.secret, scope, text)}${more}`;
@@ -791,12 +791,10 @@ test("S3: requests that are sent one behind the other are carried out so", async
   ];
   const texts = asked.map(({ method, url, body }, at) => {
     const headers = { connection: at === 0 ? "keep-alive" : "close" };
-    const fields = Object.entries(door.sign(method, url, { body, headers })).map(
-      ([name, value]) => `${name}: ${value}`,
-    );
+    const fields = Object.entries(s3.sign(method, url, { body, headers })).map(([name, value]) => `${name}: ${value}`);
     return [`${method} ${url} HTTP/1.1`, ...fields, "", body].join("\r\n");
   });
-  const socket = connect(door.port, "127.0.0.1");
+  const socket = connect(s3.port, "127.0.0.1");
   socket.write(texts.join(""));
   const answers = await text(socket);
   assert.deepEqual(answers.match(/HTTP\/1\.1 \d+/g), ["HTTP/1.1 200", "HTTP/1.1 200"]);

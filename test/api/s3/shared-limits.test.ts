@@ -16,10 +16,10 @@ test("S3: what is under way at the other door of the node takes places here, too
     [places.clients, cluster.client],
   ] as const) {
     assert.ok(owners.tryAcquire(owner));
-    assert.equal((await s3.ask("GET", "/")).status, 503);
+    assert.equal((await s3.request("GET", "/")).status, 503);
     assert.equal((await fetch(`http://127.0.0.1:${s3.port}/minio/health/live`)).status, 200);
     owners.release(owner);
-    assert.equal((await s3.ask("GET", "/")).status, 200);
+    assert.equal((await s3.request("GET", "/")).status, 200);
   }
 });
 
@@ -38,7 +38,7 @@ test("S3: each long document takes its part of the memory that all share, whatev
   const shares = createAdmissionControl({ clock: systemClock, limits: { requestsInFlight: 8 } }, memory);
   const s3 = await S3Client.open(cluster, 0, {}, shares);
   const padding = " ".repeat(100_000);
-  await s3.ask("PUT", "/photos");
+  await s3.request("PUT", "/photos");
   for (const [method, subresource, root] of [
     ["PUT", "cors", "CORSConfiguration"],
     ["PUT", "acl", "AccessControlPolicy"],
@@ -46,7 +46,7 @@ test("S3: each long document takes its part of the memory that all share, whatev
     ["POST", "delete", "Delete"],
   ] as const) {
     const body = `<${root}>${padding}</${root}>`;
-    await s3.ask(method, `/photos?${subresource}`, { body });
+    await s3.request(method, `/photos?${subresource}`, { body });
     assert.deepEqual(memory.taken.splice(0), [4 * body.length], subresource);
   }
 });

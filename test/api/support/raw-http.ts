@@ -3,7 +3,7 @@ import type { Server } from "node:http";
 import { connect, type Socket } from "node:net";
 import { after } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import type { SeenReply } from "./problem-assertions.ts";
+import type { ReceivedResponse } from "./problem-assertions.ts";
 
 /** A bare socket to a server, for requests that no HTTP library would send. */
 export class RawConnection {
@@ -40,33 +40,33 @@ export class RawConnection {
     this.socket.write(text);
   }
 
-  /** Takes what has been received once it contains `mark` or the connection ended. */
-  async until(mark: string): Promise<string> {
-    while (!this.#received.includes(mark) && !this.#ended) await this.#more();
+  /** Takes what has been received once it contains `marker` or the connection ended. */
+  async until(marker: string): Promise<string> {
+    while (!this.#received.includes(marker) && !this.#ended) await this.#waitForData();
     return this.#received;
   }
 
   /** Takes the next complete reply out of what was received; its length must be declared. */
-  async reply(request: { readonly method?: "HEAD" } = {}): Promise<SeenReply> {
+  async reply(request: { readonly method?: "HEAD" } = {}): Promise<ReceivedResponse> {
     for (;;) {
-      const complete = takeReply(this.#received, request.method !== "HEAD");
+      const complete = takeResponse(this.#received, request.method !== "HEAD");
       if (complete !== undefined) {
         this.#received = this.#received.slice(complete.length);
         return complete.reply;
       }
       if (this.#ended) throw new Error(`the connection ended after ${JSON.stringify(this.#received)}`);
-      await this.#more();
+      await this.#waitForData();
     }
   }
 
   /** Resolves when the other side has closed; what came and was not taken. */
   async closed(): Promise<string> {
-    while (!this.#ended) await this.#more();
+    while (!this.#ended) await this.#waitForData();
     this.socket.destroy();
     return this.#received;
   }
 
-  #more(): Promise<void> {
+  #waitForData(): Promise<void> {
     return new Promise((resolve) => {
       this.#wake = resolve;
     });
@@ -74,7 +74,7 @@ export class RawConnection {
 }
 
 /** Sends one text and takes the first reply. */
-export async function rawRequest(port: number, text: string | Uint8Array): Promise<SeenReply> {
+export async function rawRequest(port: number, text: string | Uint8Array): Promise<ReceivedResponse> {
   const connection = await RawConnection.open(port);
   connection.write(text);
   try {
@@ -90,7 +90,7 @@ export function head(...lines: readonly string[]): string {
 }
 
 /** Resolves when no connection to the server is open any more. */
-export async function noConnections(server: Server): Promise<void> {
+export async function waitForNoConnections(server: Server): Promise<void> {
   for (;;) {
     const count = await new Promise<number>((resolve, reject) =>
       server.getConnections((error, open) => (error === null ? resolve(open) : reject(error))),
@@ -100,7 +100,7 @@ export async function noConnections(server: Server): Promise<void> {
   }
 }
 
-function takeReply(text: string, hasBody: boolean): { reply: SeenReply; length: number } | undefined {
+function takeResponse(text: string, hasBody: boolean): { reply: ReceivedResponse; length: number } | undefined {
   const end = text.indexOf("\r\n\r\n");
   if (end === -1) return undefined;
   const [statusLine = "", ...lines] = text.slice(0, end).split("\r\n");

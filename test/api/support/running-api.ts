@@ -16,8 +16,8 @@ import { RequestLatencies } from "../../../node/service/cluster/request-latencie
 import type { TrafficSample } from "../../../node/service/cluster/traffic-history.ts";
 import type { Service } from "../../../node/service/service.ts";
 import type { ClusterStatus } from "../../../node/service/types.ts";
-import { simulatedPlace } from "../../storage/test-disks.ts";
-import { collect, DepotCluster, type DepotNode } from "../../support/depot-cluster.ts";
+import { simulatedLocation } from "../../storage/test-disks.ts";
+import { collect, InProcessCluster, type InProcessNode } from "../../support/depot-cluster.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { SteadyClock } from "../../support/steady-clock.ts";
 import { watchUndocumented } from "./undocumented.ts";
@@ -41,9 +41,9 @@ export interface ApiSettings {
   readonly audit?: AuditLog | undefined;
   readonly clock?: Clock;
   /** The door's memory for small files; left out: each retrieval reads a replica. */
-  readonly recentBytes?: number;
+  readonly blobCacheBytes?: number;
   /** The test lets routes fail as they never do. */
-  readonly isMadeUp?: boolean;
+  readonly allowsUndocumented?: boolean;
 }
 
 /** A listening API at the first of three nodes in this process, with one registered client. */
@@ -51,10 +51,10 @@ export interface RunningApi {
   readonly app: Express;
   readonly routes: readonly Route[];
   readonly server: Server;
-  readonly endStreams: () => void;
+  readonly closeStreams: () => void;
   readonly port: number;
-  readonly cluster: DepotCluster;
-  readonly service: ScriptedDepot;
+  readonly cluster: InProcessCluster;
+  readonly service: ScriptedService;
   readonly tally: RequestLatencies;
   /** What the API asked the process to die of. */
   readonly fatal: readonly unknown[];
@@ -63,7 +63,7 @@ export interface RunningApi {
   readiness: { ready: boolean; reasons: readonly string[] };
   traffic: readonly TrafficSample[];
   page: PageFiles | undefined;
-  doors: readonly NodeEndpoint[];
+  endpoints: readonly NodeEndpoint[];
   backup: () => AsyncIterable<Uint8Array>;
 }
 
@@ -89,35 +89,35 @@ interface Script {
   /** Credentials are checked only after this. */
   beforeCredentials: Promise<void>;
   /** Deposits that were begun and have not ended. */
-  depositsUnderWay: number;
+  depositsInFlight: number;
   /** The errors that deposits ended with, in order. */
   readonly depositErrors: unknown[];
 }
 
 /** A real depot, of which a test may also replace any verb. */
-type ScriptedDepot = { -readonly [Verb in keyof Service]: Service[Verb] } & Script;
+type ScriptedService = { -readonly [Verb in keyof Service]: Service[Verb] } & Script;
 
 /** Starts an API on a free port; closed after the tests of the file or suite that called this, which fails where it answered what is not documented. */
 export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> {
   const clock = settings.clock ?? new SteadyClock();
   const config = configOf(settings);
-  const cluster = await DepotCluster.start({
+  const cluster = await InProcessCluster.start({
     nodes: 3,
     limits: { maxFileBytes: config.limits.maxFileBytes },
-    recentBytes: settings.recentBytes ?? 0,
+    blobCacheBytes: settings.blobCacheBytes ?? 0,
     clock,
     // No test waits for the syncs of a real disk, which take as long as the machine likes.
-    newPlace: simulatedPlace,
+    newLocation: simulatedLocation,
   });
   const { id: self, replication } = cluster.node(0);
-  const service = scripted(cluster.node(0));
+  const service = scriptedService(cluster.node(0));
   const fatal: unknown[] = [];
   const tally = new RequestLatencies(clock);
   const running = {
     readiness: { ready: true, reasons: [] as readonly string[] },
     traffic: [] as readonly TrafficSample[],
     page: undefined as PageFiles | undefined,
-    doors: [] as readonly NodeEndpoint[],
+    endpoints: [] as readonly NodeEndpoint[],
     backup: async function* (): AsyncGenerator<Uint8Array> {
       yield Buffer.from("a backup");
     },
@@ -125,7 +125,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
   const { app, routes, server, closeStreams } = createApi({
     service,
     replication: { readiness: () => running.readiness, raft: () => replication.raft() },
-    endpoints: () => running.doors,
+    endpoints: () => running.endpoints,
     tally,
     traffic: { after: (at) => running.traffic.filter((sample) => sample.at > (at ?? 0)) },
     consolePage: async () => running.page,
@@ -142,9 +142,9 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
   const undocumented = watchUndocumented(routes, server);
   const port = await listenOnFreePort(server);
   // Commands try the addresses that they are told of, and must not reach another program there.
-  running.doors = cluster.ids.map((id) => ({ id, api: { host: "127.0.0.1", port }, isSecure: false }));
+  running.endpoints = cluster.ids.map((id) => ({ id, api: { host: "127.0.0.1", port }, isSecure: false }));
   after(() => {
-    if (settings.isMadeUp !== true)
+    if (settings.allowsUndocumented !== true)
       assert.deepEqual([...undocumented], [], "answers that /openapi.json does not tell of");
   });
   const client = { clientId: cluster.client, secret: cluster.secret, basic: basicOf(cluster.client, cluster.secret) };
@@ -152,7 +152,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
     app,
     routes,
     server,
-    endStreams: closeStreams,
+    closeStreams,
     port,
     cluster,
     service,
@@ -164,7 +164,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
 }
 
 /** Registers one more client behind the API's back. */
-export async function newClient(service: ScriptedDepot): Promise<TestClient> {
+export async function newClient(service: ScriptedService): Promise<TestClient> {
   const { client, secret } = await service.registerClient(undefined);
   return { clientId: client.clientId, secret, basic: basicOf(client.clientId, secret) };
 }
@@ -174,16 +174,16 @@ export function basicOf(clientId: string, secret: string): string {
 }
 
 /** The node's depot behind a script that decides nothing: until a test changes it, every answer is the depot's own. */
-function scripted({ service: real, replication }: DepotNode): ScriptedDepot {
+function scriptedService({ service: real, replication }: InProcessNode): ScriptedService {
   const failing =
-    <RequestContext extends unknown[], Answer>(verb: (...asked: RequestContext) => Promise<Answer>) =>
-    async (...asked: RequestContext): Promise<Answer> => {
+    <Args extends unknown[], Result>(operation: (...args: Args) => Promise<Result>) =>
+    async (...args: Args): Promise<Result> => {
       const { failure } = service;
       service.failure = undefined;
       if (failure !== undefined) throw failure;
-      return await verb(...asked);
+      return await operation(...args);
     };
-  const service: ScriptedDepot = {
+  const service: ScriptedService = {
     ...real,
     failure: undefined,
     readScript: undefined,
@@ -191,14 +191,14 @@ function scripted({ service: real, replication }: DepotNode): ScriptedDepot {
     statusScript: undefined,
     beforeDecision: Promise.resolve(),
     beforeCredentials: Promise.resolve(),
-    depositsUnderWay: 0,
+    depositsInFlight: 0,
     depositErrors: [],
     // A plain object, so that a test can spread it.
     uploads: {
-      create: (...asked) => real.uploads.create(...asked),
-      status: (...asked) => real.uploads.status(...asked),
-      append: (...asked) => real.uploads.append(...asked),
-      remove: (...asked) => real.uploads.remove(...asked),
+      create: (...args) => real.uploads.create(...args),
+      status: (...args) => real.uploads.status(...args),
+      append: (...args) => real.uploads.append(...args),
+      remove: (...args) => real.uploads.remove(...args),
     },
     registerClient: failing(real.registerClient),
     record: failing(real.record),
@@ -208,14 +208,14 @@ function scripted({ service: real, replication }: DepotNode): ScriptedDepot {
     authenticateOptimistically: (credentials) =>
       service.beforeCredentials.then(() => real.authenticateOptimistically(credentials)),
     async deposit(request) {
-      service.depositsUnderWay++;
+      service.depositsInFlight++;
       try {
         return await failing(real.deposit)(request);
       } catch (error) {
         service.depositErrors.push(error);
         throw error;
       } finally {
-        service.depositsUnderWay--;
+        service.depositsInFlight--;
       }
     },
     async retrieve(grant, name) {
@@ -238,9 +238,9 @@ function scripted({ service: real, replication }: DepotNode): ScriptedDepot {
       return service.statusScript?.(status) ?? status;
     },
   };
-  replication.interfere = async (command, order) => {
+  replication.intercept = async (command, propose) => {
     if (command.type === "deposit") await service.beforeDecision;
-    return order();
+    return propose();
   };
   return service;
 }

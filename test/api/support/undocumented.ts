@@ -8,9 +8,9 @@ const documents = new Map<string, ReturnType<typeof openApiDocument>["paths"]>()
 
 function pathsOf(routes: readonly Route[]): ReturnType<typeof openApiDocument>["paths"] {
   const key = routes.map(({ method, path, auth }) => `${method} ${path} ${auth}`).join();
-  const known = documents.get(key) ?? openApiDocument(routes).paths;
-  documents.set(key, known);
-  return known;
+  const cached = documents.get(key) ?? openApiDocument(routes).paths;
+  documents.set(key, cached);
+  return cached;
 }
 
 /** Gathers the answers whose status the OpenAPI document does not tell for their route, as long as the server runs. */

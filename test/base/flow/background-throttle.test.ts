@@ -8,13 +8,13 @@ const never = new AbortController().signal;
 /** Spare time whose pieces last 4 ms each, and who worked in it, when. */
 function spareTime() {
   const clock = new ManualClock();
-  const beganMs = clock.monotonicMs();
+  const startMs = clock.monotonicMs();
   const clients = { areQuiet: true };
   const pace = new BackgroundThrottle({ clock, isIdle: () => clients.areQuiet, busyPauseFactor: 10 });
   const done: string[] = [];
   const work = async (who: string, signal = never, lastsMs = 4) =>
     pace.run(signal, async () => {
-      done.push(`${who} ${clock.monotonicMs() - beganMs}`);
+      done.push(`${who} ${clock.monotonicMs() - startMs}`);
       clock.advance(lastsMs);
     });
   return { clock, clients, pace, done, work };

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createMetrics, createProcessMetrics, meterOf } from "../../../node/base/telemetry/metrics.ts";
 import { version } from "../../../node/base/version.ts";
-import { heldBytes } from "../../support/held-bytes.ts";
+import { retainedBytes } from "../../support/held-bytes.ts";
 
 test("Process metrics: they keep nothing of a node that has ended, and are there for the next one", async () => {
   const ended = new WeakRef(createProcessMetrics());
   await new Promise((resolve) => setImmediate(resolve));
-  heldBytes(); // collects
+  retainedBytes(); // collects
   assert.equal(ended.deref(), undefined);
   assert.match(await createProcessMetrics().metrics(), /^process_resident_memory_bytes \d/m);
 });
@@ -20,8 +20,8 @@ test("Process metrics: the release is a label, by which a graph tells upgraded n
 test("Process metrics: a turn of the event loop that took long is shown, and others as short as they were", async () => {
   await createProcessMetrics().metrics(); // what was before counts no more
   const busyMs = 50;
-  const beganMs = performance.now();
-  while (performance.now() - beganMs < busyMs);
+  const startMs = performance.now();
+  while (performance.now() - startMs < busyMs);
   for (let turn = 0; turn < 100; turn++) await new Promise((resolve) => setImmediate(resolve));
   const shown = await createProcessMetrics().metrics();
   const secondsOf = (what: string) =>

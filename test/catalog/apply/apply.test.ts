@@ -18,11 +18,10 @@ import {
   deposit,
   edit,
   fence,
-  founderLife,
+  founderEpoch,
   founding,
   holdersText,
   id,
-  made,
   n1,
   n2,
   n3,
@@ -31,6 +30,7 @@ import {
   refusal,
   remove,
   report,
+  reportMade,
   sha,
   TestCatalog,
 } from "../support/fixture.ts";
@@ -139,7 +139,7 @@ test("Tasks: missing and doomed replicas are told as they are at the end of the 
   const catalog = new TestCatalog();
   const commands = [
     deposit("x", 1, [n1], { replicas: count(3) }), // n2 and n3 are missing
-    made(n2, 1, 9), // n2 is present: no work
+    reportMade(n2, 1, 9), // n2 is present: no work
     deposit("y", 2, [n3], { replicas: count(1) }), // blob 1 is doomed everywhere
     report(n3, 1, "dropped"), // n3 has done that already
   ];
@@ -258,7 +258,7 @@ test("Apply: a quota, a rule, a secret and a node that change between two deposi
     { type: "edit-client", clientId: ann, quotaBytes: 2 },
     { type: "set-rules", clientId: ann, folder: "new/", replicas: count(1) },
     { type: "rotate-secret", clientId: ann, secretHash: sha("another"), at: 5 },
-    { type: "drain-member", node: n2, life: founderLife, cancel: false },
+    { type: "drain-member", node: n2, life: founderEpoch, cancel: false },
     fence(n1, 3000),
   ];
   const told = (outcome: Outcome) => (outcome.type === "deposited" ? holdersText(outcome.record) : outcome.type);

@@ -7,11 +7,11 @@ import {
   ann,
   bob,
   count,
-  decided,
   deposit,
   edit,
   id,
   n1,
+  previewDecision,
   refusal,
   register,
   remove,
@@ -30,7 +30,7 @@ test("Unknown clients: every command of one is refused alike and writes nothing"
     { type: "rotate-secret", clientId: bob, secretHash: sha("s"), at: 1 } as const,
   ];
   for (const command of commands) {
-    const { outcome, writes } = decided(catalog, command);
+    const { outcome, writes } = previewDecision(catalog, command);
     assert.equal(refusal(outcome), "unauthenticated", command.type);
     assert.deepEqual(writes, []);
   }
@@ -66,7 +66,7 @@ test("Clients: what was proved with a secret that has gone, or by a client that 
   const asked = [deposit("x", 1, [n1], { provenBy }), edit({ provenBy }), remove({ provenBy }), rotate];
   const codes = () =>
     asked.map((command) => {
-      const { outcome } = decided(catalog, command);
+      const { outcome } = previewDecision(catalog, command);
       return outcome.type === "refused" ? outcome.code : outcome.type;
     });
   const known = ["deposited", "file-not-found", "file-not-found", "done"];

@@ -6,17 +6,17 @@ import {
   deposit,
   edit,
   fence,
-  founderLife,
+  founderEpoch,
   founding,
   holdersText,
   id,
-  made,
   n1,
   n2,
   n3,
   nodes,
   refusal,
   report,
+  reportMade,
   TestCatalog,
 } from "../support/fixture.ts";
 import { checkCatalog } from "../support/invariant-checker.ts";
@@ -181,10 +181,10 @@ test("Deposit: identical bytes are answered whatever the fence says, their new c
 
 test("Deposit: a copy on a node that began to be drained meanwhile counts until others are made", () => {
   const catalog = new TestCatalog(founding(nodes(4)));
-  catalog.apply({ type: "drain-member", node: n2, life: founderLife, cancel: false });
+  catalog.apply({ type: "drain-member", node: n2, life: founderEpoch, cancel: false });
   const { record } = catalog.deposited(deposit("x", 1, [n2, n1], { replicas: count(2), ranking: [n3] }));
   assert.equal(holdersText(record), "n1 n2 n3?");
-  catalog.apply(made(n3, 1, 9));
+  catalog.apply(reportMade(n3, 1, 9));
   assert.equal(holdersText(catalog.file()), "n1 n3");
 });
 

@@ -12,7 +12,6 @@ import {
   founding,
   holdersText,
   ifMatch,
-  made,
   n1,
   n2,
   n3,
@@ -20,6 +19,7 @@ import {
   refusal,
   remove,
   report,
+  reportMade,
   sha,
   TestCatalog,
 } from "../support/fixture.ts";
@@ -109,7 +109,7 @@ test("Edit: If-Match may be the file's tag, too, which only other bytes make ano
 test("Edit: repair between reading and editing does not fail the precondition", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
-  catalog.apply(made(n2, 1, 9));
+  catalog.apply(reportMade(n2, 1, 9));
   const preconditions = ifMatch(recordTag(record.version));
   assert.equal(catalog.apply(edit({ replicas: count(1), preconditions })).type, "edited");
 });
@@ -124,7 +124,7 @@ test("Edit: a raised count adds missing replicas by the ranking, leaving out tho
 test("Edit: a lowered count drops the missing replicas first, then the last present ones", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n2], { replicas: count(3), ranking: [n1, n3] }));
-  catalog.apply(made(n3, 1, 9));
+  catalog.apply(reportMade(n3, 1, 9));
   catalog.apply(edit({ replicas: count(2) }));
   assert.equal(holdersText(catalog.file()), "n2 n3");
   assert.equal(catalog.holder(n1, 1), "doomed", "its node may be fetching right now");

@@ -8,19 +8,19 @@ import { readMember } from "../../../node/catalog/tables/read-rows.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 import {
   count,
-  decided,
   deposit,
   edit,
   fence,
-  founderLife,
+  founderEpoch,
   holdersText,
-  lacking,
-  made,
+  missingReplica,
   n1,
   n2,
   n3,
+  previewDecision,
   remove,
   report,
+  reportMade,
   TestCatalog,
 } from "../support/fixture.ts";
 
@@ -36,7 +36,7 @@ test("Fence: it only moves on, and only for members", () => {
 test("Reports: made turns a missing replica present, lost turns it back, and neither changes the version", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
-  catalog.apply(made(n2, 1, 9));
+  catalog.apply(reportMade(n2, 1, 9));
   assert.deepEqual(catalog.file()?.holders[1], { node: n2, state: "present", staged: 9, yielding: false });
   assert.equal(catalog.holder(n2, 1), "present");
   catalog.apply(report(n1, 1, "lost"));
@@ -50,9 +50,9 @@ test("Reports: a surplus replica kept for a missing one goes in the decision tha
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2], { replicas: count(2) }));
   // As a move of a replica from n2 to n3 leaves it: more holders than wanted until n3 has its own.
   const draft = new Draft(catalog);
-  draft.changeFile(record, { ...record, holders: [{ node: n3, ...lacking }, ...record.holders] });
+  draft.changeFile(record, { ...record, holders: [{ node: n3, ...missingReplica }, ...record.holders] });
   catalog.write(draft.changes());
-  const { outcome, writes } = decided(catalog, made(n3, 1, 9));
+  const { outcome, writes } = previewDecision(catalog, reportMade(n3, 1, 9));
   catalog.write(writes);
   assert.equal(outcome.type, "done");
   assert.equal(holdersText(catalog.file()), "n3 n1");
@@ -63,7 +63,7 @@ test("Reports: made behind the fence stays missing, and its node is told again",
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   catalog.apply(fence(n2, 9));
-  const { tasks } = catalog.applyEntries([catalog.entry(made(n2, 1, 9))]);
+  const { tasks } = catalog.applyEntries([catalog.entry(reportMade(n2, 1, 9))]);
   assert.equal(catalog.holder(n2, 1), "missing");
   assert.deepEqual(
     tasks.map(({ node, state }) => [node, state]),
@@ -75,7 +75,7 @@ test("Reports: made for a doomed replica leaves it doomed, and its node is told 
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   catalog.apply(remove());
-  const { tasks } = catalog.applyEntries([catalog.entry(made(n2, 1, 9))]);
+  const { tasks } = catalog.applyEntries([catalog.entry(reportMade(n2, 1, 9))]);
   assert.equal(catalog.holder(n2, 1), "doomed");
   assert.deepEqual(
     tasks.map(({ node, state }) => [node, state]),
@@ -89,7 +89,7 @@ test("Reports: made for a replica that is pending deletion counts where no node 
   catalog.apply(edit({ replicas: count(1) }));
   catalog.apply(report(n1, 1, "lost"));
   assert.deepEqual([holdersText(catalog.file()), catalog.holder(n2, 1)], ["n1?", "doomed"]);
-  catalog.apply(made(n2, 1, 5));
+  catalog.apply(reportMade(n2, 1, 5));
   assert.deepEqual([holdersText(catalog.file()), catalog.holder(n1, 1)], ["n2", "doomed"]);
 });
 
@@ -99,7 +99,7 @@ test("Reports: the same where the file has got another name since", () => {
   catalog.apply(edit({ replicas: count(1) }));
   catalog.apply(edit({ newName: "other" as FileName }));
   catalog.apply(report(n1, 1, "lost"));
-  catalog.apply(made(n2, 1, 5));
+  catalog.apply(reportMade(n2, 1, 5));
   assert.deepEqual([holdersText(catalog.file("other")), catalog.holder(n1, 1)], ["n2", "doomed"]);
 });
 
@@ -116,8 +116,8 @@ test("Reports: reports without a row, or by a node that is no member, change not
   catalog.deposited(deposit("x", 1, [n1, n2]));
   const before = catalog.meta;
   for (const node of [n3, "n9" as NodeId]) {
-    for (const command of [made(node, 1, 9), report(node, 1, "lost"), report(node, 1, "dropped")]) {
-      const { writes } = decided(catalog, command);
+    for (const command of [reportMade(node, 1, 9), report(node, 1, "lost"), report(node, 1, "dropped")]) {
+      const { writes } = previewDecision(catalog, command);
       // But that the member has spoken: its earlier word counts no more.
       const others = writes.filter(({ key }) => keyText(key) !== keyText(lastReportKey(node)));
       assert.deepEqual([others, writes.length], [[], node === n3 ? 1 : 0]);
@@ -132,7 +132,7 @@ test("Reports: one command's reports are taken in order", () => {
   catalog.apply({
     type: "report-replicas",
     node: n1,
-    life: founderLife,
+    life: founderEpoch,
     position: nextPosition(),
     reports: [
       { type: "lost", blobId: record.blob.blobId },
@@ -145,21 +145,21 @@ test("Reports: one command's reports are taken in order", () => {
 test("Reports: what comes behind a younger report is late, and tells of a copy that may be gone: it changes nothing", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
-  const late = made(n2, 1, 9);
+  const late = reportMade(n2, 1, 9);
   catalog.apply(report(n2, 7, "dropped")); // any younger word
   catalog.apply(late);
   assert.equal(catalog.holder(n2, 1), "missing");
-  catalog.apply(made(n2, 1, 9));
+  catalog.apply(reportMade(n2, 1, 9));
   assert.equal(catalog.holder(n2, 1), "present");
 });
 
 test("Reports: each membership of a node counts its reports from the start", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
-  const first = made(n2, 1, 9);
+  const first = reportMade(n2, 1, 9);
   catalog.apply(report(n2, 7, "dropped"));
   const draft = new Draft(catalog);
-  draft.putLastReport(n2, { node: n2, life: logIndex(founderLife + 1), position: 1_000_000 });
+  draft.putLastReport(n2, { node: n2, life: logIndex(founderEpoch + 1), position: 1_000_000 });
   catalog.write(draft.changes());
   catalog.apply(first);
   assert.equal(catalog.holder(n2, 1), "present");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { count, decided, deposit, edit, n1, n2, remove, TestCatalog } from "../support/fixture.ts";
+import { count, deposit, edit, n1, n2, previewDecision, remove, TestCatalog } from "../support/fixture.ts";
 
 test("Counters: a client's files, bytes and replica bytes follow every change", () => {
   const catalog = new TestCatalog();
@@ -23,7 +23,7 @@ test("Decisions: the same command on the same catalog gives the same bytes, and 
   catalog.deposited(deposit("x", 1, [n1, n2]));
   const rows = new Map(catalog.rows);
   const decisions = [1, 2].map(() => {
-    const { outcome, writes } = decided(catalog, deposit("y", 2, [n1]));
+    const { outcome, writes } = previewDecision(catalog, deposit("y", 2, [n1]));
     return { outcome, writes };
   });
   assert.deepEqual(decisions[0], decisions[1]);

@@ -6,24 +6,24 @@ import { levelOfCommand } from "../../../node/catalog/commands/command-layouts.t
 import { currentLevel, firstLevel } from "../../../node/catalog/model/level.ts";
 import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
 import { encodeLevel } from "../../../node/catalog/tables/row-codec.ts";
-import { releasedFounding } from "../../support/released-founding.ts";
+import { firstReleaseFounding } from "../../support/released-founding.ts";
 import {
   ann,
   count,
   deposit,
-  founderLife,
+  founderEpoch,
   founding,
   holdersText,
-  leave,
   nodes,
   reassign,
+  removeMember,
   TestCatalog,
 } from "../support/fixture.ts";
 import { checkCatalog } from "../support/invariant-checker.ts";
 
 const [n1, n2, n3] = nodes(3) as [NodeId, NodeId, NodeId];
 const raise = (level: number) => ({ type: "raise-level", level }) as const;
-const released = () => new TestCatalog(founding(nodes(3)), [ann], releasedFounding);
+const released = () => new TestCatalog(founding(nodes(3)), [ann], firstReleaseFounding);
 
 test("Level: a new group begins with the current one, and released data has the first until it is raised", () => {
   assert.equal(readLevel(new TestCatalog()), currentLevel);
@@ -47,8 +47,8 @@ test("Level: an entry is decided by the level where it stands in the log", () =>
   const catalog = released();
   for (const name of ["before", "after"])
     catalog.deposited(deposit(name, name.length, [n1, n2, n3], { replicas: count(3), name }));
-  catalog.apply({ type: "note-away", node: n1, life: founderLife, away: true });
-  catalog.apply(leave(n3));
+  catalog.apply({ type: "note-away", node: n1, life: founderEpoch, away: true });
+  catalog.apply(removeMember(n3));
   catalog.apply(reassign("before".length, [], "before"));
   catalog.apply(raise(currentLevel));
   catalog.apply(reassign("after".length, [], "after"));
@@ -60,14 +60,14 @@ test("Level: a file keeps its last row while no node can be named instead, from 
   const catalog = released();
   for (const name of ["before", "after"])
     catalog.deposited(deposit(name, name.length, [n3], { replicas: count(1), name }));
-  for (const node of [n1, n2]) catalog.apply({ type: "note-away", node, life: founderLife, away: true });
-  catalog.apply(leave(n3, true));
+  for (const node of [n1, n2]) catalog.apply({ type: "note-away", node, life: founderEpoch, away: true });
+  catalog.apply(removeMember(n3, true));
   catalog.apply(reassign("before".length, [n1], "before"));
   catalog.apply(raise(currentLevel));
   catalog.apply(reassign("after".length, [n1], "after"));
   assert.equal(holdersText(catalog.file("before")), "");
   assert.equal(holdersText(catalog.file("after")), "n3");
-  catalog.apply({ type: "note-away", node: n1, life: founderLife, away: false });
+  catalog.apply({ type: "note-away", node: n1, life: founderEpoch, away: false });
   catalog.apply(reassign("after".length, [n1], "after"));
   assert.equal(holdersText(catalog.file("after")), "n1?");
   checkCatalog(catalog);

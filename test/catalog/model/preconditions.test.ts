@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { foundingWrites } from "../../../node/catalog/apply/apply.ts";
 import type { Match, Preconditions } from "../../../node/catalog/commands/command-types.ts";
 import { fileTag, s3Tag } from "../../../node/catalog/model/preconditions.ts";
-import { releasedFounding } from "../../support/released-founding.ts";
+import { firstReleaseFounding } from "../../support/released-founding.ts";
 import {
   count,
   deposit,
@@ -48,7 +48,7 @@ for (const [what, stands, preconditions, holds] of preconditionCases) {
 }
 
 test("Preconditions: from level 2 on a file matches its S3 tag as well as that of its bytes", () => {
-  for (const found of [foundingWrites, releasedFounding]) {
+  for (const found of [foundingWrites, firstReleaseFounding]) {
     const isRaised = found === foundingWrites;
     const catalog = new TestCatalog(founding([n1, n2]), undefined, found);
     const { record } = catalog.deposited(deposit("x", 1, [n1, n2]));

@@ -9,25 +9,25 @@ import {
   count,
   deposit,
   edit,
-  founderLife,
+  founderEpoch,
   founding,
   holdersText,
   id,
   lanesText,
-  leave,
-  made,
   nodes,
   reassign,
   refusal,
+  removeMember,
   report,
+  reportMade,
   TestCatalog,
 } from "../support/fixture.ts";
 import { checkCatalog } from "../support/invariant-checker.ts";
 
 const [n1, n2, n3, n4] = nodes(4) as [NodeId, NodeId, NodeId, NodeId];
 
-const noteAway = (node: NodeId, away = true, life = founderLife): Command => ({ type: "note-away", node, life, away });
-const drain = (node: NodeId, cancel = false, life = founderLife): Command => ({
+const noteAway = (node: NodeId, away = true, life = founderEpoch): Command => ({ type: "note-away", node, life, away });
+const drain = (node: NodeId, cancel = false, life = founderEpoch): Command => ({
   type: "drain-member",
   node,
   life,
@@ -52,7 +52,7 @@ test("Away: a replica on a silent node is made elsewhere, and is surplus once as
   catalog.apply(reassign(1, [n3]));
   assert.equal(holdersText(catalog.file()), "n1 n2 n3?");
   assert.equal(lanesText(catalog.file()), "n3 repair");
-  catalog.apply(made(n3, 1, 7));
+  catalog.apply(reportMade(n3, 1, 7));
   assert.equal(holdersText(catalog.file()), "n1 n3");
   assert.equal(catalog.holder(n2, 1), "doomed");
   assert.equal(catalog.file()?.version, version, "a client that saw the file sees the same one");
@@ -119,7 +119,7 @@ test("Draining: everything goes elsewhere first, as a change that was asked for"
   catalog.apply(reassign(1, [n2, n3]));
   assert.equal(holdersText(catalog.file()), "n1 n2 n3?");
   assert.equal(lanesText(catalog.file()), "n3 change");
-  catalog.apply(made(n3, 1, 7));
+  catalog.apply(reportMade(n3, 1, 7));
   assert.equal(holdersText(catalog.file()), "n1 n3");
   assert.equal(catalog.holder(n2, 1), "doomed");
   checkCatalog(catalog);
@@ -151,7 +151,7 @@ test("Draining: counts go up to the other nodes, a copy just made there stays un
   catalog.apply(drain(n3));
   assert.equal(refusal(catalog.apply(deposit("x", 1, [n1, n2], { replicas: count(3) }))), "replicas-out-of-range");
   assert.equal(holdersText(catalog.deposited(deposit("x", 1, [n3], { replicas: count(1) })).record), "n3 n1?");
-  catalog.apply(leave(n3));
+  catalog.apply(removeMember(n3));
   assert.equal(readMember(catalog, n3)?.state, "leaving");
   assert.equal(refusal(catalog.apply(drain(n3, true))), "node-busy");
 });
@@ -162,7 +162,7 @@ test("Draining: a file that wants more replicas than there are other nodes keeps
   catalog.apply(drain(n3));
   catalog.apply(reassign(1));
   assert.equal(holdersText(catalog.file()), "n1 n2 n3");
-  catalog.apply(leave(n3));
+  catalog.apply(removeMember(n3));
   catalog.apply(reassign(1));
   assert.equal(holdersText(catalog.file()), "n1 n2");
 });
@@ -172,9 +172,9 @@ test("Draining: never the last node that takes replicas, nor one that is not the
   assert.equal(refusal(catalog.apply(drain(n4))), "node-not-found");
   assert.deepEqual(catalog.apply(drain(n2)), { type: "done" });
   assert.equal(refusal(catalog.apply(drain(n1))), "node-busy");
-  assert.equal(refusal(catalog.apply(leave(n1))), "node-busy");
+  assert.equal(refusal(catalog.apply(removeMember(n1))), "node-busy");
   assert.deepEqual(catalog.apply(drain(n2, true)), { type: "done" });
-  assert.deepEqual(catalog.apply(leave(n1)), { type: "done" });
+  assert.deepEqual(catalog.apply(removeMember(n1)), { type: "done" });
 });
 
 test("Moves: a replica yields to another node, and goes when that has its own", () => {
@@ -182,7 +182,7 @@ test("Moves: a replica yields to another node, and goes when that has its own", 
   catalog.apply(move(1, n2, n3));
   assert.equal(holdersText(catalog.file()), "n1 n2- n3?");
   assert.equal(lanesText(catalog.file()), "n3 rebalance");
-  catalog.apply(made(n3, 1, 7));
+  catalog.apply(reportMade(n3, 1, 7));
   assert.equal(holdersText(catalog.file()), "n1 n3");
   assert.equal(catalog.holder(n2, 1), "doomed");
   checkCatalog(catalog);
@@ -234,7 +234,7 @@ test("Totals: files with too few replicas, one, or none, and the rows of each no
   assert.deepEqual(seen(), [1, 0, 1, "0 1 0 0 1", "0 1 0 0 1", ""]);
   catalog.apply(edit({ replicas: count(1) }));
   assert.deepEqual(seen(), [1, 0, 1, "0 1 0 0 1", "0 0 1 0 0", ""]);
-  catalog.apply(made(n1, 1, 9));
+  catalog.apply(reportMade(n1, 1, 9));
   catalog.apply(report(n2, 1, "dropped"));
   assert.deepEqual(seen(), [0, 0, 0, "1 0 0 1 0", "", ""]);
 });

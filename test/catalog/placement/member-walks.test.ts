@@ -12,7 +12,7 @@ import { nextPosition } from "../../support/report-positions.ts";
 import { ann, bob, founding, TestCatalog } from "../support/fixture.ts";
 import { allFiles, allReplicas, checkCatalog } from "../support/invariant-checker.ts";
 import { commandOf, walkMembers } from "../support/random-commands.ts";
-import { changeMembers, isMemberStep, mixedWalk, rowsOf, settle } from "../support/random-members.ts";
+import { changeMembers, isMemberStep, mixedWalk, reassignAll, rowsOf } from "../support/random-members.ts";
 
 /** Nodes that are to be emptied, and those that nothing is asked of while they are away. */
 function closedNodes(catalog: TestCatalog): readonly NodeId[] {
@@ -103,7 +103,7 @@ test("Members: verified replicas never fall below the smaller of old and new cou
 /** Nodes do what they are asked to, the leader looks again, until nothing is left to be done. */
 function workToTheEnd(catalog: TestCatalog): void {
   for (let round = 0; round < 4; round++) {
-    settle(catalog, []);
+    reassignAll(catalog, []);
     for (const { id: node, life, away, state } of readMembers(catalog)) {
       if (away || state === "lost") continue;
       const missing = rowsOf(catalog, node).filter((row) => row.state === "missing");

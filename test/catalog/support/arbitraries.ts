@@ -72,9 +72,9 @@ export const anyNode: fc.Arbitrary<NodeId> = fc.stringMatching(/^[a-z0-9][a-z0-9
   return node;
 });
 
-const anyWhole = fc.maxSafeNat();
-const anyLife = anyWhole.map(logIndex);
-const anyStaged: fc.Arbitrary<Staged> = anyWhole.map(staged);
+const anyInteger = fc.maxSafeNat();
+const anyEpoch = anyInteger.map(logIndex);
+const anyStaged: fc.Arbitrary<Staged> = anyInteger.map(staged);
 const anyCount: fc.Arbitrary<ReplicaCount> = fc.integer({ min: 1, max: 2 ** 40 }).map((value) => {
   const count = parseReplicaCount(value);
   if (count === undefined) throw new Error(`no count: ${value}`);
@@ -107,26 +107,26 @@ export const anyClient: fc.Arbitrary<ClientRecord> = withOptional<
     clientId: anyClientId,
     secretHash: anySha256,
     label: optional(anyText),
-    files: anyWhole,
-    bytes: anyWhole,
-    replicaBytes: anyWhole,
-    createdAt: anyWhole,
+    files: anyInteger,
+    bytes: anyInteger,
+    replicaBytes: anyInteger,
+    createdAt: anyInteger,
   },
   {
     isDisabled: fc.constant(true),
-    quotaBytes: anyWhole,
+    quotaBytes: anyInteger,
     sealedSecret: anySealed,
-    usedAt: anyWhole,
+    usedAt: anyInteger,
     hasRules: fc.constant(true),
-    evictedUpTo: anyWhole,
-    versionBytes: anyWhole,
-    folders: record({ count: anyWhole, changedBy: anyWhole.map(logIndex) }),
-    noncurrent: record({ files: anyWhole, bytes: anyWhole }),
+    evictedUpTo: anyInteger,
+    versionBytes: anyInteger,
+    folders: record({ count: anyInteger, changedBy: anyInteger.map(logIndex) }),
+    noncurrent: record({ files: anyInteger, bytes: anyInteger }),
   },
 );
 
 const anyMode = fc.constantFrom(...retentionModes);
-const anyTable = fc.dictionary(anyText, anyText, { maxKeys: 4, noNullPrototype: true });
+const anyStringMap = fc.dictionary(anyText, anyText, { maxKeys: 4, noNullPrototype: true });
 export const anyAttributes: fc.Arbitrary<FileAttributes> = withOptional<object, FileAttributes>(
   {},
   {
@@ -143,8 +143,8 @@ export const anyAttributes: fc.Arbitrary<FileAttributes> = withOptional<object, 
     contentEncoding: anyText,
     contentLanguage: anyText,
     expires: anyText,
-    metadata: anyTable,
-    tags: anyTable,
+    metadata: anyStringMap,
+    tags: anyStringMap,
     sourceModifiedAt: fc.integer({ min: -62e12, max: 253e12 }).map((ms) => new Date(ms).toISOString()),
     sourceMode: fc.nat(0o7777).map((mode) => mode.toString(8).padStart(4, "0")),
     description: anyText,
@@ -160,9 +160,9 @@ const anyHolder: fc.Arbitrary<Holder> = fc.oneof(
   record({ node: anyNode, state: fc.constant("missing" as const), lane: anyLane, damaged: fc.boolean() }),
 );
 
-const anyFacts = record({ blobId: anyBlobId, sizeBytes: anyWhole, sha256: anySha256 });
+const anyBlobInfo = record({ blobId: anyBlobId, sizeBytes: anyInteger, sha256: anySha256 });
 
-const anyHow = fc.constantFrom("replaced" as const, "removed" as const);
+const anyEndReason = fc.constantFrom("replaced" as const, "removed" as const);
 type FileExtras = Pick<
   FileRecord,
   | "modifiedAt"
@@ -180,36 +180,36 @@ export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, k
   {
     clientId: anyClientId,
     name: anyName,
-    blob: anyFacts,
+    blob: anyBlobInfo,
     contentType: anyText,
     replicas: anyCount,
-    version: anyWhole.map(version),
-    createdAt: anyWhole,
-    updatedAt: anyWhole,
+    version: anyInteger.map(version),
+    createdAt: anyInteger,
+    updatedAt: anyInteger,
     holders: fc.uniqueArray(anyHolder, { selector: ({ node }) => node, maxLength: 5 }),
   },
   {
-    modifiedAt: anyWhole,
+    modifiedAt: anyInteger,
     attributes: anyAttributes,
     hasDefaultCount: fc.constant(true),
-    origin: record({ version: anyWhole.map(version), at: anyWhole }),
-    renewedAt: anyWhole,
-    earlier: fc.array(record({ from: anyWhole, to: anyWhole, how: anyHow }), { maxLength: 3 }),
-    ended: record({ how: anyHow, at: anyWhole }),
+    origin: record({ version: anyInteger.map(version), at: anyInteger }),
+    renewedAt: anyInteger,
+    earlier: fc.array(record({ from: anyInteger, to: anyInteger, how: anyEndReason }), { maxLength: 3 }),
+    ended: record({ how: anyEndReason, at: anyInteger }),
     s3Version: fc.constantFrom("own", "null", "over"),
-    namedAt: anyWhole,
-    aclEpoch: anyWhole,
+    namedAt: anyInteger,
+    aclEpoch: anyInteger,
   },
 );
 
-const taskFacts = { node: anyNode, blob: anyFacts, clientId: anyClientId, name: anyName };
+const taskFields = { node: anyNode, blob: anyBlobInfo, clientId: anyClientId, name: anyName };
 export const anyTask: fc.Arbitrary<TaskRow> = fc.oneof(
-  record({ ...taskFacts, state: fc.constant("doomed" as const) }),
-  record({ ...taskFacts, state: fc.constant("missing" as const), lane: anyLane }),
+  record({ ...taskFields, state: fc.constant("doomed" as const) }),
+  record({ ...taskFields, state: fc.constant("missing" as const), lane: anyLane }),
 );
 
 const anyAddress = record({ host: fc.string({ maxLength: 40 }), port: fc.nat(65_535) });
-const memberFacts = {
+const memberFields = {
   id: anyNode,
   incarnation: anyIncarnation,
   role: fc.constantFrom("voter" as const, "storage" as const),
@@ -219,10 +219,10 @@ const memberFacts = {
 };
 export const anyMembers: fc.Arbitrary<readonly MemberRecord[]> = fc.uniqueArray(
   record({
-    ...memberFacts,
+    ...memberFields,
     state: fc.constantFrom<MemberState>("member", "draining", "leaving", "lost"),
     away: fc.boolean(),
-    life: anyLife,
+    life: anyEpoch,
     collectionFence: anyStaged,
   }),
   { selector: ({ id }) => id, maxLength: 5 },
@@ -256,84 +256,87 @@ const anyReport: fc.Arbitrary<ReplicaReport> = fc.oneof(
   record({ type: fc.constant("dropped" as const), blobId: anyBlobId }),
 );
 
-const anyMark = anySha256.map(secretFingerprint);
-const asked = { storesResponse: fc.constant(true as const), provenBy: anyMark };
-const byOperator = { storesResponse: asked.storesResponse };
+const anyFingerprint = anySha256.map(secretFingerprint);
+const requestFields = { storesResponse: fc.constant(true as const), provenBy: anyFingerprint };
+const operatorFields = { storesResponse: requestFields.storesResponse };
 
 const anyRules = {
   replicas: anyCount,
-  later: record({ afterMs: anyWhole, replicas: anyCount }),
-  removeAfterMs: anyWhole,
-  keepFormerMs: anyWhole,
+  later: record({ afterMs: anyInteger, replicas: anyCount }),
+  removeAfterMs: anyInteger,
+  keepFormerMs: anyInteger,
   s3Versions: fc.constantFrom<S3Versions>("enabled", "suspended"),
   hasLocks: fc.constant(true as const),
-  retention: record({ mode: anyMode, forMs: anyWhole }),
-  endUploadsMs: anyWhole,
+  retention: record({ mode: anyMode, forMs: anyInteger }),
+  endUploadsMs: anyInteger,
   expiresLoneMarkers: fc.constant(true as const),
   lifecycle: anyText,
 };
 
-const mark = fc.constant(true as const);
-const anyEntry = record({ type: fc.constantFrom(...entryTypes), position: anyWhole.map(version) });
+const anyTrue = fc.constant(true as const);
+const anyEntry = record({ type: fc.constantFrom(...entryTypes), position: anyInteger.map(version) });
 const anyFolderRules = fc.array(withOptional<Pick<FolderRules, "folder">, Rules>({ folder: anyText }, anyRules), {
   maxLength: 3,
 });
 const anySettings = {
-  tags: anyTable,
+  tags: anyStringMap,
   cors: anyText,
   ownership: fc.constantFrom(...ownerships),
   blocks: fc.subarray([...publicBlocks]),
-  isSuspended: mark,
+  isSuspended: anyTrue,
 };
-const ofBucket = { clientId: anyClientId, folder: anyText };
-const ofName = { clientId: anyClientId, name: anyName, at: anyWhole };
+const bucketFields = { clientId: anyClientId, folder: anyText };
+const nameFields = { clientId: anyClientId, name: anyName, at: anyInteger };
 
 const commandsOfLevel4: readonly fc.Arbitrary<Command>[] = [
   withOptional(
     {
       type: fc.constant("restore" as const),
-      ...ofName,
+      ...nameFields,
       blobId: anyBlobId,
       ranking: anyRanking,
       defaultReplicas: anyCount,
     },
-    { within: anyText, seen: anyWhole.map(logIndex), expiryAt: anyWhole, ...asked },
+    { within: anyText, seen: anyInteger.map(logIndex), expiryAt: anyInteger, ...requestFields },
   ),
   withOptional(
-    { type: fc.constant("remove-entry" as const), ...ofName, entry: anyEntry },
-    { next: anyEntry, wasLatest: mark, bypassesGovernance: mark, expiryAt: anyWhole, ...asked },
+    { type: fc.constant("remove-entry" as const), ...nameFields, entry: anyEntry },
+    { next: anyEntry, wasLatest: anyTrue, bypassesGovernance: anyTrue, expiryAt: anyInteger, ...requestFields },
   ),
   withOptional(
-    { type: fc.constant("create-bucket" as const), ...ofBucket, at: anyWhole },
+    { type: fc.constant("create-bucket" as const), ...bucketFields, at: anyInteger },
     {
       settings: withOptional<object, BucketSettings>({}, anySettings),
-      hasLocks: mark,
+      hasLocks: anyTrue,
       listedAs: anyPublicName,
-      ...asked,
+      ...requestFields,
     },
   ),
   withOptional(
     {
       type: fc.constant("set-bucket" as const),
-      ...ofBucket,
-      change: withOptional({}, { tags: orNull(anyTable), cors: orNull(anyText), blocks: orNull(anySettings.blocks) }),
-      at: anyWhole,
+      ...bucketFields,
+      change: withOptional(
+        {},
+        { tags: orNull(anyStringMap), cors: orNull(anyText), blocks: orNull(anySettings.blocks) },
+      ),
+      at: anyInteger,
     },
-    asked,
+    requestFields,
   ),
   withOptional(
     {
       type: fc.constant("set-bucket-rules" as const),
-      ...ofBucket,
-      at: anyWhole,
+      ...bucketFields,
+      at: anyInteger,
       seen: anySha256,
       rules: anyFolderRules,
     },
-    asked,
+    requestFields,
   ),
   withOptional(
-    { type: fc.constant("delete-bucket" as const), ...ofBucket, at: anyWhole },
-    { emptyAt: anyWhole.map(logIndex), ...asked },
+    { type: fc.constant("delete-bucket" as const), ...bucketFields, at: anyInteger },
+    { emptyAt: anyInteger.map(logIndex), ...requestFields },
   ),
   record({
     type: fc.constant("migrate" as const),
@@ -352,13 +355,13 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       clientId: anyClientId,
       secretHash: anySha256,
       label: optional(anyText),
-      at: anyWhole,
+      at: anyInteger,
     },
     { sealedSecret: anySealed },
   ),
   withOptional(
-    { type: fc.constant("rotate-secret" as const), clientId: anyClientId, secretHash: anySha256, at: anyWhole },
-    { sealedSecret: anySealed, provenBy: anyMark },
+    { type: fc.constant("rotate-secret" as const), clientId: anyClientId, secretHash: anySha256, at: anyInteger },
+    { sealedSecret: anySealed, provenBy: anyFingerprint },
   ),
   record({
     type: fc.constant("seal-secret" as const),
@@ -375,19 +378,19 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       label: optional(anyText),
       can: fc.constantFrom(...rights),
       folder: anyText,
-      endsAt: optional(anyWhole),
-      at: anyWhole,
+      endsAt: optional(anyInteger),
+      at: anyInteger,
     },
-    { sealedSecret: anySealed, provenBy: anyMark },
+    { sealedSecret: anySealed, provenBy: anyFingerprint },
   ),
   withOptional(
     { type: fc.constant("remove-key" as const), clientId: anyClientId, keyId: anyClientId },
-    { provenBy: anyMark, storesResponse: fc.constant(true as const) },
+    { provenBy: anyFingerprint, storesResponse: fc.constant(true as const) },
   ),
-  record({ type: fc.constant("remove-client" as const), clientId: anyClientId, at: anyWhole }),
+  record({ type: fc.constant("remove-client" as const), clientId: anyClientId, at: anyInteger }),
   record({
     type: fc.constant("note-uses" as const),
-    uses: fc.array(record({ keyId: anyClientId, at: anyWhole }), { maxLength: 4 }),
+    uses: fc.array(record({ keyId: anyClientId, at: anyInteger }), { maxLength: 4 }),
   }),
   withOptional(
     { type: fc.constant("set-rules" as const), clientId: anyClientId, folder: anyText },
@@ -401,7 +404,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       retention: orNull(anyRules.retention),
       endUploadsMs: orNull(anyRules.endUploadsMs),
       lifecycle: orNull(anyRules.lifecycle),
-      provenBy: anyMark,
+      provenBy: anyFingerprint,
       storesResponse: fc.constant(true as const),
     },
   ),
@@ -412,7 +415,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       seen: anySha256,
       rules: anyFolderRules,
     },
-    { provenBy: anyMark, storesResponse: fc.constant(true as const) },
+    { provenBy: anyFingerprint, storesResponse: fc.constant(true as const) },
   ),
   withOptional(
     { type: fc.constant("set-publication" as const), clientId: anyClientId, folder: anyText },
@@ -426,13 +429,13 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       errorPage: orNull(anyText),
       policy: orNull(anyText),
       blocks: orNull(fc.array(anyText, { maxLength: 3 })),
-      provenBy: anyMark,
+      provenBy: anyFingerprint,
       storesResponse: fc.constant(true as const),
     },
   ),
   withOptional(
     { type: fc.constant("edit-client" as const), clientId: anyClientId },
-    { label: anyText, quotaBytes: anyWhole, isDisabled: fc.boolean() },
+    { label: anyText, quotaBytes: anyInteger, isDisabled: fc.boolean() },
   ),
   withOptional(
     {
@@ -440,28 +443,28 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       clientId: anyClientId,
       name: anyName,
       blobId: optional(anyBlobId),
-      sizeBytes: anyWhole,
+      sizeBytes: anyInteger,
       sha256: anySha256,
       contentType: optional(anyText),
       replicas: optional(anyCount),
       defaultReplicas: anyCount,
-      copies: fc.uniqueArray(record({ node: anyNode, life: anyLife, staged: anyStaged }), {
+      copies: fc.uniqueArray(record({ node: anyNode, life: anyEpoch, staged: anyStaged }), {
         selector: ({ node }) => node,
         maxLength: 4,
       }),
       ranking: anyRanking,
       preconditions: anyPreconditions,
-      at: anyWhole,
+      at: anyInteger,
     },
     {
       renews: anyBlobId,
       attributes: anyAttributes,
       isNewVersion: fc.constant(true as const),
-      isRevert: mark,
-      completes: record({ name: anyName, partsBytes: anyWhole }),
-      expiryAt: anyWhole,
+      isRevert: anyTrue,
+      completes: record({ name: anyName, partsBytes: anyInteger }),
+      expiryAt: anyInteger,
       sparesFormer: fc.constant(true as const),
-      ...asked,
+      ...requestFields,
     },
   ),
   withOptional(
@@ -473,7 +476,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       contentType: optional(anyText),
       ranking: anyRanking,
       preconditions: anyPreconditions,
-      at: anyWhole,
+      at: anyInteger,
     },
     {
       attributes: anyAttributes,
@@ -483,17 +486,17 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       isByRule: fc.constant(true as const),
       replaces: anyBlobId,
       countsAs: fc.constant("replaced" as const),
-      seen: anyWhole.map(logIndex),
+      seen: anyInteger.map(logIndex),
       defaultReplicas: anyCount,
       copy: record({
         blobId: anyBlobId,
-        sizeBytes: anyWhole,
+        sizeBytes: anyInteger,
         sha256: anySha256,
-        copies: fc.array(record({ node: anyNode, life: anyLife, staged: anyStaged }), { maxLength: 1 }),
+        copies: fc.array(record({ node: anyNode, life: anyEpoch, staged: anyStaged }), { maxLength: 1 }),
       }),
-      expiryAt: anyWhole,
+      expiryAt: anyInteger,
       bypassesGovernance: fc.constant(true as const),
-      ...asked,
+      ...requestFields,
     },
   ),
   withOptional(
@@ -502,44 +505,47 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       clientId: anyClientId,
       name: anyName,
       preconditions: anyPreconditions,
-      at: anyWhole,
+      at: anyInteger,
     },
     {
       isPermanent: fc.constant(true as const),
-      agesFrom: anyWhole,
-      isRevert: mark,
-      isEviction: mark,
-      expiryAt: anyWhole,
+      agesFrom: anyInteger,
+      isRevert: anyTrue,
+      isEviction: anyTrue,
+      expiryAt: anyInteger,
       blobId: anyBlobId,
       bypassesGovernance: fc.constant(true as const),
       allowsMissing: fc.constant(true as const),
       sparesFormer: fc.constant(true as const),
-      ...asked,
+      ...requestFields,
     },
   ),
   record({
     type: fc.constant("report-replicas" as const),
     node: anyNode,
-    life: anyLife,
-    position: anyWhole,
+    life: anyEpoch,
+    position: anyInteger,
     reports: fc.array(anyReport, { maxLength: 4 }),
   }),
-  record({ type: fc.constant("collection-fence" as const), node: anyNode, life: anyLife, upTo: anyStaged }),
-  withOptional({ type: fc.constant("add-member" as const), member: record(memberFacts) }, byOperator),
-  withOptional({ type: fc.constant("remove-member" as const), node: anyNode, acceptLoss: fc.boolean() }, byOperator),
+  record({ type: fc.constant("collection-fence" as const), node: anyNode, life: anyEpoch, upTo: anyStaged }),
+  withOptional({ type: fc.constant("add-member" as const), member: record(memberFields) }, operatorFields),
+  withOptional(
+    { type: fc.constant("remove-member" as const), node: anyNode, acceptLoss: fc.boolean() },
+    operatorFields,
+  ),
   record({ type: fc.constant("reassign-replicas" as const), files: fc.array(anyReassignment, { maxLength: 4 }) }),
   record({
     type: fc.constant("forget-replicas" as const),
     node: anyNode,
-    life: anyLife,
+    life: anyEpoch,
     blobIds: fc.array(anyBlobId, { maxLength: 4 }),
   }),
-  record({ type: fc.constant("forget-member" as const), node: anyNode, life: anyLife }),
+  record({ type: fc.constant("forget-member" as const), node: anyNode, life: anyEpoch }),
   withOptional(
-    { type: fc.constant("drain-member" as const), node: anyNode, life: anyLife, cancel: fc.boolean() },
-    byOperator,
+    { type: fc.constant("drain-member" as const), node: anyNode, life: anyEpoch, cancel: fc.boolean() },
+    operatorFields,
   ),
-  record({ type: fc.constant("note-away" as const), node: anyNode, life: anyLife, away: fc.boolean() }),
+  record({ type: fc.constant("note-away" as const), node: anyNode, life: anyEpoch, away: fc.boolean() }),
   record({ type: fc.constant("raise-level" as const), level: fc.constantFrom(1, 2) }),
   record({ type: fc.constant("move-replicas" as const), files: fc.array(anyMove, { maxLength: 4 }) }),
 );
@@ -551,9 +557,9 @@ const anyBatch: fc.Arbitrary<Command> = fc
     return all.filter((command): command is FileCommand => {
       if (!fileCommandTypes.some((type) => type === command.type)) return false;
       const names = namesChangedBy(command as FileCommand);
-      const isApart = names.every((name) => !taken.has(name));
+      const isDisjoint = names.every((name) => !taken.has(name));
       for (const name of names) taken.add(name);
-      return isApart;
+      return isDisjoint;
     });
   })
   .filter((commands) => commands.length > 0)
@@ -561,6 +567,6 @@ const anyBatch: fc.Arbitrary<Command> = fc
 
 export const anyProposal: fc.Arbitrary<Proposal> = record({
   id: anyCommandId,
-  basis: anyWhole.map(logIndex),
+  basis: anyInteger.map(logIndex),
   command: fc.oneof({ weight: 19, arbitrary: anyCommand }, { weight: 1, arbitrary: anyBatch }),
 });

@@ -49,7 +49,7 @@ import { nextPosition } from "../../support/report-positions.ts";
 export const ann = id<ClientId>(1);
 export const bob = id<ClientId>(2);
 /** Of every founding member. */
-export const founderLife = logIndex(1);
+export const founderEpoch = logIndex(1);
 export const noPreconditions: Preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 export function ifMatch(...tags: string[]): Preconditions {
   return { ...noPreconditions, ifMatch: { type: "tags", tags } };
@@ -92,11 +92,11 @@ type Fields<T extends Command["type"]> = Partial<Omit<Extract<Command, { type: T
   readonly name?: string;
 };
 
-/** A deposit of `content` whose copies lie on `on`. */
+/** A deposit of `content` whose copies lie on `holders`. */
 export function deposit(
   content: string,
   blob: number | undefined,
-  on: readonly NodeId[],
+  holders: readonly NodeId[],
   fields: Fields<"deposit"> = {},
 ): Command {
   return {
@@ -107,8 +107,8 @@ export function deposit(
     sha256: sha(content),
     contentType: undefined,
     replicas: undefined,
-    defaultReplicas: count(Math.max(1, on.length)),
-    copies: on.map((node) => ({ node, life: founderLife, staged: staged(blob ?? 1) })),
+    defaultReplicas: count(Math.max(1, holders.length)),
+    copies: holders.map((node) => ({ node, life: founderEpoch, staged: staged(blob ?? 1) })),
     ranking: [],
     preconditions: noPreconditions,
     at: 1000 + (blob ?? 0),
@@ -142,30 +142,30 @@ export function remove(fields: Fields<"remove"> = {}): Command {
 export function register(clientId: ClientId): Command {
   return { type: "register-client", clientId, secretHash: sha(`secret of ${clientId}`), label: undefined, at: 1 };
 }
-export function made(node: NodeId, blob: number, stagedAs: number, life = founderLife): Command {
+export function reportMade(node: NodeId, blob: number, stagedNumber: number, epoch = founderEpoch): Command {
   return {
     type: "report-replicas",
     node,
-    life,
+    life: epoch,
     position: nextPosition(),
-    reports: [{ type: "made", blobId: id<BlobId>(blob), staged: staged(stagedAs) }],
+    reports: [{ type: "made", blobId: id<BlobId>(blob), staged: staged(stagedNumber) }],
   };
 }
-export function report(node: NodeId, blob: number, type: "lost" | "dropped", life = founderLife): Command {
+export function report(node: NodeId, blob: number, type: "lost" | "dropped", epoch = founderEpoch): Command {
   return {
     type: "report-replicas",
     node,
-    life,
+    life: epoch,
     position: nextPosition(),
     reports: [{ type, blobId: id<BlobId>(blob) }],
   };
 }
 
-export function fence(node: NodeId, upTo: number, life = founderLife): Command {
-  return { type: "collection-fence", node, life, upTo: staged(upTo) };
+export function fence(node: NodeId, upTo: number, epoch = founderEpoch): Command {
+  return { type: "collection-fence", node, life: epoch, upTo: staged(upTo) };
 }
 
-export function leave(node: NodeId, acceptLoss = false): Command {
+export function removeMember(node: NodeId, acceptLoss = false): Command {
   return { type: "remove-member", node, acceptLoss };
 }
 
@@ -176,7 +176,7 @@ export function reassign(blob: number, ranking: readonly NodeId[] = [], name = "
 }
 
 /** A replica that is to be made, because there are too few. */
-export const lacking = { state: "missing", lane: "repair", damaged: false } as const;
+export const missingReplica = { state: "missing", lane: "repair", damaged: false } as const;
 
 /** A founded catalog with the client `ann`; every command goes through the log, under an id of its own. */
 export class TestCatalog implements CatalogView {
@@ -185,8 +185,12 @@ export class TestCatalog implements CatalogView {
   meta: CatalogMeta;
   #proposed = 0;
 
-  constructor(founders: Founding = founding(nodes(3)), clients: readonly ClientId[] = [ann], found = foundingWrites) {
-    const { writes, meta } = found(founders);
+  constructor(
+    founders: Founding = founding(nodes(3)),
+    clients: readonly ClientId[] = [ann],
+    createWrites = foundingWrites,
+  ) {
+    const { writes, meta } = createWrites(founders);
     this.meta = meta;
     this.write(writes);
     for (const clientId of clients) this.apply(register(clientId));
@@ -242,9 +246,9 @@ export class TestCatalog implements CatalogView {
     this.applyEntries([{ index: this.next, term: term(1), kind: "configuration", data }]);
   }
 
-  noops(many: number): void {
+  noops(entryCount: number): void {
     const entries: Entry[] = [];
-    for (let i = 0; i < many; i++) {
+    for (let i = 0; i < entryCount; i++) {
       entries.push({ index: logIndex(this.next + i), term: term(1), kind: "noop", data: new Uint8Array() });
     }
     this.applyEntries(entries);
@@ -273,7 +277,7 @@ export function atLevel3(): TestCatalog {
 }
 
 /** What a command would come to, and change, at the end of the log. */
-export function decided(catalog: TestCatalog, command: Command) {
+export function previewDecision(catalog: TestCatalog, command: Command) {
   const draft = new Draft(catalog);
   const at = { index: catalog.next, configuration: catalog.meta.configuration };
   const outcome = decide(draft, { ...at, command: command as SingleCommand });

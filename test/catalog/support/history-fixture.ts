@@ -50,19 +50,19 @@ export function entriesOf(catalog: TestCatalog, name: string): readonly HistoryE
 export function historyOf(catalog: TestCatalog, name: string): string {
   const textOf = (entry: HistoryEntry) => {
     if (entry.type === "moved") return `>${entry.to.name}`;
-    const facts = entry.type === "marker" ? entry : entry.record;
+    const fields = entry.type === "marker" ? entry : entry.record;
     const text = entry.type === "marker" ? "-" : String(Number.parseInt(entry.record.blob.blobId.slice(-4), 16));
     if (isCurrent(entry)) return `${text}*`;
-    return isS3Version(facts) ? `${text}${facts.s3Version === "null" ? "null" : ""}` : `(${text})`;
+    return isS3Version(fields) ? `${text}${fields.s3Version === "null" ? "null" : ""}` : `(${text})`;
   };
   return entriesOf(catalog, name).map(textOf).join(" ");
 }
 
 /** S3's deletion of the entry that it lists at this place, planned on the catalog as it is. */
-export function removalOf(catalog: TestCatalog, name: string, place: number): CommandOf<"remove-entry"> {
-  const [entry, next] = entriesOf(catalog, name).filter(isListedByS3).slice(place);
+export function removalOf(catalog: TestCatalog, name: string, index: number): CommandOf<"remove-entry"> {
+  const [entry, next] = entriesOf(catalog, name).filter(isListedByS3).slice(index);
   assert.ok(entry !== undefined);
-  const hints = { next: next && refOf(next), wasLatest: place === 0 || undefined };
+  const hints = { next: next && refOf(next), wasLatest: index === 0 || undefined };
   return { type: "remove-entry", clientId: ann, name: parseFileName(name), entry: refOf(entry), ...hints, at: 7000 };
 }
 

@@ -38,8 +38,8 @@ export function checkCatalog(catalog: TestCatalog, isUnsettled = false): void {
   const files = allFiles(catalog);
   checkCounters(catalog, files);
   checkHolders(catalog, files, isUnsettled);
-  checkEndings(catalog, files);
-  checkFormerNulls(catalog, files);
+  checkExpiryRows(catalog, files);
+  checkNoncurrentNulls(catalog, files);
   checkMarkers(catalog, files);
   checkFolders(catalog);
   checkPublications(catalog);
@@ -76,46 +76,46 @@ function checkCounters(catalog: TestCatalog, files: readonly FileRecord[]): void
   for (const file of files) totals = addFileTotals(totals, totalsOf(file), 1);
   let perNode = noTotals.nodes;
   for (const row of allReplicas(catalog)) perNode = addNodeTotals(perNode, new Map([[row.node, nodeTotalsOf(row)]]));
-  const { nodes, noncurrent: ofAll = { files: 0, bytes: 0 }, ...inAll } = catalog.meta.totals;
+  const { nodes, noncurrent: noncurrentTotals = { files: 0, bytes: 0 }, ...fileTotals } = catalog.meta.totals;
   const ended = files.filter((file) => file.ended !== undefined);
-  assert.deepEqual(ofAll, { files: ended.length, bytes: sum(ended.map(({ blob }) => blob.sizeBytes)) });
-  assert.deepEqual(inAll, totals);
+  assert.deepEqual(noncurrentTotals, { files: ended.length, bytes: sum(ended.map(({ blob }) => blob.sizeBytes)) });
+  assert.deepEqual(fileTotals, totals);
   assert.deepEqual(nodes, perNode, "the rows of each node are counted");
   for (const client of allClients(catalog)) {
     const isOwn = ({ clientId }: FileRecord) => clientId === client.clientId;
-    const own = files.filter((file) => isOwn(file) && file.ended === undefined);
-    const former = files.filter((file) => isOwn(file) && file.ended !== undefined);
-    const formerBytes = sum(former.map(({ blob }) => blob.sizeBytes));
-    assert.deepEqual(client.noncurrent ?? { files: 0, bytes: 0 }, { files: former.length, bytes: formerBytes });
-    const listed = former.filter((file) => isS3Version(file) && isMigrated(file));
+    const current = files.filter((file) => isOwn(file) && file.ended === undefined);
+    const noncurrent = files.filter((file) => isOwn(file) && file.ended !== undefined);
+    const noncurrentBytes = sum(noncurrent.map(({ blob }) => blob.sizeBytes));
+    assert.deepEqual(client.noncurrent ?? { files: 0, bytes: 0 }, { files: noncurrent.length, bytes: noncurrentBytes });
+    const listed = noncurrent.filter((file) => isS3Version(file) && isMigrated(file));
     assert.equal(client.versionBytes ?? 0, sum(listed.map(({ blob }) => blob.sizeBytes)));
-    assert.equal(client.files, own.length);
-    assert.equal(client.bytes, sum(own.map(({ blob }) => blob.sizeBytes)));
-    assert.equal(client.replicaBytes, sum(own.map(({ blob, replicas }) => blob.sizeBytes * replicas)));
+    assert.equal(client.files, current.length);
+    assert.equal(client.bytes, sum(current.map(({ blob }) => blob.sizeBytes)));
+    assert.equal(client.replicaBytes, sum(current.map(({ blob, replicas }) => blob.sizeBytes * replicas)));
   }
 }
 
 /** Former versions, and no others, are found by their time and by the name that they had. */
-function checkEndings(catalog: TestCatalog, files: readonly FileRecord[]): void {
+function checkExpiryRows(catalog: TestCatalog, files: readonly FileRecord[]): void {
   const found = catalog.range(expiryRangeAfter(undefined)).map(({ key }) => parseExpiryKey(key));
-  const former = files.flatMap(({ clientId, blob, ended }) =>
+  const noncurrent = files.flatMap(({ clientId, blob, ended }) =>
     ended === undefined ? [] : { clientId, endedAt: ended.at, blobId: blob.blobId },
   );
-  const text = (some: typeof found) => some.map((each) => JSON.stringify(each)).toSorted();
+  const text = (rows: typeof found) => rows.map((each) => JSON.stringify(each)).toSorted();
   const events = allEvents(catalog).map(({ clientId, at, id }) => ({ clientId, endedAt: at + 1, blobId: id }));
-  assert.deepEqual(text(found), text([...former, ...events]));
+  assert.deepEqual(text(found), text([...noncurrent, ...events]));
   for (const { name, ended } of files) assert.equal(originalName(name) !== undefined, ended !== undefined, name);
 }
 
 /** S3 has one version of a name without an id. */
-function checkFormerNulls(catalog: TestCatalog, files: readonly FileRecord[]): void {
+function checkNoncurrentNulls(catalog: TestCatalog, files: readonly FileRecord[]): void {
   const rows = catalog.range({ from: Buffer.of(0x32), before: Buffer.of(0x33) });
   const found = rows.map(({ key, value }) => {
     const { clientId, name } = parseFileKey(Buffer.concat([Buffer.of(0x30), key.subarray(1)]));
     return `${clientId} ${noncurrentName(name, decodeNullVersionRow(value))}`;
   });
-  const former = files.filter(({ ended, s3Version }) => ended !== undefined && s3Version === "null");
-  assert.deepEqual(found.toSorted(), former.map(({ clientId, name }) => `${clientId} ${name}`).toSorted());
+  const noncurrent = files.filter(({ ended, s3Version }) => ended !== undefined && s3Version === "null");
+  assert.deepEqual(found.toSorted(), noncurrent.map(({ clientId, name }) => `${clientId} ${name}`).toSorted());
 }
 
 export function allEvents(catalog: TestCatalog): readonly HistoryEvent[] {
@@ -150,8 +150,8 @@ function checkFolders(catalog: TestCatalog): void {
   for (const { clientId, folders } of allClients(catalog)) {
     const prefixes = foldersOf(catalog, clientId).map(({ prefix }) => prefix);
     assert.equal(folders?.count ?? 0, prefixes.length);
-    for (const [bucket, its] of Map.groupBy(prefixes, bucketOf)) {
-      assert.deepEqual(readPrefixes(catalog, clientId, bucket), its);
+    for (const [bucket, bucketPrefixes] of Map.groupBy(prefixes, bucketOf)) {
+      assert.deepEqual(readPrefixes(catalog, clientId, bucket), bucketPrefixes);
       buckets += 1;
     }
   }

@@ -20,7 +20,7 @@ import {
   deposit,
   edit,
   fence,
-  founderLife,
+  founderEpoch,
   nodes,
   noPreconditions,
   remove,
@@ -58,18 +58,18 @@ const depositStep = fc
     clientId: anyClient,
     name: anyName,
     content: anyContent,
-    on: anyNodes,
+    holders: anyNodes,
     replicas: anyReplicas,
     contentType: anyType,
     ranking: anyNodes,
     preconditions: anyPreconditions,
     bare: fc.nat(9),
   })
-  .map(({ content, on, bare, ...fields }): Step => {
+  .map(({ content, holders, bare, ...fields }): Step => {
     const isBare = bare === 0;
     return {
       type: "command",
-      make: (serial) => deposit(content, isBare ? undefined : serial, isBare ? [] : on, fields),
+      make: (serial) => deposit(content, isBare ? undefined : serial, isBare ? [] : holders, fields),
     };
   });
 const editStep = fc
@@ -157,21 +157,21 @@ export function anyWalk(options: { readonly withLoss: boolean }): fc.Arbitrary<r
 export function commandOf(catalog: TestCatalog, step: Step, serial: number): Command {
   switch (step.type) {
     case "command":
-      return inPresentLives(catalog, step.make(serial));
+      return withCurrentEpochs(catalog, step.make(serial));
     case "fence":
-      return fence(step.node, Math.max(0, serial - step.behind), lifeOf(catalog, step.node));
+      return fence(step.node, Math.max(0, serial - step.behind), epochOf(catalog, step.node));
     case "report": {
       const rows = allReplicas(catalog);
       const row = rows[step.pick % Math.max(1, rows.length)];
       if (row === undefined)
-        return { type: "report-replicas", node: "n1" as NodeId, life: founderLife, position: 0, reports: [] };
+        return { type: "report-replicas", node: "n1" as NodeId, life: founderEpoch, position: 0, reports: [] };
       const { blobId } = row.blob;
       const reported: ReplicaReport =
         step.kind === "made" ? { type: "made", blobId, staged: staged(serial) } : { type: step.kind, blobId };
       return {
         type: "report-replicas",
         node: row.node,
-        life: lifeOf(catalog, row.node),
+        life: epochOf(catalog, row.node),
         position: nextPosition(),
         reports: [reported],
       };
@@ -180,14 +180,14 @@ export function commandOf(catalog: TestCatalog, step: Step, serial: number): Com
 }
 
 /** Doors know the members of the moment. */
-function inPresentLives(catalog: TestCatalog, command: Command): Command {
+function withCurrentEpochs(catalog: TestCatalog, command: Command): Command {
   if (command.type !== "deposit") return command;
-  const copies = command.copies.map((copy) => ({ ...copy, life: lifeOf(catalog, copy.node) }));
+  const copies = command.copies.map((copy) => ({ ...copy, life: epochOf(catalog, copy.node) }));
   return { ...command, copies };
 }
 
-function lifeOf(catalog: TestCatalog, node: NodeId): LogIndex {
-  return readMember(catalog, node)?.life ?? founderLife;
+function epochOf(catalog: TestCatalog, node: NodeId): LogIndex {
+  return readMember(catalog, node)?.life ?? founderEpoch;
 }
 
 export const walkMembers = members;

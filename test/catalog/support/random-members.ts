@@ -41,20 +41,20 @@ export function mixedWalk(options: { readonly withLoss: boolean }) {
 }
 
 export const isMemberStep = (step: Step | MemberStep): step is MemberStep => "pick" in step && !("kind" in step);
-const others = [...walkMembers, "n6", "n7"] as NodeId[];
+const allNodes = [...walkMembers, "n6", "n7"] as NodeId[];
 
 export function changeMembers(catalog: TestCatalog, { type, pick }: MemberStep, serial: number): string | undefined {
   const members = readMembers(catalog);
-  const { id: node, life } = members[pick % members.length] as MemberRecord;
+  const { id: node, life: epoch } = members[pick % members.length] as MemberRecord;
   const leaving = members.find(({ state }) => state === "leaving" || state === "lost");
   switch (type) {
     case "add": {
-      const free = others.filter((other) => !members.some((member) => member.id === other));
+      const free = allNodes.filter((other) => !members.some((member) => member.id === other));
       const added = free[pick % Math.max(1, free.length)];
       if (added === undefined) return undefined;
       const address = { host: "h", port: serial };
-      const facts = { id: added, incarnation: id<Incarnation>(serial), role: "voter", zone: "a" } as const;
-      return catalog.apply({ type: "add-member", member: { ...facts, api: address, peer: address } }).type;
+      const fields = { id: added, incarnation: id<Incarnation>(serial), role: "voter", zone: "a" } as const;
+      return catalog.apply({ type: "add-member", member: { ...fields, api: address, peer: address } }).type;
     }
     case "remove":
     case "lose":
@@ -66,7 +66,7 @@ export function changeMembers(catalog: TestCatalog, { type, pick }: MemberStep, 
       return undefined;
     }
     case "settle":
-      settle(catalog, others.slice(pick % others.length));
+      reassignAll(catalog, allNodes.slice(pick % allNodes.length));
       return undefined;
     case "forget": {
       if (leaving === undefined || rowsOf(catalog, leaving.id).length > 0) return undefined;
@@ -74,22 +74,22 @@ export function changeMembers(catalog: TestCatalog, { type, pick }: MemberStep, 
     }
     case "away":
     case "back":
-      return catalog.apply({ type: "note-away", node, life, away: type === "away" }).type;
+      return catalog.apply({ type: "note-away", node, life: epoch, away: type === "away" }).type;
     case "drain":
     case "cancel":
-      return catalog.apply({ type: "drain-member", node, life, cancel: type === "cancel" }).type;
+      return catalog.apply({ type: "drain-member", node, life: epoch, cancel: type === "cancel" }).type;
     case "move":
       return move(catalog, pick);
   }
 }
 
 /** As the leader does it: every file is settled anew, what is doomed on a leaving node is forgotten. */
-export function settle(catalog: TestCatalog, ranking: readonly NodeId[]): void {
+export function reassignAll(catalog: TestCatalog, ranking: readonly NodeId[]): void {
   const files = allFiles(catalog).map(({ clientId, name, blob }) => ({ clientId, name, blobId: blob.blobId, ranking }));
   catalog.apply({ type: "reassign-replicas", files });
-  for (const { id: node, life } of readMembers(catalog)) {
+  for (const { id: node, life: epoch } of readMembers(catalog)) {
     const blobIds = rowsOf(catalog, node).map(({ blob }): BlobId => blob.blobId);
-    catalog.apply({ type: "forget-replicas", node, life, blobIds });
+    catalog.apply({ type: "forget-replicas", node, life: epoch, blobIds });
   }
 }
 

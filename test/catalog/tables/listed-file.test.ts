@@ -16,7 +16,7 @@ function allOf(file: FileRecord): unknown {
   const { blobId, sizeBytes, sha256 } = blob;
   const facts = { blobId, sizeBytes, sha256 };
   const record = { clientId, name, blob: facts, contentType, replicas, version, createdAt, updatedAt, holders };
-  return { ...record, modifiedAt, attributes, hasUsualCount: hasDefaultCount, origin, earlier, ended, renewedAt };
+  return { ...record, modifiedAt, attributes, hasDefaultCount, origin, earlier, ended, renewedAt };
 }
 
 test("List: a file is read from its row as it is everywhere else", () => {

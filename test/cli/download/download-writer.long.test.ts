@@ -22,7 +22,7 @@ import { destinationFor } from "../../../cli/download/retrieve-file.ts";
 import { readStableFile } from "../../../cli/fs/stable-file.ts";
 import { DepositoClient } from "../../../client/index.ts";
 import { startApi } from "../../api/support/running-api.ts";
-import { badWire } from "../../client/support/bad-wire.ts";
+import { startFaultyProxy } from "../../client/support/bad-wire.ts";
 import { bundled } from "../../support/node-bundle.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
@@ -220,7 +220,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
       writeFileSync(path, Buffer.alloc(sizeBytes, "old"));
       const { source } = await readStableFile(path, t.signal);
       let isFirst = true;
-      const broken = await badWire(endpoint, {
+      const broken = await startFaultyProxy(endpoint, {
         toNode: () => {
           let left = isFirst ? sizeBytes / 2 : Number.POSITIVE_INFINITY;
           return (bytes) => ((left -= bytes.length) < 0 ? undefined : bytes);
@@ -233,7 +233,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
       const own = new DepositoClient({ endpoints: [broken], ...api.client, retry: { onRetry } });
       await assert.rejects(
         own.put("changing", source, { inParts, size: sizeBytes }),
-        { ending: "conflict", message: /changed while it was read/ },
+        { exitReason: "conflict", message: /changed while it was read/ },
         `inParts: ${inParts}`,
       );
       await assert.rejects(client.stat("changing"), { slug: "file-not-found" });
@@ -276,7 +276,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
         while (readdirSync(".").length === 0) await new Promise(setImmediate);
         process.exit(130);
       };
-      await new DownloadWriter().put("slow", Readable.from(endless()));`;
+      await new DownloadWriter().write("slow", Readable.from(endless()));`;
     const ended = promisify(execFile)(process.execPath, ["--input-type=module", "--eval", script], { cwd: folder });
     await assert.rejects(ended, { code: 130 });
     assert.deepEqual(readdirSync(folder), []);
@@ -291,7 +291,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     });
     t.after(() => child.kill("SIGKILL"));
     child.stdin.write(Buffer.alloc(100_000)); // enough to begin with
-    while (api.service.depositsUnderWay === 0) await new Promise(setImmediate);
+    while (api.service.depositsInFlight === 0) await new Promise(setImmediate);
     child.kill("SIGINT");
     assert.deepEqual(await once(child, "exit"), [130, null]);
   });
@@ -305,7 +305,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     });
     t.after(() => child.kill("SIGKILL"));
     child.stdin.write(Buffer.alloc(100_000));
-    while (api.service.depositsUnderWay === 0) await new Promise(setImmediate);
+    while (api.service.depositsInFlight === 0) await new Promise(setImmediate);
     // As on a busy machine, where the source has ended before this command gets to see its own signal.
     child.kill("SIGSTOP");
     child.stdin.end();

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { temporaryFolder } from "../../support/serve.ts";
 import { Terminal } from "../../support/terminal.ts";
-import { startPerson } from "../support/person.ts";
+import { startCliUser } from "../support/person.ts";
 
 test("Command line: get asks before it replaces files with other bytes, and in scripts leaves them if told so", async (t) => {
-  const { client, environment, run } = await startPerson();
+  const { client, environment, run } = await startCliUser();
   const folder = temporaryFolder(t);
   const textOf = (name: string) => readFileSync(join(folder, name), "utf8");
   for (const name of ["notes/a", "notes/b"]) await client.put(name, `${name} of the cluster`);
@@ -19,11 +19,11 @@ test("Command line: get asks before it replaces files with other bytes, and in s
   assert.match(kept.stderr, /notes\/a is here with other bytes, and stays/);
 
   const declined = Terminal.open(t, ["get", "notes/"], { environment, folder });
-  await declined.see("This file is here with other bytes: notes/a. Replace it?");
+  await declined.waitFor("This file is here with other bytes: notes/a. Replace it?");
   declined.press("enter");
   assert.deepEqual([await declined.exited, textOf("notes/a")], [0, "changed here"]);
   const agreed = Terminal.open(t, ["get", "notes/"], { environment, folder });
-  await agreed.see("Replace it?");
+  await agreed.waitFor("Replace it?");
   agreed.enter("y");
   assert.deepEqual([await agreed.exited, textOf("notes/a")], [0, "notes/a of the cluster"]);
 

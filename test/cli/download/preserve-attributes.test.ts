@@ -3,13 +3,13 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startPerson } from "../support/person.ts";
+import { startCliUser } from "../support/person.ts";
 
 const taken = new Date("2019-05-04T03:02:01.250Z");
 
 test("Retrieving: files have the time again that they had where they were deposited, and with --preserve the permissions", async (t) => {
   const folder = temporaryFolder(t);
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   const said = { sourceModifiedAt: taken.toISOString(), sourceMode: "0710" };
   await client.put("tools/small", "small", said);
   await client.put("tools/large", Buffer.alloc(100_000), said);

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClientId } from "../../../node/base/ids.ts";
-import { hold, startPerson } from "../support/person.ts";
+import { setLegalHold, startCliUser } from "../support/person.ts";
 
 test("Command line: a refusal by an object lock does not suggest other credentials", async () => {
-  const person = await startPerson();
+  const person = await startCliUser();
   await person.client.put("a", "locked", { replicas: 3 });
-  await hold(person, "a");
+  await setLegalHold(person, "a");
   for (const command of ["mv a b", "replicas a 1", "rm --forever a"]) {
     const { code, stderr } = await person.run(command.split(" "));
     assert.equal(code, 4, stderr);
@@ -15,7 +15,7 @@ test("Command line: a refusal by an object lock does not suggest other credentia
 });
 
 test("Command line: a refusal by the quota suggests rm --forever or a higher quota", async () => {
-  const { api, client, run } = await startPerson();
+  const { api, client, run } = await startCliUser();
   await client.put("a", "x".repeat(1024));
   await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 1024 });
   assert.match((await run(["cp", "a", "b"])).stderr, /hint: .*rm --forever.*--quota/);

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { localPath } from "../../../cli/fs/local-path.ts";
 
 const here = "C:\\Users\\ann\\photos";
-const refused = { ending: "failed", message: /can be no file's name here/ };
+const refused = { exitReason: "failed", message: /can be no file's name here/ };
 
 test("Names: on Windows none leads out of the folder, nor to a device", () => {
   const elsewhere = [

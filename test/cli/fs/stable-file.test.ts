@@ -8,7 +8,7 @@ import { readStableFile } from "../../../cli/fs/stable-file.ts";
 import { openSource } from "../../../client/base/source.ts";
 import { bundled } from "../../support/node-bundle.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startPerson } from "../support/person.ts";
+import { startCliUser } from "../support/person.ts";
 
 const { signal } = new AbortController();
 
@@ -23,8 +23,8 @@ async function bytesOf(path: string, meanwhile: () => void = () => undefined): P
 }
 
 describe("Command line: a file that changes while it is read is never deposited as a mixture", async () => {
-  const { environment, run, client } = await startPerson();
-  const conflict = { ending: "conflict", message: /was changed while it was read/ };
+  const { environment, run, client } = await startCliUser();
+  const conflict = { exitReason: "conflict", message: /was changed while it was read/ };
 
   test("a small file that is rewritten all the time is read as one of its versions, or refused", async (t) => {
     const path = join(temporaryFolder(t), "data");
@@ -38,8 +38,8 @@ describe("Command line: a file that changes while it is read is never deposited 
     t.after(() => writer.kill("SIGKILL"));
     await new Promise((resolve) => writer.stdout.once("data", resolve));
     for (let reading = 0; reading < 5; reading++) {
-      const bytes = await bytesOf(path).catch((error: { readonly ending: string }) => {
-        assert.equal(error.ending, "conflict");
+      const bytes = await bytesOf(path).catch((error: { readonly exitReason: string }) => {
+        assert.equal(error.exitReason, "conflict");
       });
       if (bytes !== undefined) assert.ok([0, 200_000].includes(bytes.filter((byte) => byte === 65).byteLength));
     }

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { findLocalFiles } from "../../../cli/fs/local-files.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startPerson } from "../support/person.ts";
+import { startCliUser } from "../support/person.ts";
 
 const mainFile = fileURLToPath(new URL("../../../node/main.ts", import.meta.url));
 
@@ -59,7 +59,7 @@ test("Local files: a search can be interrupted at any time", async (t) => {
 });
 
 describe("Command line: files as people have them", async () => {
-  const { client, environment, run } = await startPerson();
+  const { client, environment, run } = await startCliUser();
 
   test("what is left out of a folder is told and ends with a code, and the rest is deposited", async (t) => {
     const folder = folderWith(t, ["site/index.html"], { "site/self": "." });

@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { temporaryFolder } from "../../support/serve.ts";
 import { Terminal } from "../../support/terminal.ts";
-import { startPerson } from "../support/person.ts";
+import { startCliUser } from "../support/person.ts";
 
 test("Menu: after a login Enter goes on as the same client, and a new one can be chosen", async (t) => {
-  const { api } = await startPerson();
+  const { api } = await startCliUser();
   const { clientId, secret } = api.client;
   const folder = temporaryFolder(t);
   const file = join(folder, "profiles.json");
@@ -21,16 +21,16 @@ test("Menu: after a login Enter goes on as the same client, and a new one can be
     ["-", /You are client [0-9a-f-]{36}/],
   ] as const) {
     const terminal = Terminal.open(t, [], { folder, environment: { DEPOSITO_PROFILES: file, LC_ALL: "C" } });
-    await terminal.see("? Take part as");
+    await terminal.waitFor("? Take part as");
     terminal.press("down", "enter");
-    await terminal.see("? Host (127.0.0.1)");
+    await terminal.waitFor("? Host (127.0.0.1)");
     terminal.press("enter");
-    await terminal.see(`? Port (${api.port})`);
+    await terminal.waitFor(`? Port (${api.port})`);
     terminal.press("enter");
-    await terminal.see(`(-: a new client) (${clientId})`);
+    await terminal.waitFor(`(-: a new client) (${clientId})`);
     terminal.enter(typed);
-    await terminal.see(answer);
-    await terminal.see("? What next?");
+    await terminal.waitFor(answer);
+    await terminal.waitFor("? What next?");
     terminal.press("ctrl-c");
     assert.equal(await terminal.exited, 130, terminal.text);
   }

@@ -10,7 +10,7 @@ test("a command that is ended at once in the middle of its progress leaves a ter
     import { ProgressBar } from ${source("output/progress-bar.ts")};
     import { english } from ${source("texts/english.ts")};
     Object.assign(process.stderr, { isTTY: true });
-    new ProgressBar({ files: 1, totalBytes: 1, texts: english }).begin("cat.jpg");
+    new ProgressBar({ files: 1, totalBytes: 1, texts: english }).start("cat.jpg");
     process.exit(130);`;
   const { status, stderr } = spawnSync(process.execPath, ["--input-type=module", "--eval", script]);
   const written = String(stderr);

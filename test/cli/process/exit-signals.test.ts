@@ -6,10 +6,10 @@ import { test } from "node:test";
 import { exitCodes } from "../../../cli/errors/exit-codes.ts";
 import { bundled } from "../../support/node-bundle.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startPerson } from "../support/person.ts";
+import { startCliUser } from "../support/person.ts";
 
 test("Command line: a deposit without a terminal goes on when one closes, as `nohup` has it", async () => {
-  const { api, client, environment } = await startPerson();
+  const { api, client, environment } = await startCliUser();
   const put = spawn(process.execPath, [bundled("main"), "put", "-", "--name", "night.log"], {
     env: { ...process.env, ...environment },
   });

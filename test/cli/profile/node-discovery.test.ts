@@ -23,7 +23,9 @@ async function startLoggedIn(t: TestContext) {
     save: (endpoints: readonly string[], members: readonly string[] | undefined) =>
       profiles.save("mine", { endpoints, members, clientId, secret }, true),
     addNode(port: number): void {
-      api.doors = api.doors.map((door, index) => (index === 2 ? { ...door, api: { ...door.api, port } } : door));
+      api.endpoints = api.endpoints.map((endpoint, index) =>
+        index === 2 ? { ...endpoint, api: { ...endpoint.api, port } } : endpoint,
+      );
     },
     async endpointsAfter(command: string): Promise<readonly string[] | undefined> {
       const { code, stderr } = await runDeposito([command], environment);

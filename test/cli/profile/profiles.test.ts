@@ -36,7 +36,7 @@ describe("Profiles: what is nowhere else is not given up unasked", async () => {
     );
     const { stdout: line } = await run("profile", "recovery");
     const asked = Terminal.open(t, ["profile", "remove", "default"], { environment, folder });
-    await asked.see("Forget the profile default all the same? (y/N)");
+    await asked.waitFor("Forget the profile default all the same? (y/N)");
     asked.press("enter");
     assert.equal(await asked.exited, 0);
     assert.equal((await run("cat", "precious")).stdout, "precious");
@@ -149,7 +149,7 @@ describe("Profiles: what is nowhere else is not given up unasked", async () => {
     const profile = { endpoints: [endpoint, down], ...(await own()) };
     writeFileSync(file, JSON.stringify({ current: "mine", profiles: { mine: profile } }));
     cluster.takeDown(2);
-    t.after(() => cluster.bringBack(2));
+    t.after(() => cluster.bringUp(2));
     const profiles = new Profiles({ DEPOSITO_PROFILES: file });
     await pruneRemovedNodes(profiles, "mine", new DepositoClient(profile), t.signal);
     assert.deepEqual(profiles.find("mine")?.endpoints, profile.endpoints);

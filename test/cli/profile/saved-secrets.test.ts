@@ -9,7 +9,7 @@ import { localNodes } from "../../../cli/local/cluster-file.ts";
 import { RunningCluster } from "../../../cli/local/running-cluster.ts";
 import { DepositoClient } from "../../../client/index.ts";
 import { adminToken, startApi } from "../../api/support/running-api.ts";
-import { badWire } from "../../client/support/bad-wire.ts";
+import { startFaultyProxy } from "../../client/support/bad-wire.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
@@ -23,7 +23,7 @@ describe("Secrets that are kept on this machine", async () => {
   test("the client of an earlier start is not given up because a node cannot answer for now", async (t) => {
     const dataDir = temporaryFolder(t);
     let answersToLose = 0;
-    const wire = await badWire(endpoint, {
+    const wire = await startFaultyProxy(endpoint, {
       toClient: () => (bytes) => (answersToLose-- > 0 ? undefined : bytes),
     });
     const apiPort = () => Number(new URL(wire).port);
@@ -153,7 +153,7 @@ describe("Secrets that are kept on this machine", async () => {
         JSON.stringify({ current: "a", profiles: { a: { ...readProfile(), endpoints, clientId, secret } } }),
       );
     const readProfile = () => (existsSync(file) ? JSON.parse(readFileSync(file, "utf8")).profiles.a : {});
-    const deaf = await badWire(endpoint, { toClient: () => () => undefined });
+    const deaf = await startFaultyProxy(endpoint, { toClient: () => () => undefined });
     save([deaf]);
     const rotate = (...args: string[]) =>
       runDeposito(["profile", "rotate", ...args], { DEPOSITO_PROFILES: file, LC_ALL: "C" });

@@ -2,14 +2,14 @@ import { mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSy
 import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startPerson } from "./person.ts";
+import { startCliUser } from "./person.ts";
 
 /** Long ago, so that no file is read twice for having just been written. */
 export const longAgo = new Date("2020-02-03T04:05:06.789Z");
 
 export function write(folder: string, files: Readonly<Record<string, string>>, time: Date = longAgo): void {
-  for (const [place, text] of Object.entries(files)) {
-    const path = join(folder, place);
+  for (const [relativePath, text] of Object.entries(files)) {
+    const path = join(folder, relativePath);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text);
     utimesSync(path, time, time);
@@ -24,7 +24,7 @@ export function contentOf(folder: string): Record<string, string> {
 
 /** A user in an empty folder. `deposito` runs any command there, `sync` also returns its output as lines. */
 export async function startInFolder(t: TestContext) {
-  const { api, client, environment, run } = await startPerson();
+  const { api, client, environment, run } = await startCliUser();
   const folder = temporaryFolder(t);
   const deposito = (...args: string[]) => run(args, { folder });
   const sync = async (...args: string[]) => {

@@ -4,23 +4,23 @@ import { type ApiSettings, type RunningApi, startApi } from "../../api/support/r
 import { environmentOf, type Ran, type RunIn, runDeposito } from "../../support/run-deposito.ts";
 
 /** A person at the command line, with nodes in this process. */
-export interface Person {
+export interface CliUser {
   readonly api: RunningApi;
   readonly client: DepositoClient;
   readonly environment: Readonly<Record<string, string>>;
-  run(args: readonly string[], where?: RunIn): Promise<Ran>;
+  run(args: readonly string[], options?: RunIn): Promise<Ran>;
 }
 
-export async function startPerson(settings: ApiSettings = {}): Promise<Person> {
+export async function startCliUser(settings: ApiSettings = {}): Promise<CliUser> {
   const api = await startApi(settings);
   const endpoint = `http://127.0.0.1:${api.port}`;
   const environment = environmentOf([endpoint], api.client);
   const client = new DepositoClient({ endpoints: [endpoint], ...api.client });
-  return { api, client, environment, run: (args, where) => runDeposito(args, environment, where) };
+  return { api, client, environment, run: (args, options) => runDeposito(args, environment, options) };
 }
 
 /** Puts a file under legal hold, which only S3 has a request for. */
-export async function hold({ api }: Person, name: string): Promise<void> {
+export async function setLegalHold({ api }: CliUser, name: string): Promise<void> {
   const grant = await api.service.authenticate(api.client);
   const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
   await api.service.edit({

@@ -35,7 +35,7 @@ test("Sync: a changed replica count and a restored file are reported, also by a 
   const { folder, sync, api } = await startInFolder(t);
   write(folder, { "here/a": "a" });
   await sync("./here", "x/", "--replicas", "3");
-  await api.cluster.lose(await api.cluster.record(0, "x/a"));
+  await api.cluster.loseReplicas(await api.cluster.record(0, "x/a"));
   assert.deepEqual((await sync("./here", "x/", "-n")).lines, ["would copy  x/a"]);
   assert.match((await sync("./here", "x/")).stderr, /^1 file copied, 0 the same$/m);
   assert.deepEqual((await sync("./here", "x/", "-r", "1", "-n")).lines, ["would change replicas  x/a"]);

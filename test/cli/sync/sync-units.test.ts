@@ -56,7 +56,7 @@ test("Sync: any path excludes itself, whatever characters it has", async () => {
 
 test("Sync: a pattern that can match nothing, or stands for too many, is refused", async () => {
   for (const pattern of [".", "./", "/", "..", "../other", "a/../..", "{a,../b}", "{1..9999}", "a**".repeat(30)])
-    await assert.rejects(compileExcludes([pattern], root), { ending: "usage" }, pattern);
+    await assert.rejects(compileExcludes([pattern], root), { exitReason: "usage" }, pattern);
 });
 
 test("Sync: times are compared as coarsely as the disk keeps them, and no more", () => {

@@ -15,10 +15,10 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { temporaryFolder } from "../../support/serve.ts";
 import { contentOf, longAgo, write } from "../support/folders.ts";
-import { startPerson } from "../support/person.ts";
+import { startCliUser } from "../support/person.ts";
 
 async function start(t: TestContext) {
-  const person = await startPerson();
+  const person = await startCliUser();
   const folder = temporaryFolder(t);
   const run = async (...args: string[]) => {
     const { code, stdout, stderr } = await person.run(["sync", ...args], { folder });

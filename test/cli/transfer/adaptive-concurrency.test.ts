@@ -4,7 +4,7 @@ import { AdaptiveConcurrency } from "../../../cli/transfer/adaptive-concurrency.
 import { inParallel } from "../../../cli/transfer/in-parallel.ts";
 
 /** How many at once it comes to where that many are done in a millisecond. */
-function settled(perMs: (atOnce: number) => number): number {
+function settled(perMs: (concurrency: number) => number): number {
   let nowMs = 0;
   const pace = new AdaptiveConcurrency(() => nowMs);
   for (let count = 0; count < 10_000; count++) {
@@ -16,16 +16,19 @@ function settled(perMs: (atOnce: number) => number): number {
 
 test("Pace: as many at once as bring more, and no more", () => {
   assert.equal(
-    settled((atOnce) => atOnce),
+    settled((concurrency) => concurrency),
     64,
     "each one more helps",
   );
   assert.equal(
-    settled((atOnce) => Math.min(atOnce, 16)),
+    settled((concurrency) => Math.min(concurrency, 16)),
     32,
     "nothing is gained beyond 16",
   );
-  assert.ok(settled((atOnce) => (atOnce <= 8 ? atOnce : 8 / atOnce)) <= 16, "more than 8 are in each other's way");
+  assert.ok(
+    settled((concurrency) => (concurrency <= 8 ? concurrency : 8 / concurrency)) <= 16,
+    "more than 8 are in each other's way",
+  );
 });
 
 test("In parallel: everything is done once, never more at a time than allowed, and the first failure ends it", async () => {

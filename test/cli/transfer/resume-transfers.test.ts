@@ -10,17 +10,17 @@ import { describe, type TestContext, test } from "node:test";
 import type * as LocalParts from "../../../cli/fs/partial-files.ts";
 import { claimPartial, cleanUpPartials, newPartialPath } from "../../../cli/fs/partial-files.ts";
 import { PausedUploads } from "../../../cli/upload/paused-uploads.ts";
-import { badWire } from "../../client/support/bad-wire.ts";
+import { startFaultyProxy } from "../../client/support/bad-wire.ts";
 import { bundled } from "../../support/node-bundle.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startPerson } from "../support/person.ts";
+import { startCliUser } from "../support/person.ts";
 
 const mebibyte = 1024 * 1024;
 const film = Buffer.alloc(12 * mebibyte, "frames of a film, ");
 
 describe("Command line: after an interruption the same command goes on from there", async () => {
-  const { api, client, environment, run } = await startPerson();
+  const { api, client, environment, run } = await startCliUser();
   const ranges: (string | undefined)[] = [];
   api.server.on("request", ({ url = "", headers }) => url.startsWith("/v1/files/") && ranges.push(headers.range));
 
@@ -84,7 +84,7 @@ describe("Command line: after an interruption the same command goes on from ther
     utimesSync(join(folder, "disk"), hourAgo, hourAgo);
     let passed = 0;
     const half = Promise.withResolvers<void>();
-    const wire = await badWire(environment["DEPOSITO_ENDPOINTS"] ?? "", {
+    const wire = await startFaultyProxy(environment["DEPOSITO_ENDPOINTS"] ?? "", {
       toNode: () => (bytes) => {
         passed += bytes.length;
         if (passed < sizeBytes / 2) return bytes;
@@ -108,7 +108,7 @@ describe("Command line: after an interruption the same command goes on from ther
     }
     change(join(folder, "disk"));
     let sent = 0;
-    const counting = await badWire(environment["DEPOSITO_ENDPOINTS"] ?? "", {
+    const counting = await startFaultyProxy(environment["DEPOSITO_ENDPOINTS"] ?? "", {
       toNode: () => (bytes) => ((sent += bytes.length), bytes),
     });
     const now = { ...environment, DEPOSITO_ENDPOINTS: counting, DEPOSITO_PROFILES: profiles };

@@ -4,13 +4,13 @@ import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
-import { DepotCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/depot-cluster.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { environmentOf, runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
 test("Command line: a file that is damaged in transit replaces nothing, whatever its size", async (t) => {
-  const cluster = await DepotCluster.start({ nodes: 2 }, t);
+  const cluster = await InProcessCluster.start({ nodes: 2 }, t);
   const api = await HttpClient.open(cluster, 0);
   // No header field has this byte.
   const marked = 0xfe;

@@ -8,14 +8,14 @@ import { silentProgress } from "../../../cli/output/progress.ts";
 import { Session } from "../../../cli/session.ts";
 import { depositFile } from "../../../cli/upload/deposit-file.ts";
 import { compareBytes } from "../../../cli/upload/remote-records.ts";
-import { badWire } from "../../client/support/bad-wire.ts";
+import { startFaultyProxy } from "../../client/support/bad-wire.ts";
 import { bundled } from "../../support/node-bundle.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startPerson } from "../support/person.ts";
+import { startCliUser } from "../support/person.ts";
 
 describe("Command line: an original that check or put calls safe can be deleted without loss", async () => {
-  const { api, client, environment, run } = await startPerson();
+  const { api, client, environment, run } = await startCliUser();
   const { cluster } = api;
 
   test("nodes of 0.1.0 do not say that a file is lost, and it is told all the same", async (t) => {
@@ -24,7 +24,7 @@ describe("Command line: an original that check or put calls safe can be deleted 
     assert.equal((await run(["put", "file"], { folder })).code, 0);
     const asked: string[] = [];
     api.server.on("request", ({ method, url }) => asked.push(`${method} ${url}`));
-    const old = await badWire(`http://127.0.0.1:${api.port}`, {
+    const old = await startFaultyProxy(`http://127.0.0.1:${api.port}`, {
       // Of the same length, so that the message stays whole.
       toClient: () => (bytes) =>
         Buffer.from(
@@ -37,7 +37,7 @@ describe("Command line: an original that check or put calls safe can be deleted 
     });
     const ask = (...args: string[]) => runDeposito(args, { ...environment, DEPOSITO_ENDPOINTS: old }, { folder });
     assert.match((await ask("check", "file")).stdout, /^same /);
-    await cluster.lose(await cluster.record(0, "file"));
+    await cluster.loseReplicas(await cluster.record(0, "file"));
     const { code, stdout } = await ask("check", "file");
     assert.deepEqual([code, stdout], [8, "lost  file\n"]);
     assert.match((await ask("stat", "file")).stdout, /lost: no node has the bytes/);
@@ -75,7 +75,7 @@ describe("Command line: an original that check or put calls safe can be deleted 
     const put = async () => await run(["put", "few", "--replicas", "3", "--type", "text/plain"], { folder });
     assert.equal((await put()).code, 0);
     const { blob, holders } = await cluster.record(0, "few");
-    await cluster.lose({ blob, holders: holders.filter(({ node }) => node !== "n1") });
+    await cluster.loseReplicas({ blob, holders: holders.filter(({ node }) => node !== "n1") });
     const { code, stdout, stderr } = await put();
     assert.equal(code, 6);
     assert.match(stdout, /^unchanged {2}few .* 1 of 3 replicas/);
@@ -86,9 +86,9 @@ describe("Command line: an original that check or put calls safe can be deleted 
     const other = ["put", "few", "--name", "restarted", "--replicas", "3"];
     assert.equal((await run(other, { folder })).code, 0);
     const restarted = await cluster.record(0, "restarted");
-    await cluster.lose({ ...restarted, holders: restarted.holders.filter(({ node }) => node === "n3") });
+    await cluster.loseReplicas({ ...restarted, holders: restarted.holders.filter(({ node }) => node === "n3") });
     cluster.takeDown(1);
-    t.after(() => cluster.bringBack(1));
+    t.after(() => cluster.bringUp(1));
     assert.equal((await run(other, { folder })).code, 0, "a node that is restarted keeps what it has");
   });
 

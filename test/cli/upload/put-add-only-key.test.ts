@@ -3,16 +3,16 @@ import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
-import { DepotCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/depot-cluster.ts";
 import { environmentOf, runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
 test("Command line: put by a key that only adds deposits what is new, also beside files of another count", async (t) => {
-  const cluster = await DepotCluster.start({ nodes: 2 });
-  const door = await HttpClient.open(cluster, 0);
+  const cluster = await InProcessCluster.start({ nodes: 2 });
+  const httpClient = await HttpClient.open(cluster, 0);
   const terms = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
   const { key, secret } = await cluster.node(0).service.addKey(cluster.grant, terms);
-  const environment = environmentOf([`http://127.0.0.1:${door.port}`], { clientId: key.keyId, secret });
+  const environment = environmentOf([`http://127.0.0.1:${httpClient.port}`], { clientId: key.keyId, secret });
   const folder = temporaryFolder(t);
   mkdirSync(join(folder, "backup"));
   const put = async (name: string, ...more: string[]) => {

@@ -6,11 +6,11 @@ import { silentProgress } from "../../../cli/output/progress.ts";
 import { Session } from "../../../cli/session.ts";
 import { uploadDirection } from "../../../cli/sync/upload.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startPerson } from "../support/person.ts";
+import { startCliUser } from "../support/person.ts";
 
 test("Command line: put keeps the times and permissions of files, also of those whose bytes are there already", async (t) => {
   const folder = temporaryFolder(t);
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   mkdirSync(join(folder, "tools"));
   const sizes = { "large.txt": 400_000, "small.txt": 10 };
   const touch = (time: string, mode: number) => {
@@ -53,7 +53,7 @@ test("Command line: put keeps the times and permissions of files, also of those 
 
 test("Command line: a file that sync has found, and that was changed before its turn, has the time of the bytes that are sent", async (t) => {
   const folder = temporaryFolder(t);
-  const { client, environment } = await startPerson();
+  const { client, environment } = await startCliUser();
   const session = new Session({ quiet: true }, { ...environment }, new AbortController().signal);
   const { apply } = uploadDirection(session, { folder, prefix: "", isUpload: true }, { skipLinks: false });
   const [found, changed] = ["2019-05-04T03:02:01.000Z", "2020-05-04T03:02:01.000Z"].map((time) => new Date(time));

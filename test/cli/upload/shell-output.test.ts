@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startPerson } from "../support/person.ts";
+import { startCliUser } from "../support/person.ts";
 
 test("Command line: what a command writes is deposited only if it ended well, and each part of a pipe in it", async () => {
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   const put = (command: string, ...more: string[]) =>
     run(["put", "--from-command", command, "--name", "shop.sql", ...more]);
   assert.equal((await put("printf 'all of it'")).code, 0);

@@ -9,19 +9,19 @@ import { DepositoClient } from "../../../client/index.ts";
 import { blockBytes, checksumOf, fields, paddingOf } from "../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../client/tar/write.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
 const folder = "folder/";
 const java = "java";
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 let client: DepositoClient;
 let endpoint = "";
 
 /** A test with a cluster of its own. */
 function test(title: string, run: (t: TestContext) => Promise<void>): void {
   void plainTest(title, async (t) => {
-    cluster = await DepotCluster.start({ nodes: 2 }, t);
+    cluster = await InProcessCluster.start({ nodes: 2 }, t);
     endpoint = `http://127.0.0.1:${(await HttpClient.open(cluster, 0)).port}`;
     client = clientBy(fetch);
     await run(t);

@@ -5,14 +5,14 @@ import type { PutManyOptions } from "../../../client/batch/batch-puts.ts";
 import { DepositoClient, DepositoProblem, type FileToPut } from "../../../client/index.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 
 /** Requests of the client, by method and path. */
 let asked: string[] = [];
 /** Interferes with a request that was carried out. */
 let onAnswer: (path: string) => void = () => undefined;
 let isOld = false;
-const cluster = await DepotCluster.start({ nodes: 3 });
+const cluster = await InProcessCluster.start({ nodes: 3 });
 const api = await HttpClient.open(cluster, 0);
 
 function client(): DepositoClient {

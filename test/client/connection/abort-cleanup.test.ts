@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient, type RetryOptions } from "../../../client/index.ts";
-import { hangsMs } from "../../support/cluster-options.ts";
+import { hangTimeoutMs } from "../../support/cluster-options.ts";
 
 // What is aborted or left ends at once, and keeps no connection; no node is needed for that, only what it would answer.
 
@@ -35,7 +35,7 @@ function openBody(text: string) {
 
 /** Longer than any test lasts: what waits for as long hangs. */
 const hourMs = 3_600_000;
-const tooLate = async () => await delay(hangsMs, false, { ref: false });
+const tooLate = async () => await delay(hangTimeoutMs, false, { ref: false });
 
 test("Library: who aborts while it is told of a retry does not wait for it", async () => {
   const stop = new AbortController();

@@ -7,7 +7,7 @@ import { KeepAliveStream } from "../../../client/upload/keep-alive-stream.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { startApi } from "../../api/support/running-api.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
-import { badWire } from "../support/bad-wire.ts";
+import { startFaultyProxy } from "../support/bad-wire.ts";
 import { pseudoBytes } from "../support/pseudo-bytes.ts";
 
 /** A node that hangs: connections are taken, and nothing is ever said. */
@@ -45,7 +45,7 @@ describe("Library: nodes that hang, and sources that are slow", async () => {
   test("a removal whose answer was lost does not remove what came in between", async () => {
     await client.put("raced", "old");
     let answers = 0;
-    const wire = await badWire(endpoint, { toClient: () => (bytes) => (answers++ === 0 ? undefined : bytes) });
+    const wire = await startFaultyProxy(endpoint, { toClient: () => (bytes) => (answers++ === 0 ? undefined : bytes) });
     let newer: Promise<unknown> | undefined;
     // The retry waits for the other program's deposit.
     const meanwhile = async (...asked: Parameters<typeof fetch>) => {
@@ -59,7 +59,7 @@ describe("Library: nodes that hang, and sources that are slow", async () => {
   test("what is read again after a break is read before the node is asked", async () => {
     const sizeBytes = 4 * 1024 * 1024;
     let connections = 0;
-    const wire = await badWire(endpoint, {
+    const wire = await startFaultyProxy(endpoint, {
       toNode: () => {
         let left = ++connections === 2 ? sizeBytes / 2 : Number.POSITIVE_INFINITY;
         return (bytes) => ((left -= bytes.length) < 0 ? undefined : bytes);

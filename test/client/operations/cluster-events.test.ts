@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { DepositoClient } from "../../../client/index.ts";
 import { startApi } from "../../api/support/running-api.ts";
-import { badWire } from "../support/bad-wire.ts";
+import { startFaultyProxy } from "../support/bad-wire.ts";
 
 describe("Library: what changes in a cluster", async () => {
   const api = await startApi();
   const direct = `http://127.0.0.1:${api.port}`;
 
   test("a stream that ends is followed by another node's, and both ends are told, until it is aborted", async () => {
-    const first = await badWire(direct, {});
+    const first = await startFaultyProxy(direct, {});
     const client = new DepositoClient({ endpoints: [first, direct], ...api.client });
     const stop = new AbortController();
     const events = client.events({ signal: stop.signal });
@@ -24,7 +24,7 @@ describe("Library: what changes in a cluster", async () => {
 
     assert.deepEqual(await next(), { type: "connected", endpoint: first });
     assert.deepEqual(await next(), leader);
-    api.endStreams();
+    api.closeStreams();
     assert.deepEqual(await next(), { type: "disconnected", endpoint: first });
     assert.deepEqual(await next(), { type: "connected", endpoint: direct });
     assert.deepEqual(await next(), leader);

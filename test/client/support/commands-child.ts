@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { createProgram } from "../../../cli/program.ts";
 import { DepositoClient, DepositoProblem, NodesUnreachable } from "../../../client/index.ts";
 import { FakeTime } from "./fake-time.ts";
-import { type Fault, openFaultyLine } from "./faulty-connection.ts";
+import { type Fault, openFaultyConnection } from "./faulty-connection.ts";
 
 // Runs one command after the other as `deposito` does, in a time of its own, behind a line that may fail.
 
@@ -16,7 +16,7 @@ export interface Job {
   readonly fault?: Fault;
 }
 
-export interface Ended {
+export interface JobResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -27,16 +27,17 @@ let [stdout, stderr] = ["", ""];
 process.stdout.setMaxListeners(0).write = (text) => ((stdout += String(text)), true);
 process.stderr.setMaxListeners(0).write = (text) => ((stderr += String(text)), true);
 
-async function run({ args, port, clientId, secret, fault }: Job): Promise<Ended> {
-  const { url, close } = await openFaultyLine(port, time, fault);
+async function run({ args, port, clientId, secret, fault }: Job): Promise<JobResult> {
+  const { url, close } = await openFaultyConnection(port, time, fault);
   [stdout, stderr, process.exitCode] = ["", "", 0];
   const [first, name = ""] = args;
   if (first === "parts") {
     const client = new DepositoClient({ endpoints: [url], clientId, secret });
     await client.put(name, new Blob([readFileSync(name)]), { inParts: true }).catch((error: Error) => {
       stderr = error.message;
-      const isAway = error instanceof NodesUnreachable || (error instanceof DepositoProblem && error.status === 502);
-      process.exitCode = isAway ? 6 : 1;
+      const isUnavailable =
+        error instanceof NodesUnreachable || (error instanceof DepositoProblem && error.status === 502);
+      process.exitCode = isUnavailable ? 6 : 1;
     });
   } else {
     const credentials = { DEPOSITO_CLIENT_ID: clientId, DEPOSITO_CLIENT_SECRET: secret };
@@ -47,4 +48,4 @@ async function run({ args, port, clientId, secret, fault }: Job): Promise<Ended>
   return { code: Number(process.exitCode), stdout, stderr };
 }
 
-process.on("message", (job: Job) => void run(job).then((ended) => process.send?.(ended)));
+process.on("message", (job: Job) => void run(job).then((result) => process.send?.(result)));

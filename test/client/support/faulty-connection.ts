@@ -7,38 +7,42 @@ import type { FakeTime } from "./fake-time.ts";
 export interface Fault {
   /** `stall`: the connection stays open and carries nothing more; `cut`: it ends; `delay`: each piece comes 20 s late. */
   readonly kind: "stall" | "cut" | "delay";
-  readonly way: "up" | "down";
+  readonly direction: "up" | "down";
   /** So many bytes pass before. */
   readonly afterBytes: number;
   /** Whether it happens to every connection, and not to the first one only. */
-  readonly isLasting?: boolean;
+  readonly isPersistent?: boolean;
 }
 
 /** A line to a port of this machine. While it holds bytes back, a second passes in each turn. */
-export async function openFaultyLine(port: number, time: FakeTime, first: Fault | undefined): Promise<FaultyLine> {
+export async function openFaultyConnection(
+  port: number,
+  time: FakeTime,
+  first: Fault | undefined,
+): Promise<FaultyConnection> {
   let fault = first;
-  const passSeconds = async (isOver: (seconds: number) => boolean): Promise<void> => {
-    for (let seconds = 0; !isOver(seconds); seconds++) {
+  const passSeconds = async (isDone: (seconds: number) => boolean): Promise<void> => {
+    for (let seconds = 0; !isDone(seconds); seconds++) {
       await nextTurn();
-      time.moveOn(1000);
+      time.advance(1000);
     }
   };
   const server = createServer((client) => {
     const target = dial({ host: "127.0.0.1", port });
-    let isSilent = false;
-    const carry = (from: Socket, to: Socket, way: Fault["way"]) => {
+    let isStalled = false;
+    const forward = (from: Socket, to: Socket, direction: Fault["direction"]) => {
       let count = 0;
       from.on("data", (bytes: Buffer) => {
         count += bytes.length;
-        if (isSilent) return;
-        if (fault?.way !== way || count <= fault.afterBytes) return void to.write(bytes);
-        const { kind, isLasting } = fault;
-        if (isLasting !== true) fault = undefined;
+        if (isStalled) return;
+        if (fault?.direction !== direction || count <= fault.afterBytes) return void to.write(bytes);
+        const { kind, isPersistent } = fault;
+        if (isPersistent !== true) fault = undefined;
         switch (kind) {
           case "cut":
             return void from.destroy();
           case "stall":
-            isSilent = true;
+            isStalled = true;
             return void passSeconds(() => client.destroyed);
           case "delay":
             from.pause();
@@ -49,16 +53,16 @@ export async function openFaultyLine(port: number, time: FakeTime, first: Fault 
         }
       });
       // Neither end learns that a silent connection is gone.
-      from.on("error", () => to.destroy()).on("close", () => isSilent || to.destroy());
+      from.on("error", () => to.destroy()).on("close", () => isStalled || to.destroy());
     };
-    carry(client, target, "up");
-    carry(target, client, "down");
+    forward(client, target, "up");
+    forward(target, client, "down");
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, close: () => server.close() };
 }
 
-export interface FaultyLine {
+export interface FaultyConnection {
   readonly url: string;
   readonly close: () => Server;
 }

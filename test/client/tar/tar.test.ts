@@ -112,8 +112,8 @@ test("Tar: an archive that was cut off anywhere, or damaged, is refused", async 
 test("Tar: what stands behind the end of an archive is not passed over", async () => {
   const one = archiveOf([{ name: "a", bytes: Buffer.from("a"), modifiedMs: 0, mode: 0o600 }]);
   assert.equal((await all(Buffer.concat([one, Buffer.alloc(9000)]), 512)).length, 1);
-  for (const atOnce of [512, 1_000_000])
-    await assert.rejects(all(Buffer.concat([one, one]), atOnce), /more behind the end of the archive/);
+  for (const concurrency of [512, 1_000_000])
+    await assert.rejects(all(Buffer.concat([one, one]), concurrency), /more behind the end of the archive/);
 });
 
 test("Tar: a name that ends with / is a file where it has bytes", async () => {

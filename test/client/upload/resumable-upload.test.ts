@@ -11,7 +11,7 @@ import {
 } from "../../../client/index.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { startApi } from "../../api/support/running-api.ts";
-import { badWire } from "../support/bad-wire.ts";
+import { startFaultyProxy } from "../support/bad-wire.ts";
 import { pseudoBytes } from "../support/pseudo-bytes.ts";
 
 const sizeBytes = 8 * 1024 * 1024;
@@ -32,7 +32,7 @@ describe("Library: deposits in parts", async () => {
 
   test("a broken connection costs only the rest", async () => {
     // No connection carries more than a third: who began anew each time would never end.
-    const breaking = await badWire(direct, {
+    const breaking = await startFaultyProxy(direct, {
       toNode: () => {
         let passed = 0;
         return (bytes) => ((passed += bytes.length) > sizeBytes / 3 ? undefined : bytes);
@@ -57,7 +57,7 @@ describe("Library: deposits in parts", async () => {
   test("a network that is away for longer than a request is repeated costs only the rest, too", async () => {
     let passed = 0;
     let isAway = false;
-    const breaking = await badWire(direct, {
+    const breaking = await startFaultyProxy(direct, {
       toNode: () => (bytes) => {
         const before = passed;
         passed += bytes.length;
@@ -82,7 +82,7 @@ describe("Library: deposits in parts", async () => {
     const interrupted = async (name: string): Promise<PausedUpload> => {
       let passed = 0;
       const interruption = new AbortController();
-      const half = await badWire(direct, {
+      const half = await startFaultyProxy(direct, {
         toNode: () => (bytes) => {
           if ((passed += bytes.length) <= sizeBytes / 2) return bytes;
           interruption.abort();
@@ -99,7 +99,7 @@ describe("Library: deposits in parts", async () => {
       return JSON.parse(JSON.stringify(await paused.promise)) as PausedUpload;
     };
     let sent = 0;
-    const counting = await badWire(direct, { toNode: () => (bytes) => ((sent += bytes.length), bytes) });
+    const counting = await startFaultyProxy(direct, { toNode: () => (bytes) => ((sent += bytes.length), bytes) });
     const put = async (name: string, source: Source, options: PutOptions) => {
       sent = 0;
       const { outcome } = await clientOf(counting).put(name, source, { ...inParts, ...options });
@@ -142,7 +142,7 @@ describe("Library: deposits in parts", async () => {
 
   test("a source that has other bytes when it is read again is not deposited as a mixture", async () => {
     let connections = 0;
-    const breaking = await badWire(direct, {
+    const breaking = await startFaultyProxy(direct, {
       toNode: () => {
         let left = ++connections > 3 ? Number.POSITIVE_INFINITY : sizeBytes / 3;
         return (bytes) => ((left -= bytes.length) < 0 ? undefined : bytes);

@@ -15,7 +15,7 @@ import type { CatalogStore, OpenedStores } from "../../../node/storage/types.ts"
 import {
   commandEntries,
   commandEntry,
-  groupOf,
+  foundingOf,
   registerClient,
   temporaryFolder,
   withDisk,
@@ -45,7 +45,7 @@ function bench(
   work: (bench: Bench) => Promise<void>,
   wrap: (catalog: CatalogStore) => CatalogStore = (catalog) => catalog,
 ): Promise<void> {
-  return withDisk(join(temporaryFolder(scope), "n1"), groupOf("n1"), async (stores) => {
+  return withDisk(join(temporaryFolder(scope), "n1"), foundingOf("n1"), async (stores) => {
     const checkpoints = new Checkpoints(4);
     const waiting: { readonly index: number; readonly resolve: () => void }[] = [];
     const settle = () => {

@@ -5,7 +5,7 @@ import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import { examples } from "../../support/long-form.ts";
 import { metricValue } from "../../support/metric-value.ts";
 import { registerClient } from "../support/node-disk.ts";
-import { patient, ReplicationGroup, type RunningNode } from "../support/replication-group.ts";
+import { ReplicationGroup, type RunningNode, slowTimings } from "../support/replication-group.ts";
 
 const limits = { syncEveryEntries: 64, keepEntries: 64, maxUnappliedEntries: 128 };
 
@@ -23,7 +23,7 @@ async function load(node: RunningNode, count: number, look: () => Promise<void>)
 }
 
 async function leaderAndFollower(t: TestContext) {
-  const group = await ReplicationGroup.start(t, 3, limits, patient);
+  const group = await ReplicationGroup.start(t, 3, limits, slowTimings);
   const leader = await group.leader();
   const follower = group.nodes.find(({ id }) => id !== leader.id);
   assert.ok(follower);
@@ -45,9 +45,9 @@ function holdCatalogWrites(t: TestContext, { stores }: RunningNode): () => void 
 describe("bounded memory under load", () => {
   test("with a follower that is silent: what waits for it, and the log that is kept, do not grow", async (t) => {
     const { group, leader, follower } = await leaderAndFollower(t);
-    group.cut(follower.id);
+    group.disconnect(follower.id);
     let sentEntries = 0;
-    group.onWire = (from, to, frame) => {
+    group.deliveryDelays = (from, to, frame) => {
       const isAppend = frame.type === "raft" && frame.message.type === "append-request";
       if (from === leader.id && to === follower.id && isAppend) sentEntries += frame.message.entries.length;
       return [0];
@@ -64,8 +64,8 @@ describe("bounded memory under load", () => {
     assert.ok(seen.unwritten <= 50 && seen.unapplied <= 128 + 50, JSON.stringify(seen));
     assert.equal(seen.proposals, 0, "all that were made are answered");
     assert.ok(sentEntries <= 64 * 50, `${sentEntries} entries sent in vain`);
-    group.onWire = () => [0];
-    group.mend(follower.id);
+    group.deliveryDelays = () => [0];
+    group.reconnect(follower.id);
     await group.until("it has caught up", () => follower.replicated.applied >= leader.replicated.applied);
   });
 

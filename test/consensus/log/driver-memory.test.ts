@@ -7,18 +7,18 @@ import { buildDriver } from "../support/scripted-driver.ts";
 
 describe("driver: bounded memory", () => {
   test("while the catalog has no room, entries are not written nor acknowledged; what promises nothing leaves", async () => {
-    const { log, step, sent, parts, driver } = buildDriver();
+    const { log, step, sent, gates, driver } = buildDriver();
     const { promise, resolve } = Promise.withResolvers<void>();
-    parts.room = promise;
+    gates.backpressure = promise;
     step({
       append: [entry(2, 1, Buffer.alloc(100))],
       messages: [envelope(1)],
       messagesAfterSync: [acknowledgement(2)],
     });
     await turn();
-    assert.deepEqual([log.begun, sent], [[], [envelope(1)]]);
+    assert.deepEqual([log.started, sent], [[], [envelope(1)]]);
     assert.deepEqual(driver.unwritten, { count: 1, sizeBytes: 100 });
-    parts.room = undefined;
+    gates.backpressure = undefined;
     resolve();
     assert.equal(await log.finishNext(), "persist 2@1");
     await turn();
@@ -27,16 +27,16 @@ describe("driver: bounded memory", () => {
   });
 
   test("votes do not wait for the catalog", async () => {
-    const { log, step, parts } = buildDriver();
-    parts.room = new Promise(() => undefined);
+    const { log, step, gates } = buildDriver();
+    gates.backpressure = new Promise(() => undefined);
     step({ hardState: { term: term(2), votedFor: undefined }, messagesAfterSync: [envelope(1)] });
     assert.equal(await log.finishNext(), "persist term 2 vote -");
   });
 
   test("a vote is written and told while entries before it, and with it, wait for the catalog; acknowledgements wait", async () => {
-    const { log, step, sent, parts } = buildDriver();
+    const { log, step, sent, gates } = buildDriver();
     const { promise, resolve } = Promise.withResolvers<void>();
-    parts.room = promise;
+    gates.backpressure = promise;
     step({ append: [entry(2)], messagesAfterSync: [acknowledgement(2)] });
     step({ hardState: { term: term(2), votedFor: "n2" as NodeId }, messagesAfterSync: [envelope(2)] });
     step({ hardState: { term: term(3), votedFor: undefined }, append: [entry(3, 3)] });
@@ -46,8 +46,8 @@ describe("driver: bounded memory", () => {
     step({ messagesAfterSync: [envelope(3)] });
     await turn();
     assert.deepEqual(sent, [envelope(2), envelope(3)]);
-    assert.equal(log.begun.length, 1, "no entry was written");
-    parts.room = undefined;
+    assert.equal(log.started.length, 1, "no entry was written");
+    gates.backpressure = undefined;
     resolve();
     assert.equal(await log.finishNext(), "persist 2@1 3@3");
     await turn();
@@ -55,24 +55,24 @@ describe("driver: bounded memory", () => {
   });
 
   test("what needs no room does not wait behind entries that come after it", async () => {
-    const { log, step, sent, parts } = buildDriver();
-    parts.room = new Promise(() => undefined);
+    const { log, step, sent, gates } = buildDriver();
+    gates.backpressure = new Promise(() => undefined);
     step({ hardState: { term: term(2), votedFor: undefined }, messagesAfterSync: [acknowledgement(1)] });
     step({ append: [entry(2)], messagesAfterSync: [acknowledgement(2)] });
     assert.equal(await log.finishNext(), "persist term 2 vote -");
     await turn();
-    assert.deepEqual([sent, log.begun.length], [[acknowledgement(1)], 1]);
+    assert.deepEqual([sent, log.started.length], [[acknowledgement(1)], 1]);
   });
 
   test("each time there is room again, all that waits is written, whatever was queued meanwhile", async () => {
-    const { log, step, parts } = buildDriver();
+    const { log, step, gates } = buildDriver();
     for (const index of [2, 4, 6]) {
       const { promise, resolve } = Promise.withResolvers<void>();
-      parts.room = promise;
+      gates.backpressure = promise;
       step({ append: [entry(index)] });
       await turn();
       step({ append: [entry(index + 1)] });
-      parts.room = undefined;
+      gates.backpressure = undefined;
       resolve();
       assert.equal(await log.finishNext(), `persist ${index}@1 ${index + 1}@1`);
       await turn();
@@ -91,14 +91,14 @@ describe("driver: bounded memory", () => {
   });
 
   test("a node that stops while it waits for room writes nothing more", async () => {
-    const { log, step, parts, driver } = buildDriver();
+    const { log, step, gates, driver } = buildDriver();
     const { promise, resolve } = Promise.withResolvers<void>();
-    parts.room = promise;
+    gates.backpressure = promise;
     step({ append: [entry(2)] });
     const stopped = driver.stop();
     resolve();
     await stopped;
-    assert.deepEqual(log.begun, []);
+    assert.deepEqual(log.started, []);
   });
 
   test("proposals are refused while too much waits for the own disk, and taken again afterwards", async () => {

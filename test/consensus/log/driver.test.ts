@@ -42,7 +42,7 @@ describe("driver: persist, then send", () => {
     step({ committed: [entry(2)], commitIndex: core.commitIndex });
     clock.advance(999);
     await turn();
-    assert.deepEqual(log.begun, ["persist 2@1"]);
+    assert.deepEqual(log.started, ["persist 2@1"]);
     clock.advance(1);
     assert.equal(await log.finishNext(), "persist commit 2");
   });
@@ -69,7 +69,7 @@ describe("driver: persist, then send", () => {
     });
     await log.finishNext();
     const second = await log.next();
-    assert.equal(second.what, "persist term 3 vote - 3@1 4@3");
+    assert.equal(second.label, "persist term 3 vote - 3@1 4@3");
     assert.deepEqual(sent, []);
     second.finish();
     await turn();
@@ -85,7 +85,7 @@ describe("driver: persist, then send", () => {
     await log.finishNext();
     assert.equal(await log.finishNext(), "persist 2@1 3@1");
     const rewrite = await log.next();
-    assert.equal(rewrite.what, "persist 3@2");
+    assert.equal(rewrite.label, "persist 3@2");
     assert.deepEqual(numbersOf(sent), [1]);
     rewrite.finish();
     await turn();
@@ -119,7 +119,7 @@ describe("driver: persist, then send", () => {
       step({ append: [entry(2)] });
       await log.finishNext();
       await turn();
-      assert.deepEqual(log.begun, ["persist 2@1", "persist 3@1"]);
+      assert.deepEqual(log.started, ["persist 2@1", "persist 3@1"]);
     });
 });
 
@@ -135,7 +135,7 @@ describe("driver: failures", () => {
     step({ messages: [envelope(3)], append: [entry(4)] });
     assert.equal(driver.step({ type: "propose", commands: [] }).refusedProposals, "not-leader");
     await turn();
-    assert.deepEqual([sent, core.inputs.length, log.begun.length, fatal.length], [[], 2, 1, 1]);
+    assert.deepEqual([sent, core.inputs.length, log.started.length, fatal.length], [[], 2, 1, 1]);
   });
 
   test("a write that fails while the node stops is told as well", async () => {
@@ -155,7 +155,7 @@ describe("driver: failures", () => {
     const stopped = driver.stop();
     await log.finishNext();
     await stopped;
-    assert.deepEqual([sent, core.inputs.length, log.begun.length], [[], 2, 1]);
+    assert.deepEqual([sent, core.inputs.length, log.started.length], [[], 2, 1]);
   });
 
   test("a broken invariant of the core ends the process", () => {
@@ -170,7 +170,7 @@ describe("driver: failures", () => {
     const running = buildDriver();
     const stopped = buildDriver();
     for (const { log, step } of [running, stopped]) {
-      log.reading = () => Promise.reject(new DepositoError("storage-failed", "closed"));
+      log.onRead = () => Promise.reject(new DepositoError("storage-failed", "closed"));
       step({ loads: [{ to: "n2" as NodeId, from: logIndex(2), maxBytes: 1 }] });
     }
     await stopped.driver.stop();
@@ -182,7 +182,7 @@ describe("driver: failures", () => {
 describe("driver: the rest of a step", () => {
   test("entries that were asked for come back as an input", async () => {
     const { core, log, step } = buildDriver();
-    log.reading = async () => [entry(2)];
+    log.onRead = async () => [entry(2)];
     step({ loads: [{ to: "n2" as NodeId, from: logIndex(2), maxBytes: 1 }] });
     await turn();
     assert.deepEqual(core.inputs.at(-1), { type: "entries-loaded", to: "n2", entries: [entry(2)] });
@@ -201,11 +201,11 @@ describe("driver: the rest of a step", () => {
   test("once all is there again that was promised, the log is told, behind what was written before", async () => {
     const heard: string[] = [];
     const { core, log, step } = buildDriver({
-      lostPromises: true,
+      lostAcks: true,
       events: { acksRecovered: () => heard.push("refilled") },
     });
     step({ append: [entry(2)] });
-    core.lostPromises = false;
+    core.lostAcks = false;
     for (const what of ["persist 2@1", "refilled"]) assert.equal(await log.finishNext(), what);
     step({});
     assert.deepEqual(heard, ["refilled"]);
@@ -355,7 +355,7 @@ describe("driver with the Raft core", () => {
     await turn();
     driver.step({ type: "message", from: n3, message: { type: "vote-response", term: term(3), granted: true } });
     const noop = await log.next();
-    assert.equal(noop.what, "persist 2@3");
+    assert.equal(noop.label, "persist 2@3");
     assert.equal(appends().length, 1);
     noop.finish();
     await driver.stop();

@@ -9,7 +9,7 @@ import {
   type RetentionLimits,
 } from "../../../node/consensus/log/log-retention.ts";
 import type { Gossip } from "../../../node/consensus/types.ts";
-import { nodeStatus, quietFollower } from "../../support/node-status.ts";
+import { idleFollower, nodeStatus } from "../../support/node-status.ts";
 
 const at = (index: number) => ({ index: logIndex(index), term: term(1) });
 
@@ -111,7 +111,7 @@ test("Log retention: every node knows what the others lack, also who pulls a cat
   const said = (node: NodeId, silentMs: number, serving = 0): ReturnType<Gossip["of"]> => ({
     status: nodeStatus(node, {
       applied: logIndex(7),
-      consensus: { ...quietFollower, snapshots: { serving, installing: false } },
+      consensus: { ...idleFollower, snapshots: { serving, installing: false } },
     }),
     lastSeenWallMs: nowMs - silentMs,
     alive: silentMs < 1000,

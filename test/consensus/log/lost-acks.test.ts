@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { type NodeId, newClientId } from "../../../node/base/ids.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
-import { damage, levelFolder } from "../../support/disk-faults.ts";
+import { damage, levelDbFolder } from "../../support/disk-faults.ts";
 import { registerClient, temporaryFolder } from "../support/node-disk.ts";
 import { ReplicationGroup, type RunningNode } from "../support/replication-group.ts";
 
@@ -16,7 +16,7 @@ const [n1, n2, n3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
  */
 async function willForget(t: TestContext, group: ReplicationGroup, ids: readonly NodeId[]): Promise<() => void> {
   const earlier = temporaryFolder(t);
-  const catalogOf = (id: NodeId) => levelFolder(group.folderOf(id), "catalog");
+  const catalogOf = (id: NodeId) => levelDbFolder(group.folderOf(id), "catalog");
   for (const id of ids) {
     await group.stop(id);
     cpSync(catalogOf(id), join(earlier, id), { recursive: true });
@@ -27,7 +27,7 @@ async function willForget(t: TestContext, group: ReplicationGroup, ids: readonly
       const catalog = catalogOf(id);
       rmSync(catalog, { recursive: true });
       cpSync(join(earlier, id), catalog, { recursive: true });
-      writeFileSync(join(levelFolder(group.folderOf(id), "log"), "CURRENT"), "");
+      writeFileSync(join(levelDbFolder(group.folderOf(id), "log"), "CURRENT"), "");
     }
   };
 }
@@ -50,7 +50,7 @@ async function stoppedGroup(t: TestContext, lost: readonly NodeId[]) {
 function refusals(group: ReplicationGroup, voter: NodeId, count: number): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   let seen = 0;
-  group.onWire = (from, _to, frame) => {
+  group.deliveryDelays = (from, _to, frame) => {
     if (frame.type === "raft" && frame.message.type === "pre-vote-response" && from === voter) {
       assert.equal(frame.message.granted, false);
       if (++seen === count) resolve();
@@ -83,7 +83,7 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     const damaged = await group.startNode(damagedId);
     assert.equal(damaged.replicated.raft().lostAcks, true);
     await refused;
-    group.onWire = () => [0];
+    group.deliveryDelays = () => [0];
     assert.equal(lacking.replicated.raft().leader, undefined);
 
     await group.startNode(leader.id);
@@ -111,7 +111,7 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     await registers(former);
     await group.caughtUp(former.id);
     const others = group.nodes.filter(({ id }) => id !== former.id);
-    group.onWire = (from, to) => (from === former.id || to === former.id ? [] : [0]);
+    group.deliveryDelays = (from, to) => (from === former.id || to === former.id ? [] : [0]);
     const before = former.replicated.raft().last.index;
     for (let count = 0; count < 40; count++) former.replicated.propose(registerClient()).catch(() => undefined);
     await group.until("it has what no other node has", () => former.stores.log.size.entries > before + 20);
@@ -119,17 +119,17 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     await group.until("another leads", () => others.some(leads));
     const leader = others.find(leads) ?? assert.fail();
     await group.stop(former.id);
-    writeFileSync(join(levelFolder(group.folderOf(former.id), "log"), "CURRENT"), "");
+    writeFileSync(join(levelDbFolder(group.folderOf(former.id), "log"), "CURRENT"), "");
 
     // It hears of the new term, and is restarted before an entry of that arrives.
-    group.onWire = (_from, to, frame) =>
+    group.deliveryDelays = (_from, to, frame) =>
       to === former.id && frame.type === "raft" && frame.message.type === "append-request" ? [] : [0];
     const first = await group.startNode(former.id);
     const { term } = leader.replicated.raft();
     await group.until("it hears the leader", () => first.replicated.raft().leader === leader.id);
     assert.equal(first.replicated.raft().lostAcks, true);
     await group.stop(former.id);
-    group.onWire = () => [0];
+    group.deliveryDelays = () => [0];
     const second = await group.startNode(former.id);
     await group.until("it is refilled", () => !second.replicated.raft().lostAcks);
     assert.equal(leader.replicated.raft().term, term, "and no leader was deposed for it");

@@ -9,7 +9,7 @@ import { catalogReachesLog, readStartState } from "../../../node/consensus/log/s
 import type { Entry } from "../../../node/raft/types.ts";
 import { layoutOf } from "../../../node/storage/disk/layout.ts";
 import type { CatalogStore, LogStore, OpenedStores } from "../../../node/storage/types.ts";
-import { commandEntries, groupOf, openNodeDirectory, temporaryFolder, withDisk } from "../support/node-disk.ts";
+import { commandEntries, foundingOf, openNodeDirectory, temporaryFolder, withDisk } from "../support/node-disk.ts";
 
 const entries = commandEntries(2, 20);
 
@@ -22,7 +22,7 @@ interface Disk {
 
 function disk(scope: TestContext): Disk {
   const path = join(temporaryFolder(scope), "n1");
-  const founding = groupOf("n1", "n2", "n3");
+  const founding = foundingOf("n1", "n2", "n3");
   return { path, founding, live: (work) => withDisk(path, founding, work) };
 }
 

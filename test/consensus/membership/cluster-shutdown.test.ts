@@ -14,7 +14,7 @@ describe("replicated catalog: the whole group stops", () => {
     const group = await ReplicationGroup.start(t, 3, { quorumTimeoutMs: hourMs });
     const leader = await group.leader();
     const gone = others(group, leader.id);
-    for (const { id } of gone) group.cut(id);
+    for (const { id } of gone) group.disconnect(id);
     const waiting = [leader.replicated.propose(registerClient()), leader.replicated.barrier()];
     const ends = waiting.map((each) => assert.rejects(each, (error) => hasCode(error, "no-quorum")));
     const handedOver = leader.replicated.handOverLeadership(hourMs);

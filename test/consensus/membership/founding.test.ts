@@ -17,7 +17,7 @@ import { keyText } from "../../../node/catalog/tables/keys.ts";
 import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
 import { agreeOnFounding, createFounding, type FoundOrJoin } from "../../../node/consensus/membership/founding.ts";
 import type { Hello, Roster } from "../../../node/peers/calls/hello.ts";
-import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../simulator/disk/self-winding-clock.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
 function member(id: string, port: number): MemberInfo {
@@ -55,9 +55,9 @@ class Seeds {
   readonly hellos = new Map<number, Hello>();
   readonly said: string[] = [];
   readonly reasons = new Set<string>();
-  readonly #clock = new SelfWindingClock();
+  readonly #clock = new AutoAdvancingClock();
   /** How long each waits for the others, before the test has waited enough. */
-  patienceMs = 3_600_000;
+  timeoutMs = 3_600_000;
   /** What those that begin from now on are configured for. */
   clusterName = "test";
   #asked = 0;
@@ -82,7 +82,7 @@ class Seeds {
 
   begin(self: MemberInfo, seeds: readonly MemberInfo[] = [n1, n2, n3], restored?: BackupId): Promise<FoundOrJoin> {
     const enough = new AbortController();
-    this.#clock.after(this.patienceMs, () => enough.abort(new Error("enough")));
+    this.#clock.after(this.timeoutMs, () => enough.abort(new Error("enough")));
     return agreeOnFounding({
       clusterName: this.clusterName,
       self,
@@ -122,7 +122,7 @@ describe("founding on a backup", () => {
   test("no node founds while one of them brings another one, or none, and each says which", async () => {
     for (const other of [undefined, "f".repeat(32) as BackupId]) {
       const seeds = new Seeds();
-      seeds.patienceMs = 60_000;
+      seeds.timeoutMs = 60_000;
       const waiting = [
         seeds.begin(n1, [n1, n2, n3], backup),
         seeds.begin(n2, [n1, n2, n3], backup),
@@ -300,7 +300,7 @@ describe("founding", () => {
 
   test("no node founds while one of them is configured for another cluster, and each says which", async () => {
     const seeds = new Seeds();
-    seeds.patienceMs = 10_000;
+    seeds.timeoutMs = 10_000;
     const waiting = [seeds.begin(n1), seeds.begin(n2)];
     seeds.clusterName = "other";
     waiting.push(seeds.begin(n3));
@@ -344,7 +344,7 @@ describe("founding", () => {
       onWaiting: () => undefined,
       setHello: () => setImmediate(() => stop.abort(new DepositoError("no-quorum", "stopping"))),
       hello: () => new Promise(() => undefined),
-      clock: new SelfWindingClock(),
+      clock: new AutoAdvancingClock(),
       logger: silentLogger,
       signal: stop.signal,
     });
@@ -390,7 +390,7 @@ describe("founding", () => {
       setHello: () => undefined,
       onWaiting: () => undefined,
       hello: () => Promise.reject(bug),
-      clock: new SelfWindingClock(),
+      clock: new AutoAdvancingClock(),
       logger: silentLogger,
       signal: new AbortController().signal,
     });

@@ -9,9 +9,9 @@ import { LogMembership } from "../../../node/consensus/membership/log-membership
 import { encodeConfiguration } from "../../../node/raft/configuration.ts";
 import type { Entry } from "../../../node/raft/types.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
-import { commandEntry, groupOf, member } from "../support/node-disk.ts";
+import { commandEntry, foundingOf, member } from "../support/node-disk.ts";
 
-const founding = groupOf("n1", "n2", "n3");
+const founding = foundingOf("n1", "n2", "n3");
 const catalog = new MapCatalog();
 catalog.write(foundingWrites(founding).writes);
 const { configuration } = readMeta(catalog);

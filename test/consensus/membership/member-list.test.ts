@@ -6,9 +6,9 @@ import { foundingWrites } from "../../../node/catalog/apply/apply.ts";
 import type { MemberInfo, MemberRecord } from "../../../node/catalog/model/types.ts";
 import { decodeMembers } from "../../../node/catalog/tables/member-codec.ts";
 import { ignoredSettingsWarning, MemberList } from "../../../node/consensus/membership/member-list.ts";
-import { groupOf } from "../support/node-disk.ts";
+import { foundingOf } from "../support/node-disk.ts";
 
-const founding = groupOf("n1", "n2");
+const founding = foundingOf("n1", "n2");
 const [n1, n2] = founding.members as [MemberInfo, MemberInfo];
 const members = decodeMembers(foundingWrites(founding).writes[0]?.value ?? new Uint8Array());
 const group = { clusterName: "test", members };

@@ -11,7 +11,7 @@ import { MemberDirectory } from "../../../node/consensus/membership/member-direc
 import type { NodeIdentity } from "../../../node/storage/types.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 import { register } from "../support/clients.ts";
-import { Files } from "../support/files.ts";
+import { FakeFiles } from "../support/files.ts";
 import { ReplicationGroup, type RunningNode } from "../support/replication-group.ts";
 
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];
@@ -19,8 +19,8 @@ const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId
 /** After so long a silent node is away. */
 const graceMs = 500;
 
-function leave(door: RunningNode, node: NodeId, acceptLoss = false): Promise<Outcome> {
-  return door.replicated.propose({ type: "remove-member", node, acceptLoss });
+function leave(coordinator: RunningNode, node: NodeId, acceptLoss = false): Promise<Outcome> {
+  return coordinator.replicated.propose({ type: "remove-member", node, acceptLoss });
 }
 
 function refusal(outcome: Outcome): string {
@@ -108,7 +108,7 @@ describe("membership: nodes are added", () => {
     const group = await ReplicationGroup.start(t, 3, {}, undefined, graceMs);
     const leader = await group.leader();
     // As long as nothing reaches it, the new node is not promoted.
-    group.cut(n4);
+    group.disconnect(n4);
     const adding = leader.replicated.propose({
       type: "add-member",
       member: { ...group.founding.members[0], id: n4, incarnation: crypto.randomUUID() } as never,
@@ -154,7 +154,7 @@ describe("membership: nodes are removed", () => {
     const group = await ReplicationGroup.start(t, 4, {}, undefined, graceMs);
     const leader = await group.leader();
     const [dead, ...alive] = group.nodes.filter(({ id }) => id !== leader.id) as [RunningNode, ...RunningNode[]];
-    const files = await Files.open(leader);
+    const files = await FakeFiles.open(leader);
     const blobId = await files.deposit("f", [dead.id, leader.id], 2);
     await group.stop(dead.id);
     assert.deepEqual(await leave(leader, dead.id), { type: "done" });
@@ -182,10 +182,10 @@ describe("membership: nodes are removed", () => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const [dead, other] = group.nodes.filter(({ id }) => id !== leader.id) as [RunningNode, RunningNode];
-    const files = await Files.open(leader);
+    const files = await FakeFiles.open(leader);
     await files.deposit("only there", [dead.id], 1);
     await files.deposit("here too", [dead.id, leader.id], 2);
-    for (const node of [leader, other]) files.answerFor(node);
+    for (const node of [leader, other]) files.serveTasksOn(node);
     // No node has the bytes to make "only there" from.
     await group.stop(dead.id);
     assert.deepEqual(await leave(leader, dead.id), { type: "done" });
@@ -200,9 +200,9 @@ describe("membership: nodes are removed", () => {
     const group = await ReplicationGroup.start(t, 5);
     const leader = await group.leader();
     const [leaving] = group.nodes.filter(({ id }) => id !== leader.id) as [RunningNode];
-    const files = await Files.open(leader);
+    const files = await FakeFiles.open(leader);
     await files.deposit("f", [leaving.id], 1);
-    group.fits = (node) => node !== leader.id;
+    group.hasSpace = (node) => node !== leader.id;
     assert.deepEqual(await leave(leader, leaving.id), { type: "done" });
     const taker = () => files.record("f").holders.find(({ state }) => state === "missing")?.node;
     await group.until("a node is asked for it", () => taker() !== undefined);
@@ -223,19 +223,19 @@ describe("membership: nodes are removed", () => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const [away, leaving] = group.nodes.filter(({ id }) => id !== leader.id) as [RunningNode, RunningNode];
-    group.cut(away.id);
+    group.disconnect(away.id);
     await group.until("it is missed", () => leader.replicated.raft().progress.get(away.id)?.isActive === false);
     assert.deepEqual(await leave(leader, leaving.id), { type: "done" });
     for (let count = 0; count < 20; count++) await register(leader);
     assert.equal(seatOf(leaving.id, leader.replicated.configuration()), "voter");
-    group.mend(away.id);
+    group.reconnect(away.id);
     await forgotten(group, leader, leaving.id);
   });
 
   test("replicas that had no node any more are made on one that is added later", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
-    const files = await Files.open(leader);
+    const files = await FakeFiles.open(leader);
     await files.deposit("f", [n1, n2, n3], 3);
     const leaving = group.nodes.find(({ id }) => id !== leader.id) as RunningNode;
     await leave(leader, leaving.id);
@@ -289,7 +289,7 @@ describe("membership: an id comes back", () => {
     rmSync(catalog, { recursive: true });
     cpSync(`${group.folderOf(back)}.saved`, catalog, { recursive: true });
 
-    group.cut(back);
+    group.disconnect(back);
     const { replicated } = await group.startNode(back);
     assert.equal(replicated.members().find(({ id }) => id === returning)?.incarnation, formerly);
     assert.ok(replicated.raft().configuration.voters.includes(returning), "by its log it votes");
@@ -300,7 +300,7 @@ describe("membership: an id comes back", () => {
     });
     assert.equal(directory.isMember(returning, formerly), false);
     assert.equal(directory.isMember(returning, reborn.directory.identity?.incarnation as Incarnation), true);
-    group.mend(back);
+    group.reconnect(back);
     await group.caughtUp(leader.id);
     assert.equal(replicated.membersByLog(replicated.roster()), replicated.members());
   });

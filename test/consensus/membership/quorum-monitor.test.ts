@@ -5,7 +5,7 @@ import { QuorumMonitor } from "../../../node/consensus/membership/quorum-monitor
 import type { Configuration, RaftStatus } from "../../../node/raft/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { nodeStatus } from "../../support/node-status.ts";
-import { recordedLog } from "../../support/recorded-log.ts";
+import { recordingLogger } from "../../support/recorded-log.ts";
 
 const ids = ["n1", "n2", "n3", "n4", "n5"] as NodeId[];
 const [n1, n2, n3, n4, n5] = ids as [NodeId, NodeId, NodeId, NodeId, NodeId];
@@ -13,7 +13,7 @@ const [n1, n2, n3, n4, n5] = ids as [NodeId, NodeId, NodeId, NodeId, NodeId];
 /** The health of a group as n1 sees it: whose log lost promises, and who leads. */
 function watched(configuration: Partial<Configuration>, lost: readonly NodeId[]) {
   const clock = new ManualClock();
-  const { logger, said } = recordedLog("error");
+  const { logger, messages } = recordingLogger("error");
   const group = {
     lost: new Set(lost),
     leader: undefined as NodeId | undefined,
@@ -42,7 +42,7 @@ function watched(configuration: Partial<Configuration>, lost: readonly NodeId[])
     },
   });
   health.start();
-  return { clock, said, group, health };
+  return { clock, said: messages, group, health };
 }
 
 test("Group health: where a majority lost promises no node can be elected, and this node says what to do", () => {

@@ -5,9 +5,9 @@ import { logIndex } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { RemovalWatch } from "../../../node/consensus/membership/roster-watch.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
-import { groupOf, member } from "../support/node-disk.ts";
+import { foundingOf, member } from "../support/node-disk.ts";
 
-const { clusterId, clusterName, members } = groupOf("n1", "n2");
+const { clusterId, clusterName, members } = foundingOf("n1", "n2");
 const n1 = members.find(({ id }) => id === "n1") ?? member("n1");
 
 test("Removal watch: a roster without this node says that it was removed, unless it is older than what is known", async () => {

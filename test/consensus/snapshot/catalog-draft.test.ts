@@ -14,13 +14,13 @@ import { pullSnapshot } from "../../../node/consensus/snapshot/pull-snapshot.ts"
 import { SnapshotServer } from "../../../node/consensus/snapshot/snapshot-server.ts";
 import type { SnapshotChunk, SnapshotCursor } from "../../../node/peers/types.ts";
 import type { CatalogInstaller, CatalogStore } from "../../../node/storage/types.ts";
-import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../simulator/disk/self-winding-clock.ts";
 import { examples } from "../../support/long-form.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
-import { groupOf } from "../support/node-disk.ts";
+import { foundingOf } from "../support/node-disk.ts";
 
 const [n2, n3] = ["n2", "n3"] as [NodeId, NodeId];
-const founding = groupOf("n1");
+const founding = foundingOf("n1");
 const [self] = founding.members;
 const rowCount = 1200;
 
@@ -48,7 +48,7 @@ function serve(catalog: MapCatalog) {
   const server = new SnapshotServer({
     store: () => store,
     term: () => term(1),
-    clock: new SelfWindingClock(),
+    clock: new AutoAdvancingClock(),
     random: systemRandom,
     limits: { chunkBytes: 300_000, pageRows: 100 },
     onChunk: ({ rows }) => {
@@ -83,7 +83,7 @@ async function pulled(
     createInstaller: async () => installer as CatalogInstaller,
     currentCatalog,
     minIndex: () => logIndex(0),
-    clock: new SelfWindingClock(),
+    clock: new AutoAdvancingClock(),
     logger: silentLogger,
     signal: new AbortController().signal,
   });

@@ -5,8 +5,8 @@ import type { LogIndex, NodeId } from "../../../node/base/ids.ts";
 import { readMeta } from "../../../node/catalog/apply/apply.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import { metricValue } from "../../support/metric-value.ts";
-import { installed, leaveOneBehind, others, register, registerMany } from "../support/clients.ts";
-import { patient, ReplicationGroup } from "../support/replication-group.ts";
+import { leaveOneBehind, others, register, registerMany, snapshotsInstalled } from "../support/clients.ts";
+import { ReplicationGroup, slowTimings } from "../support/replication-group.ts";
 
 /** A log so short, and chunks so small, that some hundred clients take a snapshot of several chunks. */
 const short = { syncEveryEntries: 16, keepEntries: 8, snapshots: { chunkBytes: 64 << 10, pageRows: 32 } };
@@ -15,25 +15,25 @@ describe("replicated catalog: snapshots", () => {
   test("a node that is behind the trimmed log pulls a snapshot beside its catalog, and begins anew on it", async (t) => {
     const group = await ReplicationGroup.start(t, 3, short);
     const leader = await group.leader();
-    const [behind, door] = others(group, leader.id);
-    assert.ok(behind && door);
-    group.cut(behind.id);
-    await registerMany(door, 200);
-    for (let count = 0; count < 40; count++) await register(door);
+    const [behind, coordinator] = others(group, leader.id);
+    assert.ok(behind && coordinator);
+    group.disconnect(behind.id);
+    await registerMany(coordinator, 200);
+    for (let count = 0; count < 40; count++) await register(coordinator);
     const { replicated: former } = behind;
     const before = former.applied;
     const waiting = former.barrier();
     waiting.catch(() => undefined);
     const switches: LogIndex[] = [];
     group.onSwitch = () => void switches.push(former.applied);
-    group.mend(behind.id);
-    await group.until("it has caught up", () => behind.replicated.applied >= door.replicated.applied);
+    group.reconnect(behind.id);
+    await group.until("it has caught up", () => behind.replicated.applied >= coordinator.replicated.applied);
     assert.deepEqual(switches, [before], "what it had was used until it stopped");
     await assert.rejects(waiting, (error) => hasCode(error, "no-quorum"));
     assert.equal(behind.replicated.isInstalling, false);
     const clientId = await register(behind);
-    await door.replicated.barrier();
-    assert.ok(readClient(door.replicated.catalog, clientId));
+    await coordinator.replicated.barrier();
+    assert.ok(readClient(coordinator.replicated.catalog, clientId));
     assert.match(await behind.metrics.metrics(), /deposito_snapshots_installed_total 1\n/);
     // What it installed and logged since is what it starts from.
     await group.stop(behind.id);
@@ -44,7 +44,7 @@ describe("replicated catalog: snapshots", () => {
   });
 
   test("the snapshot comes from a follower, and is of use although the leader's log goes on meanwhile", async (t) => {
-    const group = await ReplicationGroup.start(t, 3, short, patient);
+    const group = await ReplicationGroup.start(t, 3, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 400);
     const asked = new Set<NodeId>();
     const shown = new Set<string>();
@@ -56,10 +56,10 @@ describe("replicated catalog: snapshots", () => {
       shown.add(`${at === undefined ? "first" : "next"}: ${serving} served, ${installing} installed`);
       if (at !== undefined) await registerMany(leader, 200);
     };
-    group.mend(behind.id);
+    group.reconnect(behind.id);
     await group.until("it has caught up", () => behind.replicated.applied >= leader.replicated.applied);
     assert.deepEqual([...asked], [others(group, leader.id).find(({ id }) => id !== behind.id)?.id]);
-    assert.equal(await installed(behind), 1);
+    assert.equal(await snapshotsInstalled(behind), 1);
     assert.deepEqual([...shown], ["first: 0 served, 1 installed", "next: 1 served, 1 installed"]);
   });
 
@@ -68,7 +68,7 @@ describe("replicated catalog: snapshots", () => {
       t,
       3,
       { ...short, activePeerBytes: 4096, activePeerCatalogRatio: 0 },
-      patient,
+      slowTimings,
     );
     const { leader, behind } = await leaveOneBehind(group, 400);
     let begun = 0;
@@ -76,14 +76,14 @@ describe("replicated catalog: snapshots", () => {
       if (at === undefined) begun += 1;
       else if (begun === 1) await registerMany(leader, 200);
     };
-    group.mend(behind.id);
+    group.reconnect(behind.id);
     await group.until("it has caught up", () => behind.replicated.applied >= leader.replicated.applied);
     assert.equal(begun, 2);
     await register(behind);
   });
 
   test("a change of leader does not begin a transfer anew: every node has kept its log for it", async (t) => {
-    const group = await ReplicationGroup.start(t, 5, short, patient);
+    const group = await ReplicationGroup.start(t, 5, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 400);
     let begun = 0;
     group.onChunk = async (from, at) => {
@@ -95,26 +95,26 @@ describe("replicated catalog: snapshots", () => {
       leader.replicated.transferLeadership(next.id);
       await group.until("another node leads", () => next.replicated.raft().role === "leader");
     };
-    group.mend(behind.id);
+    group.reconnect(behind.id);
     await group.until("it has caught up", () => behind.replicated.applied >= leader.replicated.applied);
-    assert.deepEqual([begun, await installed(behind)], [1, 1]);
+    assert.deepEqual([begun, await snapshotsInstalled(behind)], [1, 1]);
   });
 
   test("without room for two catalogs the outdated one goes first, but not before a majority of others has all of it", async (t) => {
-    const group = await ReplicationGroup.start(t, 3, short, patient);
+    const group = await ReplicationGroup.start(t, 3, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 40);
     const third = others(group, leader.id).find(({ id }) => id !== behind.id);
     assert.ok(third);
     const [before, former] = [behind.replicated.applied, behind.replicated];
-    group.fitsTwice = () => false;
+    group.hasSpaceForSnapshot = () => false;
     let begun = 0;
     group.onChunk = (_from, at) => void (at === undefined && (begun += 1));
     await group.stop(third.id);
-    group.mend(behind.id);
+    group.reconnect(behind.id);
     await group.until("it has tried", () => begun >= 3);
     assert.equal(behind.replicated, former, "it may have the only other copy of what the leader has");
     assert.equal(readMeta(behind.replicated.catalog).applied.index, before);
-    group.isAsConfigured = () => false;
+    group.isAtConfiguredAddress = () => false;
     await group.startNode(third.id);
     await group.until("others have all", () => group.node(third.id).replicated.applied >= leader.replicated.applied);
     const tried = begun;
@@ -122,43 +122,43 @@ describe("replicated catalog: snapshots", () => {
     group.onSwitch = () => void (ended += 1);
     await group.until("it has tried again", () => begun >= tried + 2);
     assert.equal(ended, 0, "without a catalog it would find none of them any more");
-    group.isAsConfigured = () => true;
+    group.isAtConfiguredAddress = () => true;
     await group.until("it has caught up", () => behind.replicated.applied >= leader.replicated.applied);
     assert.notEqual(behind.replicated, former);
     await register(behind);
   });
 
   test("a disk that does not show its room for a moment ends no node", async (t) => {
-    const group = await ReplicationGroup.start(t, 3, short, patient);
+    const group = await ReplicationGroup.start(t, 3, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 40);
     const { fatal } = behind;
     let asked = 0;
-    group.fitsTwice = () => {
+    group.hasSpaceForSnapshot = () => {
       if (asked++ === 0) throw new DepositoError("storage-unreadable", "the room cannot be read now");
       return true;
     };
-    group.mend(behind.id);
+    group.reconnect(behind.id);
     await group.until("it has caught up", () => behind.replicated.applied >= leader.replicated.applied);
     assert.deepEqual([asked, fatal], [2, []]);
   });
 
   test("two nodes are behind at once, and both catch up while changes go on", async (t) => {
-    const group = await ReplicationGroup.start(t, 5, short, patient);
+    const group = await ReplicationGroup.start(t, 5, short, slowTimings);
     const leader = await group.leader();
     const [one, two] = others(group, leader.id);
     assert.ok(one && two);
-    for (const { id } of [one, two]) group.cut(id);
+    for (const { id } of [one, two]) group.disconnect(id);
     for (let count = 0; count < 60; count++) await register(leader);
     group.onChunk = () => registerMany(leader, 50);
-    for (const { id } of [one, two]) group.mend(id);
+    for (const { id } of [one, two]) group.reconnect(id);
     await group.until("both have caught up", () =>
       [one, two].every(({ replicated }) => replicated.applied >= leader.replicated.applied),
     );
-    for (const node of [one, two]) assert.ok((await installed(node)) >= 1);
+    for (const node of [one, two]) assert.ok((await snapshotsInstalled(node)) >= 1);
   });
 
   test("a source that stops in the middle is left for another one, a receiver that stops starts over", async (t) => {
-    const group = await ReplicationGroup.start(t, 5, short, patient);
+    const group = await ReplicationGroup.start(t, 5, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 400);
     const sources: NodeId[] = [];
     const stopped = Promise.withResolvers<void>();
@@ -170,7 +170,7 @@ describe("replicated catalog: snapshots", () => {
         await new Promise(() => undefined);
       }
     };
-    group.mend(behind.id);
+    group.reconnect(behind.id);
     await stopped.promise;
     assert.equal(sources.length, 2);
     await group.stop(behind.id);
@@ -193,16 +193,16 @@ describe("replicated catalog: snapshots", () => {
   test("a node that stops while it pulls a snapshot does not wait for the source", async (t) => {
     const group = await ReplicationGroup.start(t, 3, short);
     const leader = await group.leader();
-    const [behind, door] = others(group, leader.id);
-    assert.ok(behind && door);
-    group.cut(behind.id);
-    for (let count = 0; count < 60; count++) await register(door);
+    const [behind, coordinator] = others(group, leader.id);
+    assert.ok(behind && coordinator);
+    group.disconnect(behind.id);
+    for (let count = 0; count < 60; count++) await register(coordinator);
     const asked = Promise.withResolvers<void>();
     group.onChunk = () => {
       asked.resolve();
       return new Promise(() => undefined);
     };
-    group.mend(behind.id);
+    group.reconnect(behind.id);
     await asked.promise;
     assert.equal(behind.replicated.isInstalling, true);
     assert.match(behind.replicated.readiness().reasons.join(), /being installed/);

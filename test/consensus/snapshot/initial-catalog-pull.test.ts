@@ -12,15 +12,15 @@ import type { Entry } from "../../../node/raft/types.ts";
 import type { CatalogStore } from "../../../node/storage/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
-import { recordedLog } from "../../support/recorded-log.ts";
-import { commandEntries, commandEntry, groupOf, member } from "../support/node-disk.ts";
+import { recordingLogger } from "../../support/recorded-log.ts";
+import { commandEntries, commandEntry, foundingOf, member } from "../support/node-disk.ts";
 
 const [n2, n3] = ["n2", "n3"] as [NodeId, NodeId];
 
 /** A node without a catalog, whose peers answer as `answers` say. */
 function seeking(answers: Map<NodeId, DepositoError>, atLeast = 5) {
   const clock = new ManualClock();
-  const { logger, said } = recordedLog(atLeast === 0 ? "info" : "error");
+  const { logger, messages } = recordingLogger(atLeast === 0 ? "info" : "error");
   const asked: NodeId[] = [];
   const stop = new AbortController();
   const first = new InitialCatalogPull({
@@ -44,7 +44,7 @@ function seeking(answers: Map<NodeId, DepositoError>, atLeast = 5) {
     stop.abort(new Error("enough"));
     await assert.rejects(pulled, /enough/);
   };
-  return { clock, said, asked, first, ended };
+  return { clock, said: messages, asked, first, ended };
 }
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
@@ -127,7 +127,7 @@ async function pullWith(
   applied: readonly Entry[],
   { signal } = new AbortController(),
 ): Promise<unknown> {
-  const founding = groupOf("n1", "n2");
+  const founding = foundingOf("n1", "n2");
   const [self] = founding.members;
   assert.ok(self);
   const catalog = new MapCatalog();

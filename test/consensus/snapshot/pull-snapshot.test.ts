@@ -17,8 +17,8 @@ import { pullSnapshot, type SnapshotTransfer } from "../../../node/consensus/sna
 import { SnapshotServer } from "../../../node/consensus/snapshot/snapshot-server.ts";
 import type { SnapshotChunk, SnapshotCursor } from "../../../node/peers/types.ts";
 import type { CatalogStore, OpenedStores } from "../../../node/storage/types.ts";
-import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
-import { commandEntry, groupOf, registerClient, temporaryFolder, withDisk } from "../support/node-disk.ts";
+import { AutoAdvancingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { commandEntry, foundingOf, registerClient, temporaryFolder, withDisk } from "../support/node-disk.ts";
 
 const [n2, n3] = ["n2", "n3"] as NodeId[] as [NodeId, NodeId];
 const puller = "n4" as NodeId;
@@ -51,7 +51,7 @@ async function pulling(
   }) => Promise<void>,
 ): Promise<void> {
   const folder = temporaryFolder(scope);
-  const founding = groupOf("n1");
+  const founding = foundingOf("n1");
   const [founder] = founding.members as [MemberInfo];
   await withDisk(join(folder, "source"), founding, (source) =>
     withDisk(join(folder, "receiver"), founding, async (receiver) => {
@@ -185,7 +185,7 @@ describe("pulling a snapshot", () => {
   });
 
   test("a source that is away for some seconds is waited for", async (t) => {
-    const clock = new SelfWindingClock();
+    const clock = new AutoAdvancingClock();
     let brokeMs: number | undefined;
     await pulling(
       t,
@@ -233,7 +233,7 @@ describe("pulling a snapshot", () => {
         return honest();
       },
       async ({ pull, asked, catalogs }) => {
-        const pulled = await pull({ clock: new SelfWindingClock() });
+        const pulled = await pull({ clock: new AutoAdvancingClock() });
         assert.deepEqual(asked.slice(-3), ["n3 begin", "n3 on", "n3 on"]);
         assert.equal(catalogs().length, 2, "the current one, and the pulled one");
         await pulled.cancel();

@@ -8,7 +8,7 @@ import { defaultChunkLimits, SnapshotServer } from "../../../node/consensus/snap
 import type { SnapshotChunk, SnapshotCursor } from "../../../node/peers/types.ts";
 import type { CatalogSnapshot, CatalogStore } from "../../../node/storage/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
-import { groupOf } from "../support/node-disk.ts";
+import { foundingOf } from "../support/node-disk.ts";
 
 interface Row {
   readonly key: Uint8Array;
@@ -16,7 +16,7 @@ interface Row {
 }
 
 const [n2, n3, n4, n5] = ["n2", "n3", "n4", "n5"] as [NodeId, NodeId, NodeId, NodeId];
-const metaRow = foundingWrites(groupOf("n1")).writes.find(({ key }) => key[0] === 0xf0) as Row;
+const metaRow = foundingWrites(foundingOf("n1")).writes.find(({ key }) => key[0] === 0xf0) as Row;
 
 /** A catalog in memory, whose snapshots are frozen copies. */
 class MemoryCatalog {
@@ -239,7 +239,7 @@ test("Snapshots: every chunk says what the view shows, and the node that pulls i
   const second = await server.chunk(n2, cursorAfter(first));
   assert.deepEqual([first.applied, second.applied], [1, 1]);
   assert.deepEqual(sent, [first, second]);
-  assert.deepEqual(server.logDemands, [{ after: 1, isPresent: true }]);
+  assert.deepEqual(server.logDemands, [{ after: 1, isActive: true }]);
   clock.advance(60_000);
   assert.deepEqual(server.logDemands, []);
 });

@@ -27,7 +27,7 @@ export async function leaveOneBehind(group: ReplicationGroup, count: number) {
   const leader = await group.leader();
   const [behind] = others(group, leader.id);
   assert.ok(behind);
-  group.cut(behind.id);
+  group.disconnect(behind.id);
   const label = "x".repeat(200);
   const registering = Array.from({ length: count }, () =>
     leader.replicated.propose(registerClient(newClientId(), label)),
@@ -42,6 +42,6 @@ export async function leaveOneBehind(group: ReplicationGroup, count: number) {
   return { leader: await group.leader(), behind };
 }
 
-export async function installed(node: RunningNode): Promise<number> {
+export async function snapshotsInstalled(node: RunningNode): Promise<number> {
   return metricValue(await node.metrics.metrics(), "deposito_snapshots_installed_total") ?? Number.NaN;
 }

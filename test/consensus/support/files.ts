@@ -20,43 +20,43 @@ import { registerClient } from "./node-disk.ts";
 import type { ReplicationGroup } from "./replication-group.ts";
 
 /** A node, as far as files are concerned. */
-interface Door {
+interface CatalogNode {
   readonly id: NodeId;
   readonly replicated: Replication;
 }
 
 const noPreconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 
-async function register(node: Door): Promise<ClientId> {
+async function register(node: CatalogNode): Promise<ClientId> {
   const clientId = newClientId();
   assert.deepEqual(await node.replicated.propose(registerClient(clientId)), { type: "done" });
   return clientId;
 }
 
 /** Files whose bytes no node has: nodes answer for them as if they had. */
-export class Files {
-  readonly #door: Door;
+export class FakeFiles {
+  readonly #coordinator: CatalogNode;
   readonly #clientId: ClientId;
   #staged = 0;
 
-  private constructor(door: Door, clientId: ClientId) {
-    this.#door = door;
+  private constructor(coordinator: CatalogNode, clientId: ClientId) {
+    this.#coordinator = coordinator;
     this.#clientId = clientId;
   }
 
-  static async open(door: Door): Promise<Files> {
-    return new Files(door, await register(door));
+  static async open(coordinator: CatalogNode): Promise<FakeFiles> {
+    return new FakeFiles(coordinator, await register(coordinator));
   }
 
-  async deposit(name: string, on: readonly NodeId[], replicas: number, sizeBytes = 1): Promise<BlobId> {
+  async deposit(name: string, holders: readonly NodeId[], replicas: number, sizeBytes = 1): Promise<BlobId> {
     const blobId = newBlobId();
-    const lives = new Map(this.#door.replicated.members().map(({ id, life }) => [id, life]));
-    const copies = on.map((node): Copy => {
-      const life = lives.get(node);
-      assert.ok(life, `${node} is no member`);
-      return { node, life, staged: staged(++this.#staged) };
+    const epochs = new Map(this.#coordinator.replicated.members().map(({ id, life: epoch }) => [id, epoch]));
+    const copies = holders.map((node): Copy => {
+      const epoch = epochs.get(node);
+      assert.ok(epoch, `${node} is no member`);
+      return { node, life: epoch, staged: staged(++this.#staged) };
     });
-    const outcome = await this.#door.replicated.propose({
+    const outcome = await this.#coordinator.replicated.propose({
       type: "deposit",
       clientId: this.#clientId,
       name: parseFileName(name),
@@ -76,7 +76,7 @@ export class Files {
   }
 
   record(name: string): FileRecord {
-    const record = readFile(this.#door.replicated.catalog, this.#clientId, parseFileName(name));
+    const record = readFile(this.#coordinator.replicated.catalog, this.#clientId, parseFileName(name));
     assert.ok(record, name);
     return record;
   }
@@ -89,22 +89,22 @@ export class Files {
 
   /** What depots do at the end of a removal, who can prove replicas: once only doomed ones are left on `node`, they are forgotten. */
   async forgetDoomed(group: Pick<ReplicationGroup, "until">, node: NodeId): Promise<void> {
-    const { replicated } = this.#door;
+    const { replicated } = this.#coordinator;
     await group.until(`all that ${node} has is doomed`, () => {
       const rows = replicated.totals().nodes.get(node);
       return rows !== undefined && rows.doomed > 0 && rows.present + rows.missing === 0;
     });
-    const life = replicated.members().find(({ id }) => id === node)?.life;
-    assert.ok(life, `${node} is no member`);
+    const epoch = replicated.members().find(({ id }) => id === node)?.life;
+    assert.ok(epoch, `${node} is no member`);
     const rows = await replicated.catalog.range({ ...taskRange(node, undefined), limit: 10_000 });
     const blobIds = rows.map((row) => taskOfRow(row).blob.blobId);
-    await replicated.propose({ type: "forget-replicas", node, life, blobIds });
+    await replicated.propose({ type: "forget-replicas", node, life: epoch, blobIds });
   }
 
   /** From now on the node makes what it is asked for. */
-  answerFor(node: Door): void {
+  serveTasksOn(node: CatalogNode): void {
     const { replicated } = node;
-    const answer = (row: TaskRow) => {
+    const reportMade = (row: TaskRow) => {
       if (row.state !== "missing") return;
       const report = { type: "made", blobId: row.blob.blobId, staged: staged(++this.#staged) } as const;
       const made = replicated.propose({
@@ -116,9 +116,9 @@ export class Files {
       });
       made.catch(() => undefined); // the group may be stopped while this is on its way
     };
-    replicated.onLocalTasks((rows) => rows.forEach(answer));
+    replicated.onLocalTasks((rows) => rows.forEach(reportMade));
     // And what was asked of it before.
-    const own = { ...taskRange(node.id, undefined), limit: 10_000 };
-    void replicated.catalog.range(own).then((rows) => rows.map(taskOfRow).forEach(answer));
+    const localTasks = { ...taskRange(node.id, undefined), limit: 10_000 };
+    void replicated.catalog.range(localTasks).then((rows) => rows.map(taskOfRow).forEach(reportMade));
   }
 }

@@ -44,22 +44,22 @@ export function member(id: string): MemberInfo {
 }
 
 /** The founding of a group of `ids`. */
-export function groupOf(...ids: readonly string[]): Founding {
+export function foundingOf(...ids: readonly string[]): Founding {
   return createFounding("test", ids.map(member));
 }
 
-/** Opens the directory of one founding member, which is made where there is none, with what `found` makes. */
+/** Opens the directory of one founding member, which is made where there is none, with what `createWrites` makes. */
 export async function openNodeDirectory(
   path: string,
   founding: Founding,
   id: NodeId,
-  found = foundingWrites,
+  createWrites = foundingWrites,
 ): Promise<DataDirectory> {
   const directory = await openDirectory(path, id);
   if (directory.identity === undefined) {
     const incarnation = founding.members.find((each) => each.id === id)?.incarnation;
     await directory.claim(incarnation ?? newIncarnation());
-    const { writes, meta } = found(founding);
+    const { writes, meta } = createWrites(founding);
     await directory.bootstrap(founding, writes, meta.applied);
   }
   return directory;

@@ -23,7 +23,7 @@ import type { PeerFrame, SnapshotChunk, SnapshotCursor } from "../../../node/pee
 import type { CatalogStore, DataDirectory, NodeIdentity, OpenedStores } from "../../../node/storage/types.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 import { SteadyClock } from "../../support/steady-clock.ts";
-import { groupOf, member, openBlankDirectory, openNodeDirectory, temporaryFolder } from "./node-disk.ts";
+import { foundingOf, member, openBlankDirectory, openNodeDirectory, temporaryFolder } from "./node-disk.ts";
 
 /** One running node: its disk and its replicated catalog. They are others once it has begun anew on a fetched catalog. */
 export interface RunningNode {
@@ -38,11 +38,11 @@ export interface RunningNode {
   readonly died: Promise<unknown>;
 }
 
-export const hasty: RaftSettings = { heartbeatMs: 30, electionTimeoutMs: 300 };
+export const fastTimings: RaftSettings = { heartbeatMs: 30, electionTimeoutMs: 300 };
 /** For groups that keep all of one busy process to themselves, and shall keep their leader all the same. */
-export const patient: RaftSettings = { heartbeatMs: 100, electionTimeoutMs: 3000 };
+export const slowTimings: RaftSettings = { heartbeatMs: 100, electionTimeoutMs: 3000 };
 /** Far more than a busy machine needs. */
-const patienceMs = 300_000;
+const timeoutMs = 300_000;
 
 /** Nodes with real disks and the production replication in one process; only the wire between them is the test's. */
 export class ReplicationGroup {
@@ -55,12 +55,12 @@ export class ReplicationGroup {
   readonly #tuning: ReplicationTuning;
   readonly #running = new Map<NodeId, RunningNode>();
   /** Nodes that begin anew, until they have. */
-  readonly #beginning = new Map<NodeId, Promise<void>>();
-  readonly #cut = new Set<NodeId>();
+  readonly #restarting = new Map<NodeId, Promise<void>>();
+  readonly #disconnected = new Set<NodeId>();
   /** How far ahead the clock is that a node reports; one that is left out reports none. */
   readonly clockOffsets = new Map<NodeId, number>();
   /** What becomes of a frame on its way: how often it arrives, each time after how many milliseconds. */
-  onWire: (from: NodeId, to: NodeId, frame: PeerFrame) => readonly number[] = () => [0];
+  deliveryDelays: (from: NodeId, to: NodeId, frame: PeerFrame) => readonly number[] = () => [0];
   /** What arrives in place of a frame. */
   onArrival: (to: NodeId, frame: PeerFrame) => PeerFrame = (_to, frame) => frame;
   /** Called before each chunk of a snapshot leaves its source. */
@@ -73,7 +73,7 @@ export class ReplicationGroup {
     scope: { after(end: () => Promise<void> | void): void },
     count: number,
     tuning: Partial<ReplicationTuning> = {},
-    settings: RaftSettings = hasty,
+    settings: RaftSettings = fastTimings,
     graceMs = 3_600_000,
     prepare: (group: ReplicationGroup) => void = () => undefined,
   ): Promise<ReplicationGroup> {
@@ -89,10 +89,10 @@ export class ReplicationGroup {
     });
     prepare(group);
     // The timers of production do not keep a process alive.
-    const awake = setInterval(() => undefined, 1000);
+    const keepAlive = setInterval(() => undefined, 1000);
     scope.after(async () => {
       for (const { id } of group.nodes) await group.stop(id);
-      clearInterval(awake);
+      clearInterval(keepAlive);
     });
     for (const { id } of group.founding.members) await group.startNode(id);
     return group;
@@ -109,23 +109,23 @@ export class ReplicationGroup {
     this.#graceMs = graceMs;
     this.#settings = settings;
     this.#tuning = tuning;
-    this.founding = groupOf(...Array.from({ length: count }, (_, at) => `n${at + 1}`));
+    this.founding = foundingOf(...Array.from({ length: count }, (_, at) => `n${at + 1}`));
   }
 
   /** Whether a node that lives has room. */
-  fits: (node: NodeId) => boolean = () => true;
+  hasSpace: (node: NodeId) => boolean = () => true;
 
   /** Whether a node has room for another catalog beside the one that it has. */
-  fitsTwice: (node: NodeId) => boolean = () => true;
+  hasSpaceForSnapshot: (node: NodeId) => boolean = () => true;
 
   /** Whether the others find a node without a catalog too. */
-  isAsConfigured: (node: NodeId) => boolean = () => true;
+  isAtConfiguredAddress: (node: NodeId) => boolean = () => true;
 
   /** Whether nodes hear of each other. */
-  acquainted = true;
+  isGossipEnabled = true;
 
   /** What the first catalog is made with. */
-  found = foundingWrites;
+  createWrites = foundingWrites;
 
   /** The highest level that each node can follow, where it is not this build's. */
   readonly levels = new Map<NodeId, number>();
@@ -151,22 +151,22 @@ export class ReplicationGroup {
 
   /** Starts a founder, or a node that was added before. */
   async startNode(id: NodeId): Promise<RunningNode> {
-    return this.#run(await openNodeDirectory(this.folderOf(id), this.founding, id, this.found));
+    return this.#run(await openNodeDirectory(this.folderOf(id), this.founding, id, this.createWrites));
   }
 
-  /** Starts a blank node that `door` adds to the group first; what stood in its directory before is gone. */
-  async addNode(door: RunningNode, name: string, role: MemberInfo["role"] = "voter"): Promise<RunningNode> {
-    const facts = { ...member(name), role };
-    rmSync(this.folderOf(facts.id), { recursive: true, force: true });
-    const directory = await openBlankDirectory(this.folderOf(facts.id), facts);
-    const outcome = await door.replicated.propose({ type: "add-member", member: facts });
+  /** Starts a blank node that `coordinator` adds to the group first; what stood in its directory before is gone. */
+  async addNode(coordinator: RunningNode, name: string, role: MemberInfo["role"] = "voter"): Promise<RunningNode> {
+    const memberInfo = { ...member(name), role };
+    rmSync(this.folderOf(memberInfo.id), { recursive: true, force: true });
+    const directory = await openBlankDirectory(this.folderOf(memberInfo.id), memberInfo);
+    const outcome = await coordinator.replicated.propose({ type: "add-member", member: memberInfo });
     assert.deepEqual(outcome, { type: "done" });
     await directory.join(this.founding.clusterId);
     return this.#run(directory);
   }
 
   /** As the composition root does it: a catalog that is not there or too old comes from a peer first, and takes effect by running anew. */
-  async #run(directory: DataDirectory, former?: RunningNode): Promise<RunningNode> {
+  async #run(directory: DataDirectory, previous?: RunningNode): Promise<RunningNode> {
     const opened = await directory.open();
     const { identity } = directory;
     assert.ok(identity, "the directory is claimed");
@@ -188,10 +188,10 @@ export class ReplicationGroup {
       await this.onSwitch(id);
       await installIfNewer(pulled, undefined);
       await directory.close();
-      return this.#run(await openNodeDirectory(this.folderOf(id), this.founding, id, this.found), former);
+      return this.#run(await openNodeDirectory(this.folderOf(id), this.founding, id, this.createWrites), previous);
     }
     const installCatalog = async () => {
-      if (!this.fitsTwice(id)) throw new DepositoError("not-enough-space", "no room for two catalogs");
+      if (!this.hasSpaceForSnapshot(id)) throw new DepositoError("not-enough-space", "no room for two catalogs");
       return await opened.installCatalog();
     };
     const stores = { ...opened, catalog, installCatalog };
@@ -202,7 +202,7 @@ export class ReplicationGroup {
       fatal.push(error);
       died.resolve(error);
     };
-    const gossipOf = (node: NodeId) => this.#heard(id, node);
+    const gossipOf = (node: NodeId) => this.#gossipOf(id, node);
     const replicated = await openReplicatedCatalog({
       self: id,
       incarnation,
@@ -213,7 +213,7 @@ export class ReplicationGroup {
       queuedBytes: () => 0,
       peers,
       gossipOf,
-      isAtConfiguredAddress: (node) => this.isAsConfigured(node),
+      isAtConfiguredAddress: (node) => this.isAtConfiguredAddress(node),
       refusal: () => undefined,
       settings: this.#settings,
       clock: this.clock,
@@ -221,8 +221,8 @@ export class ReplicationGroup {
       logger: silentLogger,
       metrics,
       tuning: this.#tuning,
-      wasCatalogReplaced: former !== undefined,
-      onFetched: (successor) => void this.#beginAnew(id, successor).catch(onFatal),
+      wasCatalogReplaced: previous !== undefined,
+      onFetched: (replacement) => void this.#restartOn(id, replacement).catch(onFatal),
       onFatal,
     });
     const supervisor = new Supervisor({
@@ -236,7 +236,7 @@ export class ReplicationGroup {
       onFatal,
     });
     const run = { id, directory, stores, replicated, supervisor, metrics, fatal, died: died.promise };
-    const node = former === undefined ? run : Object.assign(former, run);
+    const node = previous === undefined ? run : Object.assign(previous, run);
     this.#running.set(id, node);
     replicated.start();
     supervisor.start();
@@ -245,42 +245,42 @@ export class ReplicationGroup {
   }
 
   async stop(id: NodeId): Promise<void> {
-    await this.#beginning.get(id);
+    await this.#restarting.get(id);
     const node = this.node(id);
     this.#running.delete(id);
-    await stopRun(node);
+    await stopNode(node);
     await node.directory.close();
   }
 
-  async #beginAnew(id: NodeId, successor: CatalogReplacement): Promise<void> {
-    const begun = Promise.withResolvers<void>();
-    this.#beginning.set(id, begun.promise);
+  async #restartOn(id: NodeId, replacement: CatalogReplacement): Promise<void> {
+    const restarted = Promise.withResolvers<void>();
+    this.#restarting.set(id, restarted.promise);
     const node = this.node(id);
     try {
-      await stopRun(node);
+      await stopNode(node);
       await this.onSwitch(id);
-      await installIfNewer(successor, node.replicated.applied);
+      await installIfNewer(replacement, node.replicated.applied);
       await node.directory.close();
-      await this.#run(await openNodeDirectory(this.folderOf(id), this.founding, id, this.found), node);
+      await this.#run(await openNodeDirectory(this.folderOf(id), this.founding, id, this.createWrites), node);
     } finally {
-      this.#beginning.delete(id);
-      begun.resolve();
+      this.#restarting.delete(id);
+      restarted.resolve();
     }
   }
 
   /** Nothing reaches the node, and nothing leaves it. */
-  cut(id: NodeId): void {
-    this.#cut.add(id);
+  disconnect(id: NodeId): void {
+    this.#disconnected.add(id);
   }
-  mend(id: NodeId): void {
-    this.#cut.delete(id);
+  reconnect(id: NodeId): void {
+    this.#disconnected.delete(id);
   }
 
   /** Resolves when one node leads and is followed by all that run and are not cut off; which one. */
   async leader(): Promise<RunningNode> {
     let found: RunningNode | undefined;
     await this.until("a leader is known to all", () => {
-      const reachable = this.nodes.filter(({ id }) => !this.#cut.has(id));
+      const reachable = this.nodes.filter(({ id }) => !this.#disconnected.has(id));
       const leaders = new Set(reachable.map(({ replicated }) => replicated.raft().leader));
       const [leader] = leaders;
       found = reachable.find(({ id, replicated }) => id === leader && replicated.raft().role === "leader");
@@ -297,20 +297,20 @@ export class ReplicationGroup {
     );
   }
 
-  async until(what: string, isTrue: () => boolean): Promise<void> {
-    const deadlineMs = performance.now() + patienceMs;
+  async until(description: string, isTrue: () => boolean): Promise<void> {
+    const deadlineMs = performance.now() + timeoutMs;
     while (!isTrue()) {
       const status = this.nodes.map(({ id, replicated, fatal }) => [id, replicated.raft(), fatal]);
-      if (performance.now() > deadlineMs) assert.fail(`never happened: ${what} ${JSON.stringify(status)}`);
+      if (performance.now() > deadlineMs) assert.fail(`never happened: ${description} ${JSON.stringify(status)}`);
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   }
 
   #send(from: NodeId, to: NodeId, frame: PeerFrame): void {
     const sender = this.#running.get(from)?.directory.identity;
-    for (const delayMs of this.onWire(from, to, frame)) {
+    for (const delayMs of this.deliveryDelays(from, to, frame)) {
       const deliver = () => {
-        if (frame.type === "status" || this.#cut.has(from) || this.#cut.has(to)) return;
+        if (frame.type === "status" || this.#disconnected.has(from) || this.#disconnected.has(to)) return;
         const arriving = this.onArrival(to, frame);
         if (arriving.type === "status" || !this.#admits(to, sender)) return;
         this.#running.get(to)?.replicated.receive(from, arriving);
@@ -321,14 +321,14 @@ export class ReplicationGroup {
   }
 
   /** A node hears the members it knows, in the lives it knows of them. */
-  #admits(by: NodeId, sender: NodeIdentity | undefined): boolean {
-    const replicated = this.#running.get(by)?.replicated;
+  #admits(observer: NodeId, sender: NodeIdentity | undefined): boolean {
+    const replicated = this.#running.get(observer)?.replicated;
     const members = replicated?.membersByLog(replicated.roster()) ?? [];
     return members.some(({ id, incarnation }) => id === sender?.nodeId && incarnation === sender.incarnation);
   }
 
   /** What gossip would tell, without its delay. */
-  #heard(by: NodeId, node: NodeId): ReturnType<Gossip["of"]> {
+  #gossipOf(observer: NodeId, node: NodeId): ReturnType<Gossip["of"]> {
     const replicated = this.#running.get(node)?.replicated;
     if (replicated === undefined) return undefined;
     const { term, last, applied, lostAcks } = replicated.raft();
@@ -339,18 +339,18 @@ export class ReplicationGroup {
       match: last.index,
       applied,
       freeBytes: 2,
-      takesBytes: this.fits(node),
+      takesBytes: this.hasSpace(node),
       lostPromises: lostAcks,
       consensus: replicated.consensus(),
     });
-    const isConnected = this.acquainted && !this.#cut.has(node) && !this.#cut.has(by);
-    return { status, lastSeenWallMs: 0, alive: node === by || isConnected };
+    const isConnected = this.isGossipEnabled && !this.#disconnected.has(node) && !this.#disconnected.has(observer);
+    return { status, lastSeenWallMs: 0, alive: node === observer || isConnected };
   }
 
   async #chunk(to: NodeId, from: NodeId, at: SnapshotCursor | undefined): Promise<SnapshotChunk> {
     await this.onChunk(from, at);
     const source = this.#running.get(from);
-    if (source === undefined || this.#cut.has(from) || this.#cut.has(to))
+    if (source === undefined || this.#disconnected.has(from) || this.#disconnected.has(to))
       throw new DepositoError("peer-unreachable", `${from} does not answer`);
     try {
       return await source.replicated.snapshots.chunk(to, at);
@@ -360,6 +360,6 @@ export class ReplicationGroup {
   }
 }
 
-async function stopRun({ supervisor, replicated }: RunningNode): Promise<void> {
+async function stopNode({ supervisor, replicated }: RunningNode): Promise<void> {
   await Promise.all([supervisor.stop(), replicated.stop()]);
 }

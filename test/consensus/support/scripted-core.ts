@@ -22,7 +22,7 @@ export const tick: Input = { type: "tick" };
 
 /** A core that answers each step with the next of `script`, then with nothing. */
 export class ScriptedCore implements ConsensusCore {
-  lostPromises = false;
+  lostAcks = false;
   commitIndex = logIndex(0);
   deadlineMs = Number.POSITIVE_INFINITY;
   readonly script: (Partial<Effects> | Error)[] = [];
@@ -39,7 +39,7 @@ export class ScriptedCore implements ConsensusCore {
 
   /** All that these tests ask for. */
   status(): RaftStatus {
-    const { lostPromises: lostAcks, commitIndex } = this;
+    const { lostAcks, commitIndex } = this;
     return { lostAcks, commitIndex } as Partial<RaftStatus> as RaftStatus;
   }
 }
@@ -62,6 +62,6 @@ export function numbersOf(envelopes: readonly Envelope[]): readonly Term[] {
   return envelopes.map(({ message }) => message.term);
 }
 
-export function entry(index: number, ofTerm = 1, data: Uint8Array = new Uint8Array()): Entry {
-  return { index: logIndex(index), term: term(ofTerm), kind: "command", data };
+export function entry(index: number, entryTerm = 1, data: Uint8Array = new Uint8Array()): Entry {
+  return { index: logIndex(index), term: term(entryTerm), kind: "command", data };
 }

@@ -16,15 +16,13 @@ export const noEvents: DriverEvents = {
 };
 
 /** A driver whose core says what the test wants, and whose disk writes when the test lets it. */
-export function buildDriver(
-  options: { readonly events?: Partial<DriverEvents>; readonly lostPromises?: boolean } = {},
-) {
+export function buildDriver(options: { readonly events?: Partial<DriverEvents>; readonly lostAcks?: boolean } = {}) {
   const [core, log, clock] = [new ScriptedCore(), new GatedLog(), new ManualClock()];
-  core.lostPromises = options.lostPromises ?? false;
+  core.lostAcks = options.lostAcks ?? false;
   const sent: Envelope[] = [];
   const fatal: unknown[] = [];
   const synced: number[] = [];
-  const parts: { room: Promise<void> | undefined } = { room: undefined };
+  const gates: { backpressure: Promise<void> | undefined } = { backpressure: undefined };
   const driver = new ConsensusDriver({
     core,
     log,
@@ -32,7 +30,7 @@ export function buildDriver(
     send: (each) => sent.push(each),
     events: { ...noEvents, ...options.events },
     onFatal: (error) => fatal.push(error),
-    backpressure: () => parts.room,
+    backpressure: () => gates.backpressure,
     onSynced: (_durationMs, entries) => synced.push(entries),
     maxProposalBatchBytes: 1 << 20,
   });
@@ -40,5 +38,5 @@ export function buildDriver(
     core.script.push(effects);
     driver.step(tick);
   };
-  return { core, log, clock, driver, step, sent, fatal, synced, parts };
+  return { core, log, clock, driver, step, sent, fatal, synced, gates };
 }

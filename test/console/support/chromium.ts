@@ -12,10 +12,10 @@ export function findChromium(): string | undefined {
   const named = process.env["CHROMIUM"];
   const folders = (process.env["PATH"] ?? "").split(delimiter);
   const candidates = [...folders.flatMap((folder) => names.map((name) => join(folder, name))), ...applications];
-  return (named === undefined ? candidates : [named]).find(isProgram);
+  return (named === undefined ? candidates : [named]).find(isExecutable);
 }
 
-function isProgram(path: string): boolean {
+function isExecutable(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
     return true;

@@ -22,26 +22,26 @@ interface Upload {
   bytes: string;
 }
 
-type Answer = (request: IncomingMessage, response: ServerResponse) => void;
+type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
 /**
  * As much of a browser as the console's state needs, and a stand-in for its node: files in memory, and no cluster. To be opened before anything
  * of `console/` is imported, once in a process.
  */
-export class Page {
+export class FakePage {
   /** By `<client id> <name>`. */
   readonly files = new Map<string, StoredFile>();
   readonly replicas = 2;
   /** How many are there right after a deposit. */
-  presentAtFirst = 2;
+  initialReplicas = 2;
   /** Secrets other than this one are refused. */
   secret = "right";
   /** Called before a request is answered. */
   before: (method: string, path: string) => Promise<void> | void = () => undefined;
   /** The network is gone: connections break without an answer. */
-  isCutOff = false;
+  isOffline = false;
   /** The network is gone once so much of a file in parts has arrived. */
-  cutsOffAtBytes = Number.POSITIVE_INFINITY;
+  offlineAtBytes = Number.POSITIVE_INFINITY;
   /** Whether a request is forbidden. */
   refuses: (method: string) => boolean = () => false;
   /** Streams of events that are open. */
@@ -50,9 +50,9 @@ export class Page {
   readonly #uploads = new Map<string, Upload>();
   #version = 0;
 
-  static async open(): Promise<Page> {
-    const page = new Page();
-    const server = createServer((request, response) => void page.#answer(request, response));
+  static async open(): Promise<FakePage> {
+    const page = new FakePage();
+    const server = createServer((request, response) => void page.#handle(request, response));
     const port = await listenOnFreePort(server);
     const windowEvents = new EventTarget();
     const globals = {
@@ -75,19 +75,19 @@ export class Page {
     return file;
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method = "", url = "" } = request;
     const { pathname, searchParams } = new URL(url, "http://node");
     const credentials = Buffer.from(request.headers.authorization?.slice("Basic ".length) ?? "", "base64").toString();
     const [clientId = "", secret] = credentials.split(":");
     await this.before(method, pathname);
-    if (this.isCutOff) return void request.socket.destroy();
+    if (this.isOffline) return void request.socket.destroy();
     if (secret !== this.secret) return refuse(response, 401, "unauthenticated");
     if (this.refuses(method)) return refuse(response, 403, "forbidden");
     const [, kind, encoded = ""] = /^\/v1\/(files|records)\/(.*)$/.exec(pathname) ?? [];
     const name = decodeURIComponent(encoded);
     const key = `${clientId} ${name}`;
-    const answers: Record<string, Answer> = {
+    const handlers: Record<string, Handler> = {
       "GET /v1/clients/me": () => reply(response, { clientId, label: clientId, files: 0, bytes: 0, replicaBytes: 0 }),
       "GET /v1/cluster": () => reply(response, { cluster: "c", nodes: [] }),
       "GET /v1/cluster/events": () => {
@@ -99,7 +99,7 @@ export class Page {
       "GET /v1/usage": () => {
         const { prefixes } = this.#list(clientId, searchParams);
         const folders = prefixes.map((prefix) => {
-          const sizes = this.#named(clientId, prefix).map(([, { bytes }]) => bytes.length);
+          const sizes = this.#filesWithPrefix(clientId, prefix).map(([, { bytes }]) => bytes.length);
           const size = sizes.reduce((sum, each) => sum + each, 0);
           const modifiedAt = new Date(0).toISOString();
           return { prefix, files: sizes.length, bytes: size, replicaBytes: size * this.replicas, modifiedAt };
@@ -107,40 +107,40 @@ export class Page {
         reply(response, { files: 0, bytes: 0, replicaBytes: 0, folders, next: null });
       },
     };
-    const known = answers[`${method} ${pathname}`];
-    if (known !== undefined) return known(request, response);
+    const handler = handlers[`${method} ${pathname}`];
+    if (handler !== undefined) return handler(request, response);
     if (pathname === "/v1/changes") {
       const { changes } = JSON.parse(Buffer.concat(await request.toArray()).toString()) as { changes: Removal[] };
       return reply(response, { results: changes.map((change) => this.#remove(clientId, change)) });
     }
-    if (pathname.startsWith("/v1/uploads")) return await this.#answerUpload(request, response, clientId);
-    const standing = this.files.get(key);
+    if (pathname.startsWith("/v1/uploads")) return await this.#handleUpload(request, response, clientId);
+    const existing = this.files.get(key);
     if (kind === "files" && method === "PUT") {
       const bytes = Buffer.concat(await request.toArray()).toString();
       const { "if-match": ifMatch, "if-none-match": ifNoneMatch } = request.headers;
-      const isRefused = ifMatch === undefined ? ifNoneMatch === "*" && standing : ifMatch !== etagOf(standing);
+      const isRefused = ifMatch === undefined ? ifNoneMatch === "*" && existing : ifMatch !== etagOf(existing);
       if (isRefused) return refuse(response, 412, "precondition-failed");
-      const file = this.store(clientId, name, bytes, this.presentAtFirst);
-      return reply(response, { ...this.#record(name, file), outcome: standing === undefined ? "created" : "replaced" });
+      const file = this.store(clientId, name, bytes, this.initialReplicas);
+      return reply(response, { ...this.#record(name, file), outcome: existing === undefined ? "created" : "replaced" });
     }
-    if (standing === undefined) return refuse(response, 404, "file-not-found");
+    if (existing === undefined) return refuse(response, 404, "file-not-found");
     if (method === "DELETE") {
-      if (request.headers["if-match"] !== etagOf(standing)) return refuse(response, 412, "precondition-failed");
+      if (request.headers["if-match"] !== etagOf(existing)) return refuse(response, 412, "precondition-failed");
       this.files.delete(key);
       return void response.writeHead(204).end();
     }
-    if (kind === "files") return void response.writeHead(200, fieldsOf(standing)).end(standing.bytes);
-    reply(response, this.#record(name, standing));
+    if (kind === "files") return void response.writeHead(200, headersOf(existing)).end(existing.bytes);
+    reply(response, this.#record(name, existing));
   }
 
   /** As one of many. */
   #remove(clientId: string, { name, ifMatch }: Removal) {
-    const standing = this.files.get(`${clientId} ${name}`);
+    const existing = this.files.get(`${clientId} ${name}`);
     const slug = this.refuses("DELETE")
       ? "forbidden"
-      : standing === undefined
+      : existing === undefined
         ? "file-not-found"
-        : ifMatch !== etagOf(standing) && "precondition-failed";
+        : ifMatch !== etagOf(existing) && "precondition-failed";
     if (slug !== false) {
       const problem = { type: `/problems/${slug}`, title: slug, detail: slug, status: 400, instance: "1" };
       return { name, outcome: "refused", problem };
@@ -150,7 +150,7 @@ export class Page {
   }
 
   /** As much of tus as a deposit in parts needs. */
-  async #answerUpload(request: IncomingMessage, response: ServerResponse, clientId: string): Promise<void> {
+  async #handleUpload(request: IncomingMessage, response: ServerResponse, clientId: string): Promise<void> {
     const { method, url = "", headers } = request;
     const upload = this.#uploads.get(url);
     const tus = { "tus-resumable": "1.0.0" };
@@ -162,19 +162,19 @@ export class Page {
       return void response.writeHead(201, { ...tus, location: path }).end();
     }
     if (method === "PATCH")
-      for await (const piece of request) {
-        upload.bytes += String(piece);
-        this.isCutOff = upload.bytes.length >= this.cutsOffAtBytes;
-        if (this.isCutOff) return void request.socket.destroy();
+      for await (const chunk of request) {
+        upload.bytes += String(chunk);
+        this.isOffline = upload.bytes.length >= this.offlineAtBytes;
+        if (this.isOffline) return void request.socket.destroy();
       }
     const end = { "deposito-outcome": "created", "deposito-version": 1 };
-    const isWhole = upload.bytes.length === upload.sizeBytes;
-    const file = isWhole ? this.store(clientId, upload.name, upload.bytes) : undefined;
+    const isComplete = upload.bytes.length === upload.sizeBytes;
+    const file = isComplete ? this.store(clientId, upload.name, upload.bytes) : undefined;
     const state = { ...tus, "upload-offset": upload.bytes.length, ...(file && { ...end, etag: etagOf(file) }) };
     response.writeHead(204, state).end();
   }
 
-  #named(clientId: string, prefix: string): readonly (readonly [name: string, file: StoredFile])[] {
+  #filesWithPrefix(clientId: string, prefix: string): readonly (readonly [name: string, file: StoredFile])[] {
     return [...this.files]
       .map(([key, file]) => [key.slice(clientId.length + 1), file] as const)
       .filter(([name]) => this.files.has(`${clientId} ${name}`) && name.startsWith(prefix));
@@ -186,7 +186,7 @@ export class Page {
     const after = query.get("after") ?? "";
     const byEntry = new Map<string, StoredFile>();
     const search = query.get("search")?.toLowerCase() ?? "";
-    for (const [name, file] of this.#named(clientId, prefix)) {
+    for (const [name, file] of this.#filesWithPrefix(clientId, prefix)) {
       if (!name.slice(prefix.length).toLowerCase().includes(search)) continue;
       const end = query.has("delimiter") ? name.indexOf("/", prefix.length) + 1 : 0;
       byEntry.set(end === 0 ? name : name.slice(0, end), file);
@@ -208,10 +208,10 @@ export class Page {
     }));
     const etag = etagOf(file);
     const at = new Date(0).toISOString();
-    const facts = { size: file.bytes.length, contentType: "text/plain", createdAt: at, updatedAt: at };
+    const fields = { size: file.bytes.length, contentType: "text/plain", createdAt: at, updatedAt: at };
     return {
       name,
-      ...facts,
+      ...fields,
       version: file.version,
       replicas: this.replicas,
       etag,
@@ -222,8 +222,8 @@ export class Page {
 }
 
 /** Resolves when it has come true. */
-export async function until(isSo: () => boolean): Promise<void> {
-  while (!isSo()) await new Promise((resolve) => setTimeout(resolve, 5));
+export async function until(condition: () => boolean): Promise<void> {
+  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
 function etagOf(file: StoredFile | undefined): string {
@@ -231,7 +231,7 @@ function etagOf(file: StoredFile | undefined): string {
 }
 
 /** What a retrieval says of a file. */
-function fieldsOf(file: StoredFile) {
+function headersOf(file: StoredFile) {
   const etag = etagOf(file);
   const length = { "content-length": Buffer.byteLength(file.bytes), "content-type": "text/plain" };
   return { ...length, "deposito-version": file.version, etag, "repr-digest": digestHeader(etag.slice(1, -1)) };

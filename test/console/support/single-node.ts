@@ -7,7 +7,7 @@ import { freePorts } from "../../support/free-ports.ts";
 import { openBrowser } from "./visitor.ts";
 
 /** A browser, and one real node with a client; all end with the test. */
-export interface LoneNode {
+export interface SingleNode {
   readonly browser: Browser;
   readonly api: string;
   /** Undefined unless it speaks S3. */
@@ -16,14 +16,17 @@ export interface LoneNode {
   readonly client: DepositoClient;
 }
 
-export async function startLoneNode(
+export async function startSingleNode(
   t: TestContext,
-  { label, speaksS3 = false }: { readonly label?: string; readonly speaksS3?: boolean } = {},
-): Promise<LoneNode> {
+  { label, withS3 = false }: { readonly label?: string; readonly withS3?: boolean } = {},
+): Promise<SingleNode> {
   const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
-  const [s3Port] = speaksS3 ? await freePorts(1) : [];
-  const doors = s3Port === undefined ? {} : { s3: { host: "127.0.0.1", port: s3Port } };
-  const cluster = await startCluster(t, { nodes: 1, shape: (nodes) => nodes.map((node) => ({ ...node, ...doors })) });
+  const [s3Port] = withS3 ? await freePorts(1) : [];
+  const listeners = s3Port === undefined ? {} : { s3: { host: "127.0.0.1", port: s3Port } };
+  const cluster = await startCluster(t, {
+    nodes: 1,
+    mapNodes: (nodes) => nodes.map((node) => ({ ...node, ...listeners })),
+  });
   const { api } = cluster.node("n1");
   const credentials = await DepositoClient.register({ endpoints: [api], label });
   return { browser, api, s3Port, credentials, client: new DepositoClient({ endpoints: [api], ...credentials }) };

@@ -6,7 +6,7 @@ import type { Credentials } from "../../../cli/local/cluster-api.ts";
 import { findChromium } from "./chromium.ts";
 
 /** For everything that the page shall do at last, on a machine that is busy. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 /** A file that somebody drops on the page. */
 export interface DroppedFile {
@@ -27,36 +27,36 @@ export async function openBrowser(t: Pick<TestContext, "after">): Promise<Browse
 }
 
 /** Somebody in front of the console of one node. Whatever a browser complains of, and wherever the page asks, is kept. */
-export class Visitor {
+export class ConsoleUser {
   readonly page: Page;
   /** What the browser's console called an error, and errors that nobody caught. */
-  readonly complaints: string[] = [];
+  readonly errors: string[] = [];
   /** Requests to anybody but the node. */
-  readonly strayRequests: string[] = [];
+  readonly externalRequests: string[] = [];
 
   private constructor(page: Page, origin: string) {
     this.page = page;
-    page.setDefaultTimeout(patienceMs);
+    page.setDefaultTimeout(timeoutMs);
     page.on("console", (message) => {
-      if (message.type() === "error" || message.type() === "warning") this.complaints.push(message.text());
+      if (message.type() === "error" || message.type() === "warning") this.errors.push(message.text());
     });
-    page.on("pageerror", (error) => this.complaints.push(String(error)));
+    page.on("pageerror", (error) => this.errors.push(String(error)));
     page.on("request", (request) => {
       const url = new URL(request.url());
-      if (url.origin !== origin) this.strayRequests.push(request.url());
+      if (url.origin !== origin) this.externalRequests.push(request.url());
     });
   }
 
-  static async come(
+  static async open(
     browser: Browser,
     origin: string,
     options: BrowserContextOptions = {},
     path = "/console",
-  ): Promise<Visitor> {
+  ): Promise<ConsoleUser> {
     const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, locale: "en-GB", ...options });
-    const visitor = new Visitor(await context.newPage(), origin);
-    await visitor.page.goto(`${origin}${path}`);
-    return visitor;
+    const user = new ConsoleUser(await context.newPage(), origin);
+    await user.page.goto(`${origin}${path}`);
+    return user;
   }
 
   async signInAsClient({ clientId, secret }: Credentials): Promise<void> {
@@ -97,10 +97,10 @@ export class Visitor {
   }
 
   /** @throws with what the browser complained of, and with requests to others than the node. */
-  assertQuiet(): void {
+  assertNoErrors(): void {
     assert.deepEqual(
-      { complaints: this.complaints, strayRequests: this.strayRequests },
-      { complaints: [], strayRequests: [] },
+      { errors: this.errors, externalRequests: this.externalRequests },
+      { errors: [], externalRequests: [] },
     );
   }
 }

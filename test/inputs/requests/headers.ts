@@ -6,7 +6,7 @@ import { allowedOrigin, s3Domain } from "../support/watched-node.ts";
 export const fileTag = `"${digestOfContent("sha256", "hex")}"`;
 export const past = "2020-03-01T12:00:00.000Z";
 export const future = "2120-03-01T12:00:00.000Z";
-export const everyone = "http://acs.amazonaws.com/groups/global/AllUsers";
+export const allUsersGroup = "http://acs.amazonaws.com/groups/global/AllUsers";
 
 const [pastDate, futureDate] = [new Date(past).toUTCString(), new Date(future).toUTCString()];
 const sha256 = digestOfContent("sha256", "base64");
@@ -91,7 +91,7 @@ export const headerSamples: Readonly<Record<string, string>> = {
   "x-amz-date": "20200301T120000Z",
   "x-amz-decoded-content-length": String(content.length),
   "x-amz-expected-bucket-owner": "0b6c2a3e-4a71-4a0e-9a53-0f6f4d1c2b7a",
-  "x-amz-grant-read": `uri="${everyone}"`,
+  "x-amz-grant-read": `uri="${allUsersGroup}"`,
   "x-amz-if-match-last-modified-time": pastDate,
   "x-amz-if-match-size": String(content.length),
   "x-amz-max-parts": "1",

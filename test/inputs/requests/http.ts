@@ -26,10 +26,10 @@ function withJson(body: Json, rest: Rest = {}, size?: number): (fields: Fields) 
 }
 
 const operator = { key: "operator" } as const;
-const ofFile = ({ fileName }: Account) => ({ params: { name: fileName } });
-const ofClient = ({ clientId }: Account) => ({ params: { id: clientId } });
-const ofNode = () => ({ params: { id: "n1" } });
-const ofFolder = ({ bucket }: Account) => ({ params: { name: `${bucket}/` } });
+const fileParams = ({ fileName }: Account) => ({ params: { name: fileName } });
+const clientParams = ({ clientId }: Account) => ({ params: { id: clientId } });
+const nodeParams = () => ({ params: { id: "n1" } });
+const folderParams = ({ bucket }: Account) => ({ params: { name: `${bucket}/` } });
 const page = ({ bucket }: Account) => ({ query: allOptional({ prefix: `${bucket}/`, after: `${bucket}/a` }) });
 const newName = ({ bucket }: Account) => `${bucket}/folder/uniq.txt`;
 const sha256 = digestOfContent("sha256", "hex");
@@ -45,20 +45,25 @@ const edit = (account: Account) => ({ ...metadata, name: optional(newName(accoun
 
 /** The account's first version becomes a noncurrent one. */
 async function replaceFile(account: Account): Promise<void> {
-  await account.setUp({ route: "PUT /v1/files/{name}", ...ofFile(account), body: "other content" });
+  await account.setUp({ route: "PUT /v1/files/{name}", ...fileParams(account), body: "other content" });
 }
 
 const inHttpChunks = { headers: { "transfer-encoding": "chunked" }, body: "2\r\nab\r\n0\r\n\r\n" };
 
 const files = [
-  route("GET /v1/files/{name}", (account) => ({ ...ofFile(account), query: { version: optional(account.version) } })),
-  route("HEAD /v1/files/{name}", ofFile),
+  route("GET /v1/files/{name}", (account) => ({
+    ...fileParams(account),
+    query: { version: optional(account.version) },
+  })),
+  route("HEAD /v1/files/{name}", fileParams),
   route("PUT /v1/files/{name}", (account) => ({ params: { name: newName(account) }, body: content }), { name: "new" }),
-  route("PUT /v1/files/{name}", (account) => ({ ...ofFile(account), body: content }), { name: "existing" }),
-  route("PUT /v1/files/{name}", (account) => ({ ...ofFile(account), ...inHttpChunks }), { name: "unknown length" }),
-  route("DELETE /v1/files/{name}", ofFile),
-  route("GET /v1/records/{name}", ofFile),
-  route("PATCH /v1/records/{name}", (account) => withJson({ ...edit(account), description: "new" }, ofFile(account))),
+  route("PUT /v1/files/{name}", (account) => ({ ...fileParams(account), body: content }), { name: "existing" }),
+  route("PUT /v1/files/{name}", (account) => ({ ...fileParams(account), ...inHttpChunks }), { name: "unknown length" }),
+  route("DELETE /v1/files/{name}", fileParams),
+  route("GET /v1/records/{name}", fileParams),
+  route("PATCH /v1/records/{name}", (account) =>
+    withJson({ ...edit(account), description: "new" }, fileParams(account)),
+  ),
   route("POST /v1/copies/{name}", (account) =>
     withJson(
       { ...metadata, from: account.fileName, fromIfMatch: optional(fileTag) },
@@ -163,7 +168,7 @@ function uploadMetadata(fields: Fields, name: string): string {
 
 const length = { "upload-length": String(content.length) };
 
-function ofUpload(rest: Rest): Prepare {
+function withUpload(rest: Rest): Prepare {
   return async (account) => {
     const headers = { ...tus, ...length, "upload-metadata": `name ${base64Of(newName(account))}` };
     const location = await account.setUpFor("location", { route: "POST /v1/uploads", headers });
@@ -177,12 +182,12 @@ const uploads = [
     headers: { ...part, ...length, "upload-metadata": uploadMetadata(fields, newName(account)) },
     body: content,
   })),
-  route("PATCH /v1/uploads/{id}", ofUpload({ headers: { ...part, "upload-offset": "0" }, body: content })),
-  route("HEAD /v1/uploads/{id}", ofUpload({ headers: tus })),
-  route("DELETE /v1/uploads/{id}", ofUpload({ headers: tus })),
+  route("PATCH /v1/uploads/{id}", withUpload({ headers: { ...part, "upload-offset": "0" }, body: content })),
+  route("HEAD /v1/uploads/{id}", withUpload({ headers: tus })),
+  route("DELETE /v1/uploads/{id}", withUpload({ headers: tus })),
   route(
     "POST /v1/uploads/{id}",
-    ofUpload({ headers: { ...part, "upload-offset": "0", "x-http-method-override": "PATCH" }, body: content }),
+    withUpload({ headers: { ...part, "upload-offset": "0", "x-http-method-override": "PATCH" }, body: content }),
   ),
 ];
 
@@ -214,15 +219,15 @@ const settings = [
   }),
   route("GET /v1/versions/{name}", async (account) => {
     await replaceFile(account);
-    return { ...ofFile(account), query: versionPage(account) };
+    return { ...fileParams(account), query: versionPage(account) };
   }),
   route("POST /v1/versions/{name}", async (account) => {
     await replaceFile(account);
-    return withJson({ version: Number(account.version) }, ofFile(account));
+    return withJson({ version: Number(account.version) }, fileParams(account));
   }),
   route("DELETE /v1/versions/{name}", async (account) => {
     await replaceFile(account);
-    return { ...ofFile(account), query: { version: optional(account.version) } };
+    return { ...fileParams(account), query: { version: optional(account.version) } };
   }),
   route("POST /v1/reverts", async (account) => {
     const to = new Date().toISOString();
@@ -242,23 +247,23 @@ const settings = [
   route("PUT /v1/public-folders/{name}", (account) =>
     withJson(
       { name: optional(`${account.bucket}-b`), list: true, indexPage: "index.html", errorPage: "missing.html" },
-      ofFolder(account),
+      folderParams(account),
     ),
   ),
-  route("DELETE /v1/public-folders/{name}", ofFolder),
+  route("DELETE /v1/public-folders/{name}", folderParams),
 ];
 
 const clients = [
   route("POST /v1/clients", () => withJson({ label: "a label" }), operator),
   route("GET /v1/clients", ({ clientId }) => ({ query: { after: optional(clientId) } }), operator),
-  route("GET /v1/clients/{id}", ofClient, operator),
+  route("GET /v1/clients/{id}", clientParams, operator),
   route(
     "PATCH /v1/clients/{id}",
-    (account) => withJson({ label: "a label", quotaBytes: 1_000_000, disabled: false }, ofClient(account)),
+    (account) => withJson({ label: "a label", quotaBytes: 1_000_000, disabled: false }, clientParams(account)),
     operator,
   ),
-  route("DELETE /v1/clients/{id}", ofClient, operator),
-  route("POST /v1/clients/{id}/secret", ofClient, operator),
+  route("DELETE /v1/clients/{id}", clientParams, operator),
+  route("POST /v1/clients/{id}/secret", clientParams, operator),
   route("GET /v1/clients/me"),
   route("POST /v1/clients/me/secret"),
   route("GET /v1/keys"),
@@ -282,10 +287,10 @@ const cluster = [
     ...operator,
     refusal: "node-unreachable",
   }),
-  route("DELETE /v1/cluster/nodes/{id}", ofNode, { ...operator, refusal: "last-voter" }),
-  route("POST /v1/cluster/nodes/{id}/drain", ofNode, { ...operator, refusal: "node-busy" }),
-  route("DELETE /v1/cluster/nodes/{id}/drain", ofNode, operator),
-  route("GET /v1/cluster/nodes/{id}/drain", ofNode, operator),
+  route("DELETE /v1/cluster/nodes/{id}", nodeParams, { ...operator, refusal: "last-voter" }),
+  route("POST /v1/cluster/nodes/{id}/drain", nodeParams, { ...operator, refusal: "node-busy" }),
+  route("DELETE /v1/cluster/nodes/{id}/drain", nodeParams, operator),
+  route("GET /v1/cluster/nodes/{id}/drain", nodeParams, operator),
   route("POST /v1/cluster/leader", () => withJson({ to: "n1" }), operator),
   route("POST /v1/cluster/level", undefined, operator),
   route("GET /v1/cluster/backup", undefined, operator),

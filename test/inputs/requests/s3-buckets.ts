@@ -4,7 +4,7 @@ import { allOptional, optional } from "../support/fields.ts";
 import type { Scenario } from "../support/scenario.ts";
 import { allowedOrigin } from "../support/watched-node.ts";
 import { fileTag, headersLike, past } from "./headers.ts";
-import { acl, beginUpload, enableVersions, operation, put, putVersion, s3Request, tagging, withXml } from "./s3.ts";
+import { acl, createUpload, enableVersions, operation, put, putVersion, s3Request, tagging, withXml } from "./s3.ts";
 
 const token = Buffer.from("folder/a").toString("base64url");
 const names = { prefix: "folder/", delimiter: "/", "encoding-type": "url" };
@@ -33,7 +33,7 @@ const lists = [
     { name: "next page" },
   ),
   operation("GET /{bucket}?uploads", async (account) => {
-    const page = { "key-marker": objectKey, "upload-id-marker": await beginUpload(account), "max-uploads": "10" };
+    const page = { "key-marker": objectKey, "upload-id-marker": await createUpload(account), "max-uploads": "10" };
     return { query: allOptional({ ...names, ...page }) };
   }),
 ];

@@ -9,7 +9,7 @@ import { type Credentials, compactNow } from "../support/write-request.ts";
 import { contentCrc32, future, headerSamples, headersLike } from "./headers.ts";
 import {
   acl,
-  beginUpload,
+  createUpload,
   enableLocks,
   enableVersions,
   operation,
@@ -42,7 +42,7 @@ const overrides = allOptional(
 const read = { headers: conditions, query: { ...overrides, partNumber: optional("1"), uniq: optional("unknown") } };
 
 /** The same request for a version that is named by its id, in a bucket with locks. */
-function ofVersion(describe: (fields: Fields, account: Account) => Rest = () => ({})): Prepare {
+function withVersion(describe: (fields: Fields, account: Account) => Rest = () => ({})): Prepare {
   return async (account) => {
     await enableLocks(account);
     const versionId = await putVersion(account);
@@ -54,7 +54,7 @@ const reads = [
   ...["GET", "HEAD"].flatMap((method) => [
     operation(`${method} ${object}`, () => read),
     operation(`${method} ${object}`, () => read, { key: "anonymous", name: "anonymous" }),
-    operation(`${method} ${object}`, ofVersion(), { name: "version" }),
+    operation(`${method} ${object}`, withVersion(), { name: "version" }),
   ]),
   operation("GET /{key}", ({ bucket }) => ({ headers: { host: `${bucket}.${s3Domain}` } }), { name: "virtual host" }),
   operation(
@@ -134,7 +134,7 @@ const writes = [
     { name: "copy of a version" },
   ),
   operation(`DELETE ${object}`, () => ({ headers: conditions })),
-  operation(`DELETE ${object}`, ofVersion(), { name: "version" }),
+  operation(`DELETE ${object}`, withVersion(), { name: "version" }),
 ];
 
 const retention = {
@@ -147,24 +147,24 @@ const retention = {
 
 const subresources = [
   operation(`PUT ${object}?tagging`, () => withXml(tagging, { headers: conditions })),
-  operation(`PUT ${object}?tagging`, ofVersion(withXml(tagging)), { name: "version" }),
+  operation(`PUT ${object}?tagging`, withVersion(withXml(tagging)), { name: "version" }),
   operation(
     `PUT ${object}?acl`,
-    ofVersion((fields, account) => withXml(acl(account))(fields)),
+    withVersion((fields, account) => withXml(acl(account))(fields)),
   ),
-  operation(`PUT ${object}?retention`, ofVersion(withXml(retention))),
-  operation(`PUT ${object}?legal-hold`, ofVersion(withXml({ LegalHold: { Status: "ON" } }))),
+  operation(`PUT ${object}?retention`, withVersion(withXml(retention))),
+  operation(`PUT ${object}?legal-hold`, withVersion(withXml({ LegalHold: { Status: "ON" } }))),
   operation(`GET ${object}?retention`, async (account) => {
     await enableLocks(account);
     await put(account, `${object}?retention`, retention);
     return { query: { versionId: optional("null") } };
   }),
-  ...["tagging", "acl", "legal-hold"].map((subresource) => operation(`GET ${object}?${subresource}`, ofVersion())),
-  operation(`DELETE ${object}?tagging`, ofVersion()),
+  ...["tagging", "acl", "legal-hold"].map((subresource) => operation(`GET ${object}?${subresource}`, withVersion())),
+  operation(`DELETE ${object}?tagging`, withVersion()),
 ];
 
 async function uploadPart(account: Account): Promise<string> {
-  const uploadId = await beginUpload(account, { headers: { "x-amz-checksum-algorithm": "CRC32" } });
+  const uploadId = await createUpload(account, { headers: { "x-amz-checksum-algorithm": "CRC32" } });
   await account.setUp(s3Request(account, `PUT ${object}`, { query: { uploadId, partNumber: "1" }, body: content }));
   return uploadId;
 }
@@ -174,18 +174,22 @@ const parts = {
     Part: { PartNumber: "1", ETag: `"${digestOfContent("md5", "hex")}"`, ChecksumCRC32: optional(contentCrc32) },
   },
 };
-const ofPart = async (account: Account) => ({ uploadId: await beginUpload(account), partNumber: "1" });
+const partQuery = async (account: Account) => ({ uploadId: await createUpload(account), partNumber: "1" });
 
 const multipart = [
   operation(`POST ${object}?uploads`, () => ({ ...newKey, headers: { ...attributes, ...conditions, ...checksums } })),
   operation(`PUT ${object}?uploadId`, async (account) => ({
-    query: await ofPart(account),
+    query: await partQuery(account),
     headers: checksums,
     body: content,
   })),
-  operation(`PUT ${object}?uploadId`, async (account) => ({ query: await ofPart(account), headers: source(account) }), {
-    name: "copy",
-  }),
+  operation(
+    `PUT ${object}?uploadId`,
+    async (account) => ({ query: await partQuery(account), headers: source(account) }),
+    {
+      name: "copy",
+    },
+  ),
   operation(`GET ${object}?uploadId`, async (account) => ({
     query: { uploadId: await uploadPart(account), ...allOptional({ "part-number-marker": "0", "max-parts": "10" }) },
   })),

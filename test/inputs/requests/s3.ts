@@ -4,7 +4,7 @@ import { type Xml, xml } from "../support/bodies.ts";
 import { Fields, optional } from "../support/fields.ts";
 import type { Scenario } from "../support/scenario.ts";
 import type { Credentials, RequestSpec } from "../support/write-request.ts";
-import { everyone } from "./headers.ts";
+import { allUsersGroup } from "./headers.ts";
 
 export type Rest = Omit<RequestSpec, "route">;
 type Described = Rest | ((fields: Fields, credentials: Credentials) => Rest);
@@ -55,7 +55,7 @@ export function putVersion(account: Account): Promise<string> {
   return account.setUpFor("x-amz-version-id", s3Request(account, "PUT /{bucket}/{key}", { body: content }));
 }
 
-export async function beginUpload(account: Account, rest: Rest = {}): Promise<string> {
+export async function createUpload(account: Account, rest: Rest = {}): Promise<string> {
   const { body } = await account.setUp(s3Request(account, "POST /{bucket}/{key}?uploads", rest));
   return /<UploadId>(.*)<\/UploadId>/.exec(body)?.[1] ?? "";
 }
@@ -64,7 +64,7 @@ export const tagging = { Tagging: { TagSet: { Tag: { Key: "uniq", Value: "a valu
 
 export function acl({ clientId }: Account): Xml {
   const Grantee = {
-    URI: everyone,
+    URI: allUsersGroup,
     ID: optional(clientId),
     DisplayName: optional("a name"),
     EmailAddress: optional("a@app.test"),

@@ -47,10 +47,10 @@ export async function documentedRoutes(account: Account): Promise<ReadonlyMap<st
   const routes = new Map<string, DocumentedRoute>();
   for (const [path, operations] of Object.entries(paths))
     for (const [method, { parameters = [], requestBody }] of Object.entries(operations)) {
-      const within = (place: string) => parameters.filter((parameter) => parameter.in === place);
+      const parametersIn = (location: string) => parameters.filter((parameter) => parameter.in === location);
       routes.set(`${method.toUpperCase()} ${path}`, {
-        query: Object.fromEntries(within("query").map(({ name, schema }) => [name, optional(sampleOf(schema))])),
-        headers: optionalHeaders(within("header").map(({ name }) => name.toLowerCase())),
+        query: Object.fromEntries(parametersIn("query").map(({ name, schema }) => [name, optional(sampleOf(schema))])),
+        headers: optionalHeaders(parametersIn("header").map(({ name }) => name.toLowerCase())),
         bodyFields: fieldsOf("body", requestBody?.content["application/json"]?.schema),
       });
     }

@@ -117,11 +117,11 @@ export function badCounts(written: string, maxBytes: number): Values<readonly st
     once: () => [written],
     twice: () => [written, written],
   };
-  const most = (size: number) => Math.floor(size / (written.length + 6));
-  const counts = [11, 101, 1000, 1001].filter((count) => count < most(maxBytes));
+  const maxCopies = (size: number) => Math.floor(size / (written.length + 6));
+  const counts = [11, 101, 1000, 1001].filter((count) => count < maxCopies(maxBytes));
   const sized = [
     ...counts.map((count) => [String(count), count] as const),
-    ...longSizes(maxBytes).map((size) => [`${size} bytes of`, most(size)] as const),
+    ...longSizes(maxBytes).map((size) => [`${size} bytes of`, maxCopies(size)] as const),
   ];
   for (const [name, count] of sized) {
     values[`${name} copies`] = () => Array.from({ length: count }, () => written);

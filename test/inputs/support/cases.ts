@@ -1,7 +1,7 @@
 import { pick, type Random, shuffled } from "../../support/seeded-random.ts";
 import { keyKinds } from "./account.ts";
 import type { Changes } from "./fields.ts";
-import type { Case, Subject } from "./subject.ts";
+import type { Case, RequestUnderTest } from "./subject.ts";
 
 export interface CaseCounts {
   /** The most values for one field of one request; 0: only the fields that chance picks for `perKey`. */
@@ -27,8 +27,12 @@ const common = /^(?:header|signature|basic|path (?:bucket|key|name)$)/;
  * Chooses the cases of each request. The fields of a group share their values: each takes the next ones of a shuffled
  * list, and at least one.
  */
-export function chooseCases(subjects: readonly Subject[], counts: CaseCounts, random: Random): Map<Subject, Case[]> {
-  const fieldsOf = ({ name: request, route, fields }: Subject): readonly Field[] =>
+export function chooseCases(
+  subjects: readonly RequestUnderTest[],
+  counts: CaseCounts,
+  random: Random,
+): Map<RequestUnderTest, Case[]> {
+  const fieldsOf = ({ name: request, route, fields }: RequestUnderTest): readonly Field[] =>
     [...fields]
       .filter(([name]) => counts.pattern.test(`${request}: ${name}`))
       .map(([name, labels]) => ({ name, labels, group: common.test(name) ? name : `${route}: ${name}` }));
@@ -36,15 +40,15 @@ export function chooseCases(subjects: readonly Subject[], counts: CaseCounts, ra
   const shareOf = (count: number, { group }: Field) => Math.ceil(count / (groups.get(group)?.length ?? 1));
   const unused = new Map<string, readonly string[]>();
   const change = ({ name, labels, group }: Field): Changes => {
-    const left = unused.get(group)?.filter((label) => labels.includes(label)) ?? [];
-    const [label = "", ...rest] = left.length > 0 ? left : shuffled(labels, random);
+    const remaining = unused.get(group)?.filter((label) => labels.includes(label)) ?? [];
+    const [label = "", ...rest] = remaining.length > 0 ? remaining : shuffled(labels, random);
     unused.set(group, rest);
     return { [name]: label };
   };
-  const casesOf = (subject: Subject): Case[] => {
+  const casesOf = (subject: RequestUnderTest): Case[] => {
     const { name: request, key } = subject;
     const fields = fieldsOf(subject);
-    const ofFields = fields.flatMap((field) =>
+    const fieldCases = fields.flatMap((field) =>
       times(Math.min(shareOf(field.labels.length, field), counts.perField), () => ({
         request,
         key,
@@ -65,8 +69,8 @@ export function chooseCases(subjects: readonly Subject[], counts: CaseCounts, ra
       const second = copies.length > 0 ? pick(copies, random) : change(pick(weighted, random));
       return { ...change(field), ...second };
     };
-    const ofKeys = keyKinds.flatMap((kind) => times(counts.perKey, () => ({ request, key: kind, changes: any() })));
-    return [...ofFields, ...ofKeys];
+    const keyCases = keyKinds.flatMap((kind) => times(counts.perKey, () => ({ request, key: kind, changes: any() })));
+    return [...fieldCases, ...keyCases];
   };
   return new Map(subjects.map((subject) => [subject, casesOf(subject)]));
 }

@@ -47,16 +47,16 @@ subscribe("http.server.request.start", (message) => {
   request.headers = new Proxy(request.headers, recording);
 });
 
-function processorMs(): number {
+function threadCpuMs(): number {
   const { user, system } = process.threadCpuUsage();
   return (user + system) / 1000;
 }
 
-let lastTimerMs = processorMs();
+let lastTimerMs = threadCpuMs();
 let longestStallMs = 0;
 
 function measure(): void {
-  const nowMs = processorMs();
+  const nowMs = threadCpuMs();
   longestStallMs = Math.max(longestStallMs, nowMs - lastTimerMs);
   lastTimerMs = nowMs;
 }
@@ -67,7 +67,7 @@ function run(command: ProbeCommand): void {
     case "report":
       return;
     case "compute":
-      for (const endMs = processorMs() + command.ms; processorMs() < endMs; );
+      for (const endMs = threadCpuMs() + command.ms; threadCpuMs() < endMs; );
       return;
     case "sleep":
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.ms);

@@ -15,7 +15,7 @@ export interface RawResponse {
   readonly head: string;
   readonly body: string;
   /** The node ended the connection before the end of its response, although it had the whole request. */
-  readonly isCutOff: boolean;
+  readonly isTruncated: boolean;
 }
 
 export function headOf({ method, target, headers }: RawRequest): string {
@@ -32,21 +32,21 @@ export function exchange(port: number, request: RawRequest): Promise<RawResponse
   const socket = connect({ host: "127.0.0.1", port, noDelay: true }).setEncoding("latin1");
   const reader = new ResponseReader(request.method);
   // A node that has refused a request need not read the rest of it, and the reset may overtake its response.
-  let isSentWhole = isFramed(request);
+  let isFullySent = isFramed(request);
   socket.on("error", () => {
-    isSentWhole = false;
+    isFullySent = false;
   });
   socket.on("data", (text: string) => {
     if (!reader.add(text)) return;
-    resolve({ ...reader.response, isCutOff: false });
+    resolve({ ...reader.response, isTruncated: false });
     // A reset leaves no port waiting, of which tens of thousands of requests would use up all.
     if (socket.writableEnded) socket.destroy();
     else socket.resetAndDestroy();
   });
-  socket.on("close", () => resolve({ ...reader.response, isCutOff: isSentWhole }));
+  socket.on("close", () => resolve({ ...reader.response, isTruncated: isFullySent }));
   socket.write(headOf(request) + request.body, "latin1");
   // Otherwise the node would wait for the rest of a body that is announced and never comes.
-  if (!isSentWhole) socket.end();
+  if (!isFullySent) socket.end();
   return promise;
 }
 

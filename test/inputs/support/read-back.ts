@@ -7,8 +7,10 @@ import type { RequestSpec } from "./write-request.ts";
 export async function readBack(account: Account, change: RequestSpec): Promise<readonly string[]> {
   const faults: string[] = [];
   const read = async (spec: RequestSpec, kind: KeyKind = "owner") => {
-    const { response, faults: own, sent } = await account.send(spec, kind);
-    faults.push(...own.map((fault) => `afterwards ${sent.slice(0, sent.indexOf(" HTTP/")).slice(0, 200)} ${fault}`));
+    const { response, faults: readFaults, sent } = await account.send(spec, kind);
+    faults.push(
+      ...readFaults.map((fault) => `afterwards ${sent.slice(0, sent.indexOf(" HTTP/")).slice(0, 200)} ${fault}`),
+    );
     return response;
   };
   const s3 = (operation: string, rest = {}) => s3Request(account, operation, rest);

@@ -16,7 +16,7 @@ export interface Case {
 }
 
 /** A scenario with all its fields: its own, those of the OpenAPI document, and the headers that the node was seen to read. */
-export class Subject {
+export class RequestUnderTest {
   readonly name: string;
   /** The name without what tells the requests of one route apart. */
   readonly route: string;
@@ -39,12 +39,12 @@ export class Subject {
   }
 
   /** Sends the valid request. @throws unless it succeeds: bad values would then meet only the first check. */
-  static async learn(
+  static async discover(
     node: WatchedNode,
     scenario: Scenario,
     documented: ReadonlyMap<string, DocumentedRoute>,
-  ): Promise<Subject> {
-    const subject = new Subject(node, scenario, documented);
+  ): Promise<RequestUnderTest> {
+    const subject = new RequestUnderTest(node, scenario, documented);
     const { account, describe } = await subject.#prepare();
     const credentials = await account.credentials(subject.key);
     const spec = describe(new Fields(), credentials);
@@ -64,14 +64,14 @@ export class Subject {
   }
 
   /** Returns a report if the request, or reading what it stored, shows a fault. */
-  async failureOf(one: Case): Promise<string | undefined> {
-    let { faults, sent } = await this.#send(one);
+  async failureOf(testCase: Case): Promise<string | undefined> {
+    let { faults, sent } = await this.#send(testCase);
     // A slow disk may cause one `no-quorum`, and the compiler or the garbage collector one long turn. Bad input does it again.
     if (faults.length > 0 && faults.every((fault) => /(?:stalled for|answered 503) /.test(fault)))
-      ({ faults, sent } = await this.#send(one));
+      ({ faults, sent } = await this.#send(testCase));
     if (faults.length === 0) return undefined;
     const shortened = JSON.stringify(sent.slice(0, 100_000)).replace(/(.{1,40}?)\1{20,}/g, "$1$1…");
-    const variable = JSON.stringify(one).replaceAll("'", "\\u0027");
+    const variable = JSON.stringify(testCase).replaceAll("'", "\\u0027");
     return [`DEPOSITO_TEST_CASE='${variable}'`, `sent ${shortened.slice(0, 1500)}`, ...faults.slice(0, 3)].join("\n  ");
   }
 

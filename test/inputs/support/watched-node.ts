@@ -3,9 +3,9 @@ import { closeSync, openSync, readFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { type Cluster, startCluster } from "../../support/cluster.ts";
-import { hangsMs } from "../../support/cluster-options.ts";
+import { hangTimeoutMs } from "../../support/cluster-options.ts";
 import { freePorts } from "../../support/free-ports.ts";
-import { inSource } from "../../support/node-bundle.ts";
+import { mapToSource } from "../../support/node-bundle.ts";
 import { preloading } from "../../support/preloads.ts";
 import type { ProbeCommand, ProbeReport } from "./probe.ts";
 import { exchange, type RawRequest, type RawResponse } from "./raw-exchange.ts";
@@ -53,7 +53,7 @@ export class WatchedNode {
     const cluster = await startCluster(scope, {
       nodes: 1,
       config,
-      shape: (nodes) => nodes.map((node) => ({ ...node, s3: { host: "127.0.0.1", port } })),
+      mapNodes: (nodes) => nodes.map((node) => ({ ...node, s3: { host: "127.0.0.1", port } })),
       environment: { ...preloading("inputs-probe"), DEPOSITO_TEST_PROBE_PORT: String(await probe.listen()) },
     });
     const node = new WatchedNode(cluster, port, probe);
@@ -69,7 +69,7 @@ export class WatchedNode {
   /** Sends one request and reports what it did to the node. A node that has exited is started again. */
   async send(request: RawRequest): Promise<Observation> {
     const member = this.#cluster.node(0);
-    const hang = setTimeout(() => void member.kill(), hangsMs);
+    const hang = setTimeout(() => void member.kill(), hangTimeoutMs);
     const response = await exchange(this.ports[request.protocol], request);
     const { headersRead, faults } = await this.check({ type: "report" });
     clearTimeout(hang);
@@ -82,7 +82,7 @@ export class WatchedNode {
     const faults = readFileSync(this.#log, "utf8")
       .split("\n")
       .filter((line) => /^\{"level":[56]0,/.test(line))
-      .map((line) => `logged ${inSource(line).slice(0, 1200)}`);
+      .map((line) => `logged ${mapToSource(line).slice(0, 1200)}`);
     if (report === undefined) return { headersRead: [], faults: [...faults, await this.#restart()] };
     if (report.longestStallMs > maxStallMs) faults.push(`stalled for ${Math.round(report.longestStallMs)} ms`);
     return { headersRead: report.headersRead, faults };
@@ -94,15 +94,15 @@ export class WatchedNode {
     const [crash = "hung, and was killed"] = member.takeCrashes();
     await this.#cluster.start();
     await this.#probe.send({ type: "report" });
-    return `exited: ${inSource(crash).slice(0, 1200)}`;
+    return `exited: ${mapToSource(crash).slice(0, 1200)}`;
   }
 }
 
 /** The failures that a response with status 200 reports for one file of many. */
 const failedPart = /"status":5(?!01)\d\d|<Code>(?:InternalError|ServiceUnavailable)</;
 
-function faultsOf({ method }: RawRequest, { status, body, isCutOff }: RawResponse): readonly string[] {
-  if (isCutOff) return [`cut off its response (status ${status})`];
+function faultsOf({ method }: RawRequest, { status, body, isTruncated }: RawResponse): readonly string[] {
+  if (isTruncated) return [`cut off its response (status ${status})`];
   // These say what is not supported, that the test has not answered as a node does, and that the console is not built.
   const isDeliberate = status === 501 || /\/problems\/node-unreachable|^<!doctype html>/i.test(body);
   const hasFailed = status >= 500 ? !isDeliberate : method === "POST" && failedPart.test(body);

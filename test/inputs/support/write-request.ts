@@ -147,9 +147,11 @@ function signV4(fields: Fields, draft: Draft, { id, secret }: Key, isLink: boole
 function signV2(fields: Fields, draft: Draft, { id, secret }: Key, isLink: boolean): void {
   const header = (wanted: string) => draft.headers.find(([name]) => name === wanted)?.[1] ?? "";
   const expires = fields.text("query Expires", String(Math.floor(Date.now() / 1000) + 3600), maxBytes.head);
-  const own = draft.headers.filter(([name]) => name.startsWith("x-amz-")).map(([name, value]) => `${name}:${value}`);
+  const amzHeaders = draft.headers
+    .filter(([name]) => name.startsWith("x-amz-"))
+    .map(([name, value]) => `${name}:${value}`);
   const date = isLink ? expires : header("date");
-  const text = [draft.method, header("content-md5"), header("content-type"), date, ...own.sort(), draft.path];
+  const text = [draft.method, header("content-md5"), header("content-type"), date, ...amzHeaders.sort(), draft.path];
   const signature = createHmac("sha1", secret).update(text.join("\n"), "latin1").digest("base64");
   if (!isLink) return addHeaders(fields, draft, { authorization: `AWS ${id}:${signature}` });
   addQuery(fields, draft, { AWSAccessKeyId: id, Signature: signature });

@@ -8,7 +8,7 @@ import { BlobHolder, type BlobHolderOptions } from "../../../node/maintenance/di
 import type { PeerClient } from "../../../node/peers/types.ts";
 import type { StoredBlob } from "../../../node/storage/blobs/blob-format.ts";
 import type { BlobStore } from "../../../node/storage/types.ts";
-import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../simulator/disk/self-winding-clock.ts";
 import { type BlobHarness, blobHarness } from "../../storage/blobs/blob-harness.ts";
 import { blobOf, openFilesBelow, readBack, rejectsWith, type TestBlob } from "../../storage/blobs/builders.ts";
 import { type SpyDisk, spyDisk } from "../../storage/spy-disk.ts";
@@ -344,7 +344,7 @@ describe("Local holder: pulling", () => {
       [25_000, [0]],
     ] as const) {
       const blob = blobOf(largeBytes);
-      const clock = new SelfWindingClock();
+      const clock = new AutoAdvancingClock();
       const served: number[] = [];
       const ended = () => new DepositoError("peer-unreachable", "its process has ended");
       const slow = async function* (start: number, signal: AbortSignal): AsyncGenerator<Uint8Array> {

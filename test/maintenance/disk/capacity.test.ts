@@ -15,7 +15,7 @@ import { SpaceBudget } from "../../../node/maintenance/disk/space-budget.ts";
 import { rankCandidates } from "../../../node/maintenance/replica-ranking.ts";
 import type { ServiceOptions } from "../../../node/service/options.ts";
 import { chooseNodes } from "../../../node/service/placement/choose-nodes.ts";
-import { DepotCluster, minFreeBytes, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, minFreeBytes, someBytes } from "../../support/depot-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
 const [n1, n2] = ["n1", "n2"] as NodeId[] as [NodeId, NodeId];
@@ -68,7 +68,7 @@ test("Room: disks, doors and the leader agree on who can take a replica", () => 
 });
 
 test("Room: of two deposits that do not both fit on another node, the second is refused while the first is still on its way", async () => {
-  const cluster = await DepotCluster.start({ nodes: 2 });
+  const cluster = await InProcessCluster.start({ nodes: 2 });
   cluster.freeBytes.set(cluster.node(1).id, minFreeBytes + 1_000_000);
   const bytes = someBytes(600_000);
   const [begun, over] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];

@@ -9,7 +9,7 @@ import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
 import { lowSpaceWarning } from "../../../node/maintenance/disk/capacity.ts";
 import { FreeSpaceMonitor } from "../../../node/maintenance/disk/free-space-monitor.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
-import { DepotCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/depot-cluster.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
 /** A clock whose timers are fired by hand. */
@@ -127,7 +127,7 @@ test("Free space: an operator is told which disks are full, and which will be", 
 });
 
 test("Free space: the state of the cluster names the nodes whose disks fill up, and nothing where there is room", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const trouble = async () => (await cluster.node(0).service.clusterStatus()).trouble;
   assert.equal(await trouble(), undefined);
   cluster.freeBytes.set(cluster.node(1).id, 0);

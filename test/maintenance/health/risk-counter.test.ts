@@ -5,8 +5,8 @@ import { logIndex, type NodeId } from "../../../node/base/ids.ts";
 import type { CatalogReader } from "../../../node/catalog/model/types.ts";
 import { RiskCounter } from "../../../node/maintenance/health/risk-counter.ts";
 import type { CatalogSnapshot } from "../../../node/storage/types.ts";
-import { Files } from "../../consensus/support/files.ts";
-import { groupOf } from "../../consensus/support/node-disk.ts";
+import { FakeFiles } from "../../consensus/support/files.ts";
+import { foundingOf } from "../../consensus/support/node-disk.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
@@ -15,9 +15,9 @@ const [n1, n2, n3, n4] = all as [NodeId, NodeId, NodeId, NodeId];
 
 /** Four nodes, and the survey of one of them. */
 async function surveyed() {
-  const log = new InProcessLog(groupOf(...all));
+  const log = new InProcessLog(foundingOf(...all));
   const replication = new InProcessReplication(n1, log);
-  const files = await Files.open({ id: n1, replicated: replication });
+  const files = await FakeFiles.open({ id: n1, replicated: replication });
   let pages = 0;
   const snapshotCatalog = async (): Promise<CatalogSnapshot> => {
     const frozen = replication.catalog.snapshot();
@@ -121,7 +121,7 @@ test("Risk: once others have all that an absent node had, that is known without 
   await files.deposit("f", [n1, n2], 2);
   await note(n2, true);
   assert.equal((await counted()).short, 1);
-  files.answerFor({ id: n3, replicated: new InProcessReplication(n3, log) });
+  files.serveTasksOn({ id: n3, replicated: new InProcessReplication(n3, log) });
   const { clientId, name, blob } = files.record("f");
   await replication.propose({
     type: "reassign-replicas",

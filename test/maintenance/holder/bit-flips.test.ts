@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BlobId } from "../../../node/base/ids.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { blockBytes as block, headerBytes } from "../../support/encoded-replica.ts";
 import { examples } from "../../support/long-form.ts";
-import { flipIn, whereLies } from "../../support/replicas-on-disk.ts";
+import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 // DEPOSITO_TEST_FLIPS=1000 flips so many bits; DEPOSITO_TEST_SEED=123 others than these.
@@ -25,14 +25,14 @@ function sizeOf(at: number, random: () => number): number {
 }
 
 /** The sum of a counter over all nodes. */
-async function total(cluster: DepotCluster, name: string): Promise<number> {
+async function total(cluster: InProcessCluster, name: string): Promise<number> {
   const counted = await Promise.all(cluster.nodes.map(async ({ metrics }) => metrics.getSingleMetric(name)?.get()));
   return counted.flatMap((metric) => metric?.values ?? []).reduce((sum, { value }) => sum + value, 0);
 }
 
 test(`Flips: of ${flips} single bits, half met by readers, half by the scrub, none is served, all are found and mended`, async () => {
   const random = seededRandom(seed);
-  const cluster = await DepotCluster.start({ nodes: 3, reconciling: true, repair: { maxMiBPerSecond: 4096 } });
+  const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true, repair: { maxMiBPerSecond: 4096 } });
   const files: File[] = [];
   for (let at = 0; at < Math.ceil(flips / 2); at += 1) {
     const [name, bytes] = [`f${at}`, someBytes(sizeOf(at, random))];
@@ -47,8 +47,8 @@ test(`Flips: of ${flips} single bits, half met by readers, half by the scrub, no
       isRead: random() < 0.5,
     }));
     for (const { blobId, at } of struck) {
-      const place = await whereLies(cluster.node(at).dataDir, blobId);
-      flipIn(place, Math.floor(random() * place.lengthBytes), 1 << Math.floor(random() * 8));
+      const place = await locateBlob(cluster.node(at).dataDir, blobId);
+      flipReplicaByte(place, Math.floor(random() * place.lengthBytes), 1 << Math.floor(random() * 8));
     }
     const before = await total(cluster, "deposito_replicas_replaced_total");
     for (const { name, bytes, at } of struck.filter(({ isRead }) => isRead))
@@ -71,7 +71,7 @@ test(`Flips: of ${flips} single bits, half met by readers, half by the scrub, no
 });
 
 test("Flips: when every replica of a file is damaged, an error says so, and no bad byte is served", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3, reconciling: true });
+  const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true });
   for (const [name, sizeBytes] of [
     ["small", 1000],
     ["large", 5 * block],
@@ -79,7 +79,7 @@ test("Flips: when every replica of a file is damaged, an error says so, and no b
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, name, bytes, { replicas: 3 });
     for (const { dataDir } of cluster.nodes)
-      flipIn(await whereLies(dataDir, record.blob.blobId), headerBytes + sizeBytes - 1);
+      flipReplicaByte(await locateBlob(dataDir, record.blob.blobId), headerBytes + sizeBytes - 1);
     for (const at of [0, 1, 2, 0]) {
       await assert.rejects(cluster.retrieve(at, name), {
         code: "file-lost",
@@ -93,7 +93,7 @@ test("Flips: when every replica of a file is damaged, an error says so, and no b
 });
 
 /** Lets days pass, until the scrub has found what it must. */
-async function scrubbed(cluster: DepotCluster, isDone: () => Promise<boolean>): Promise<void> {
+async function scrubbed(cluster: InProcessCluster, isDone: () => Promise<boolean>): Promise<void> {
   for (let turn = 0; turn % 20 !== 0 || !(await isDone()); turn += 1) {
     cluster.clock.advance(hourMs);
     await new Promise((resolve) => setImmediate(resolve));

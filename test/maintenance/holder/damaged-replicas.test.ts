@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { blockBytes, headerBytes } from "../../support/encoded-replica.ts";
-import { flipIn, takeAway, whereLies } from "../../support/replicas-on-disk.ts";
+import { deleteReplica, flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
 const sizesBytes = [1000, 400_000];
 
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 beforeEach(async (t) => {
-  cluster = await DepotCluster.start({ nodes: 3, reconciling: true }, t);
+  cluster = await InProcessCluster.start({ nodes: 3, reconciling: true }, t);
 });
 
 for (const sizeBytes of sizesBytes) {
@@ -18,15 +18,15 @@ for (const sizeBytes of sizesBytes) {
     const { record } = await cluster.deposit(0, name, bytes, { replicas });
     const at = cluster.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
     const { blobId } = record.blob;
-    return { bytes, at, blobId, place: await whereLies(cluster.node(at).dataDir, blobId) };
+    return { bytes, at, blobId, place: await locateBlob(cluster.node(at).dataDir, blobId) };
   };
 
   test(`Reconcile: a damaged replica of ${sizeBytes} B found by a reader is replaced by a good one`, async () => {
     const { bytes, at, blobId, place } = await deposited("rotten", 2);
-    flipIn(place, headerBytes + sizeBytes / 2);
+    flipReplicaByte(place, headerBytes + sizeBytes / 2);
     assert.ok((await cluster.retrieve(at, "rotten")).equals(bytes));
     await cluster.until(() => cluster.node(at).replication.proposed.some(isLost), "the report");
-    await cluster.untilWhole("rotten", 2);
+    await cluster.untilReplicated("rotten", 2);
     const read = [];
     for await (const chunk of await cluster.node(at).holder.read(blobId, { start: 0, end: sizeBytes }))
       read.push(chunk);
@@ -35,15 +35,15 @@ for (const sizeBytes of sizesBytes) {
 
   test(`Reconcile: a replica of ${sizeBytes} B that was removed by hand is made anew`, async () => {
     const { bytes, at, place } = await deposited("removed", 2);
-    await takeAway(place);
+    await deleteReplica(place);
     assert.ok((await cluster.retrieve(at, "removed")).equals(bytes));
     await cluster.until(() => cluster.node(at).replication.proposed.some(isLost), "the report");
-    await cluster.untilWhole("removed", 2);
+    await cluster.untilReplicated("removed", 2);
   });
 
   test(`Reconcile: the last replica, of ${sizeBytes} B, is kept though it is damaged, for what can still be read, and a new deposit heals it`, async () => {
     const { bytes, at, place } = await deposited("last", 1);
-    flipIn(place, headerBytes + sizeBytes / 2);
+    flipReplicaByte(place, headerBytes + sizeBytes / 2);
     await assert.rejects(cluster.retrieve(at, "last"), { code: "file-lost" });
     cluster.clock.advance(60_000);
     for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
@@ -58,10 +58,10 @@ for (const sizeBytes of sizesBytes) {
 
   test(`Reconcile: the last replica, of ${sizeBytes} B, counts again where only its header has rotted`, async () => {
     const { bytes, at, place } = await deposited("headless", 1);
-    flipIn(place, headerBytes / 2);
+    flipReplicaByte(place, headerBytes / 2);
     await assert.rejects(cluster.retrieve(at, "headless"), { code: "file-lost" });
     await cluster.until(() => cluster.node(at).replication.proposed.some(isLost), "the report");
-    await cluster.untilWhole("headless", 1);
+    await cluster.untilReplicated("headless", 1);
     assert.ok((await cluster.retrieve(at, "headless")).equals(bytes));
   });
 }

@@ -6,12 +6,12 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { Outcome } from "../../../node/catalog/model/types.ts";
 import { readMember } from "../../../node/catalog/tables/read-rows.ts";
 import { hashSecret } from "../../../node/service/request/grant.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
-import { placesIn, takeFilesAway } from "../../support/replicas-on-disk.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { deleteReplicaFiles, locateReplicas } from "../../support/replicas-on-disk.ts";
 
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 beforeEach(async (t) => {
-  cluster = await DepotCluster.start({ nodes: 3, reconciling: true }, t);
+  cluster = await InProcessCluster.start({ nodes: 3, reconciling: true }, t);
 });
 
 const noQuorum = new DepositoError("no-quorum", "no majority answered");
@@ -40,7 +40,7 @@ function untilBlobs(count: number): Promise<void> {
 
 test("Garbage collection: copies of a deposit that was never ordered are gone after a while, and what has a record stays", async () => {
   await cluster.deposit(0, "kept", someBytes(1000), { replicas: 3 });
-  cluster.node(0).replication.interfere = (command, order) => {
+  cluster.node(0).replication.intercept = (command, order) => {
     if (command.type === "deposit") throw noQuorum;
     return order();
   };
@@ -53,7 +53,7 @@ test("Garbage collection: copies of a deposit that was never ordered are gone af
 
 test("Garbage collection: a command that comes after the fence is refused, and names nothing that was deleted", async () => {
   const fenced = Promise.withResolvers<void>();
-  cluster.node(0).replication.interfere = async (command, order): Promise<Outcome> => {
+  cluster.node(0).replication.intercept = async (command, order): Promise<Outcome> => {
     if (command.type === "deposit") await fenced.promise;
     return order();
   };
@@ -74,7 +74,7 @@ test("Garbage collection: a command that comes before the fence names copies tha
   // A node that looks for orphaned blobs after the deposit was ordered finds none: all three must have looked before.
   const looked = new Set<unknown>();
   for (const { replication } of cluster.nodes)
-    replication.interfere = async (command, order): Promise<Outcome> => {
+    replication.intercept = async (command, order): Promise<Outcome> => {
       if (command.type === "collection-fence") {
         looked.add(replication);
         if (looked.size === 3) fenced.resolve();
@@ -90,7 +90,7 @@ test("Garbage collection: a command that comes before the fence names copies tha
   await untilSwept(() => looked.size === 3, "each node has a fence on its way");
   assert.equal((await late).outcome, "created");
   await untilSwept(() => fences() >= 3, "a fence on each node");
-  await cluster.untilWhole("late", 3);
+  await cluster.untilReplicated("late", 3);
   for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, "late")).equals(bytes));
 });
 
@@ -103,7 +103,7 @@ test("Garbage collection: a copy that took hours is not collected while other no
   cluster.clock.advance(2 * hour);
   await sink.write([Buffer.from("big")]);
   await sink.commit(facts);
-  cluster.node(0).replication.interfere = (command, order) => {
+  cluster.node(0).replication.intercept = (command, order) => {
     if (command.type === "deposit") throw noQuorum;
     return order();
   };
@@ -134,31 +134,31 @@ test("Garbage collection: where there are no orphaned blobs no fence is ordered"
 test("Garbage collection: replicas that are not on the disk are found without a reader, and made anew", async () => {
   const files = new Map(Array.from({ length: 12 }, (_, at) => [`f${at}`, someBytes(at < 9 ? 500 : 300_000)]));
   for (const [name, bytes] of files) await cluster.deposit(0, name, bytes, { replicas: 3 });
-  const replicas = await placesIn(cluster.node(1).dataDir);
-  await takeFilesAway(cluster.node(1).dataDir);
+  const replicas = await locateReplicas(cluster.node(1).dataDir);
+  await deleteReplicaFiles(cluster.node(1).dataDir);
   assert.deepEqual([replicas.length, await cluster.blobCount()], [12, 24]);
   await untilBlobs(36);
   for (const [name, bytes] of files) assert.ok((await cluster.retrieve(1, name)).equals(bytes));
 });
 
 test("Garbage collection: what lay in a segment that is gone is forgotten once no row names it", async () => {
-  cluster.node(0).replication.interfere = (command, order) => {
+  cluster.node(0).replication.intercept = (command, order) => {
     if (command.type === "deposit") throw noQuorum;
     return order();
   };
   await assert.rejects(cluster.deposit(0, "never", someBytes(1000), { replicas: 3 }), { code: "no-quorum" });
   const { blobs, dataDir } = cluster.node(1);
   await cluster.until(() => blobs.isCounted, "the blobs are counted");
-  await takeFilesAway(dataDir);
+  await deleteReplicaFiles(dataDir);
   assert.equal(blobs.usage().files, 1);
   await untilSwept(() => blobs.usage().files === 0, "nothing is counted that is not there");
 });
 
 test("Garbage collection: a node that has not caught up looks for nothing: its catalog may be older than its disk", async () => {
-  cluster = await DepotCluster.start({ nodes: 3 });
+  cluster = await InProcessCluster.start({ nodes: 3 });
   await cluster.deposit(0, "kept", someBytes(500), { replicas: 3 });
   const { service, replication, dataDir } = cluster.node(1);
-  await takeFilesAway(dataDir);
+  await deleteReplicaFiles(dataDir);
   const caughtUp = Promise.withResolvers<void>();
   replication.caughtUp = caughtUp.promise;
   service.start();
@@ -173,14 +173,14 @@ test("Garbage collection: a node that has not caught up looks for nothing: its c
 });
 
 test("Garbage collection: after a restore no file is called safe before the catalog knows what is not on the disks", async () => {
-  cluster = await DepotCluster.start({ nodes: 3, isRestored: true });
+  cluster = await InProcessCluster.start({ nodes: 3, isRestored: true });
   await cluster.deposit(0, "lost", someBytes(500), { replicas: 3 });
-  for (const { dataDir } of cluster.nodes) await takeFilesAway(dataDir);
+  for (const { dataDir } of cluster.nodes) await deleteReplicaFiles(dataDir);
   const { service } = cluster.node(0);
   const state = async () => service.healthView().of(await cluster.record(0, "lost")).state;
   const seen = new Set([await state()]);
   for (const node of cluster.nodes) node.service.start();
   await cluster.until(async () => seen.add(await state()).has("lost"), "the file is known to be lost");
   assert.ok(!seen.has("safe"), [...seen].join());
-  await cluster.until(() => cluster.told.size === 0, "all disks were compared");
+  await cluster.until(() => cluster.statusOverrides.size === 0, "all disks were compared");
 });

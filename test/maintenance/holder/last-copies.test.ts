@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { headerBytes } from "../../support/encoded-replica.ts";
 import { grantTo } from "../../support/grants.ts";
-import { flipIn, whereLies } from "../../support/replicas-on-disk.ts";
+import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 beforeEach(async (t) => {
-  cluster = await DepotCluster.start({ nodes: 2 }, t);
+  cluster = await InProcessCluster.start({ nodes: 2 }, t);
 });
 
 /** A file on both nodes, of which one falls silent; it finds out later what was ordered meanwhile. */
@@ -49,7 +49,7 @@ for (const sizeBytes of [1000, 3_000_000]) {
     const files = [{ clientId, name, blobId: blob.blobId, ranking: [last] }];
     await replication.propose({ type: "reassign-replicas", files });
     cluster.takeDown(otherAt);
-    cluster.bringBack(lastAt);
+    cluster.bringUp(lastAt);
     cluster.node(lastAt).service.start();
     await untilPresent(lastAt, last);
     assert.ok((await cluster.retrieve(lastAt, "kept")).equals(bytes));
@@ -64,9 +64,9 @@ for (const sizeBytes of [1000, 3_000_000]) {
     await holder.discard([blobId]);
     const reports = [{ type: "lost", blobId }] as const;
     await replication.propose({ type: "report-replicas", node: other, life: replication.epoch, position: 0, reports });
-    cluster.bringBack(lastAt);
+    cluster.bringUp(lastAt);
     for (const { service } of cluster.nodes) service.start();
-    await cluster.untilWhole("kept", 1);
+    await cluster.untilReplicated("kept", 1);
     assert.ok((await cluster.retrieve(otherAt, "kept")).equals(bytes));
   });
 
@@ -80,7 +80,7 @@ for (const sizeBytes of [1000, 3_000_000]) {
     await replication.propose({ type: "report-replicas", node: last, life: epoch, position: 0, reports });
     await replication.propose({ type: "remove-member", node: other, acceptLoss: true });
     cluster.takeDown(otherAt);
-    cluster.bringBack(lastAt);
+    cluster.bringUp(lastAt);
     cluster.freeBytes.set(last, 0);
     cluster.node(lastAt).service.start();
     const pulls = () => cluster.calls.filter(({ type, to }) => type === "pull" && to === last).length;
@@ -97,14 +97,14 @@ for (const sizeBytes of [1000, 3_000_000]) {
     const { replication } = cluster.node(otherAt);
     const reports = [{ type: "lost", blobId }] as const;
     await replication.propose({ type: "report-replicas", node: last, life: replication.epoch, position: 0, reports });
-    flipIn(await whereLies(cluster.node(otherAt).dataDir, blobId), headerBytes + sizeBytes / 2);
-    cluster.bringBack(lastAt);
+    flipReplicaByte(await locateBlob(cluster.node(otherAt).dataDir, blobId), headerBytes + sizeBytes / 2);
+    cluster.bringUp(lastAt);
     cluster.freeBytes.set(last, 0);
     for (const { service } of cluster.nodes) service.start();
     const pulls = () => cluster.calls.filter(({ type, to }) => type === "pull" && to === last).length;
     await cluster.until(() => pulls() >= 3, "it finds no room three times");
     cluster.freeBytes.delete(last);
-    await cluster.untilWhole("kept", 2);
+    await cluster.untilReplicated("kept", 2);
     assert.ok((await cluster.retrieve(lastAt, "kept")).equals(bytes));
   });
 }

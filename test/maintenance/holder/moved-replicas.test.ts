@@ -7,14 +7,14 @@ import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { GarbageCollector } from "../../../node/maintenance/holder/garbage-collector.ts";
 import { ReplicaProofs } from "../../../node/maintenance/holder/replica-proofs.ts";
 import { blobOf } from "../../storage/blobs/builders.ts";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { InProcessPeers } from "../../support/in-process-peers.ts";
 
 // After a restore the catalog is that of the backup, and replicas lie where they were moved since.
 
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 beforeEach(async (t) => {
-  cluster = await DepotCluster.start({ nodes: 3 }, t);
+  cluster = await InProcessCluster.start({ nodes: 3 }, t);
 });
 
 /** A file with one replica, which lies with another node than the record says. */
@@ -85,7 +85,7 @@ for (const sizeBytes of [1000, 3_000_000]) {
     let looks = 0;
     await hoursUntil(async () => ++looks > 100, "a hundred looks for orphaned blobs");
     assert.ok(await isOn(hasAt), "nothing is deleted on the word of a record");
-    cluster.bringBack(namedAt);
+    cluster.bringUp(namedAt);
     cluster.node(namedAt).service.start();
     await hoursUntil(async () => (await isOn(namedAt)) && !(await isOn(hasAt)), "it lies where the record says");
     assert.ok((await cluster.retrieve(hasAt, "moved")).equals(bytes));
@@ -105,7 +105,7 @@ for (const sizeBytes of [1000, 3_000_000]) {
       (await cluster.blobsOn(hasAt)).map(({ blobId }) => blobId),
       [record.blob.blobId],
     );
-    cluster.bringBack(namedAt);
+    cluster.bringUp(namedAt);
     cluster.node(namedAt).service.start();
     await cluster.until(async () => !(await isOn(hasAt)), "its disk is empty");
     await collection.close();

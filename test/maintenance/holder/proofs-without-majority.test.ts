@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 
 test("Proofs: a node that hears no majority has no other read replicas, and keeps its own", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3, reconciling: true });
+  const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true });
   const { record } = await cluster.deposit(0, "kept", someBytes(1000), { replicas: 3 });
   const [, , last] = record.holders;
   const given = cluster.nodes.find(({ id }) => id === last?.node);
   assert.ok(given !== undefined);
-  await cluster.recount("kept", 2);
-  given.replication.isCut = true;
+  await cluster.setReplicas("kept", 2);
+  given.replication.isPartitioned = true;
   let turns = 0;
   await cluster.until(() => ++turns > 300, "half a minute, in which it would delete its own");
   assert.deepEqual(
@@ -17,7 +17,7 @@ test("Proofs: a node that hears no majority has no other read replicas, and keep
     [],
   );
   assert.equal((await given.blobs.list(undefined, 10)).length, 1);
-  given.replication.isCut = false;
+  given.replication.isPartitioned = false;
   given.replication.catchUp();
-  await cluster.untilWhole("kept", 2);
+  await cluster.untilReplicated("kept", 2);
 });

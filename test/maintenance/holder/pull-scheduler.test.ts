@@ -281,7 +281,7 @@ test("Pull queue: what waits for the limit of rebalancing holds up no repair", a
 
 test("Pull queue: when it is full, what is least urgent gives way, and is asked for again later", async () => {
   const { queue, started, end, givenWay } = controlled({ width: 1, maxWaiting: 2 });
-  queue.add("under way");
+  queue.add("in flight");
   queue.add("move", { lane: "rebalance", copies: 0, bytes: 1 });
   queue.add("safe", { lane: "repair", copies: 2, bytes: 1 });
   assert.equal(queue.add("at risk"), true);
@@ -289,8 +289,8 @@ test("Pull queue: when it is full, what is least urgent gives way, and is asked 
   assert.equal(queue.add("as safe", { lane: "repair", copies: 2, bytes: 1 }), false);
   assert.equal(queue.add("changed", { lane: "change", copies: 0, bytes: 1 }), false);
   assert.equal(givenWay.length, 2);
-  for (const key of ["under way", "at risk", "at risk too"]) await end(key);
-  assert.deepEqual(started, ["under way", "at risk", "at risk too"]);
+  for (const key of ["in flight", "at risk", "at risk too"]) await end(key);
+  assert.deepEqual(started, ["in flight", "at risk", "at risk too"]);
 });
 
 test("Byte rate: the first may begin at once; each next waits until the ones before are paid for", async () => {

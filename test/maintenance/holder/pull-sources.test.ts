@@ -4,8 +4,8 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import { logIndex, type NodeId } from "../../../node/base/ids.ts";
 import { PullSources } from "../../../node/maintenance/holder/pull-sources.ts";
 import type { MaintenanceOptions } from "../../../node/maintenance/options.ts";
-import { Files } from "../../consensus/support/files.ts";
-import { groupOf } from "../../consensus/support/node-disk.ts";
+import { FakeFiles } from "../../consensus/support/files.ts";
+import { foundingOf } from "../../consensus/support/node-disk.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 
@@ -13,8 +13,8 @@ const all = ["n1", "n2", "n3", "n4"] as NodeId[];
 const [n1, n2, n3, n4] = all as [NodeId, NodeId, NodeId, NodeId];
 
 test("Sources: where no record knows of a replica every member that answers is asked at once, this one first", async () => {
-  const replication = new InProcessReplication(n1, new InProcessLog(groupOf(...all)));
-  const files = await Files.open({ id: n1, replicated: replication });
+  const replication = new InProcessReplication(n1, new InProcessLog(foundingOf(...all)));
+  const files = await FakeFiles.open({ id: n1, replicated: replication });
   const blobId = await files.deposit("f", [n1], 1);
   const reports = [{ type: "lost", blobId }] as const;
   const life = logIndex(1);

@@ -3,19 +3,19 @@ import { beforeEach, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
-import { DepotCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
 
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 beforeEach(async (t) => {
-  cluster = await DepotCluster.start({ nodes: 3, reconciling: true }, t);
+  cluster = await InProcessCluster.start({ nodes: 3, reconciling: true }, t);
 });
 
 test("Reconcile: a raised count is filled by the nodes that were named, verified byte for byte", async () => {
   const bytes = someBytes(300_000);
   await cluster.deposit(0, "raised", bytes, { replicas: 1 });
-  await cluster.recount("raised", 3);
-  await cluster.untilWhole("raised", 3);
+  await cluster.setReplicas("raised", 3);
+  await cluster.untilReplicated("raised", 3);
   for (const at of [0, 1, 2]) {
     cluster.calls.length = 0;
     assert.ok((await cluster.retrieve(at, "raised")).equals(bytes));
@@ -29,14 +29,14 @@ test("Reconcile: a raised count is filled by the nodes that were named, verified
 
 test("Reconcile: a lowered count leaves exactly that many replicas on disk, and no rows of the others", async () => {
   await cluster.deposit(0, "lowered", someBytes(1000), { replicas: 3 });
-  await cluster.recount("lowered", 1);
-  await cluster.untilWhole("lowered", 1);
+  await cluster.setReplicas("lowered", 1);
+  await cluster.untilReplicated("lowered", 1);
 });
 
 test("Reconcile: replaced and removed files leave nothing on any disk", async () => {
   await cluster.deposit(0, "gone", someBytes(100_000), { replicas: 3 });
   await cluster.deposit(0, "gone", someBytes(1000), { replicas: 2 });
-  await cluster.untilWhole("gone", 2);
+  await cluster.untilReplicated("gone", 2);
   await cluster.node(1).service.remove(parseFileName("gone"), { ...noPreconditions, grant: cluster.grant });
   await cluster.until(async () => (await cluster.blobCount()) === 0, "empty disks");
 });
@@ -66,8 +66,8 @@ test("Reconcile: a node that was silent at deposit time makes its replica when i
   const bytes = someBytes(200_000);
   const { record } = await cluster.deposit(0, "returned", bytes, { replicas: 3 });
   assert.equal(record.holders.filter(({ state }) => state === "present").length, 2);
-  cluster.bringBack(2);
-  await cluster.untilWhole("returned", 3);
+  cluster.bringUp(2);
+  await cluster.untilReplicated("returned", 3);
 });
 
 test("Reconcile: a missing replica is pulled from another holder when the first source dies in the middle", async () => {
@@ -77,10 +77,10 @@ test("Reconcile: a missing replica is pulled from another holder when the first 
   cluster.onCall = ({ type, to, from }) => {
     if (type !== "read" || to === from) return;
     sources.push(to);
-    if (sources.length === 1) cluster.breaksReadsAt.set(to, 1_500_000);
+    if (sources.length === 1) cluster.readFailureOffsets.set(to, 1_500_000);
   };
-  await cluster.recount("source", 3);
-  await cluster.untilWhole("source", 3);
+  await cluster.setReplicas("source", 3);
+  await cluster.untilReplicated("source", 3);
   assert.equal(new Set(sources.slice(0, 2)).size, 2);
   assert.deepEqual(sources.slice(0, 2).sort(), record.holders.map(({ node }) => node).sort());
 });
@@ -94,10 +94,10 @@ test("Reconcile: with every source out of reach the pull waits, and succeeds whe
     attempts += 1;
     throw unreachable(to);
   };
-  await cluster.recount("patient", 3);
+  await cluster.setReplicas("patient", 3);
   await cluster.until(() => attempts >= 6, "six attempts");
   isOut = false;
-  await cluster.untilWhole("patient", 3);
+  await cluster.untilReplicated("patient", 3);
 });
 
 test("Reconcile: a file that no node has which answers is asked for once, and again at once when a node returns", async () => {
@@ -105,19 +105,19 @@ test("Reconcile: a file that no node has which answers is asked for once, and ag
   assert.equal(record.holders[0]?.node, cluster.ids[2]);
   cluster.takeDown(2);
   cluster.calls.length = 0;
-  await cluster.recount("only", 3);
+  await cluster.setReplicas("only", 3);
   for (let second = 0; second < 1200; second++) {
     cluster.clock.advance(1000);
     await new Promise((resolve) => setImmediate(resolve));
   }
   const asked = cluster.calls.filter(({ type }) => type === "read").length;
   assert.ok(asked > 0 && asked <= 8, `each asks itself and the other, once or twice: ${asked}`);
-  cluster.bringBack(2);
-  await cluster.untilWhole("only", 3);
+  cluster.bringUp(2);
+  await cluster.untilReplicated("only", 3);
 });
 
 test("Reconcile: a large replica that no node can give takes no time from those that can be made", async () => {
-  cluster = await DepotCluster.start({ nodes: 3, reconciling: true, repair: { maxMiBPerSecond: 0.001 } });
+  cluster = await InProcessCluster.start({ nodes: 3, reconciling: true, repair: { maxMiBPerSecond: 0.001 } });
   const { record } = await cluster.deposit(0, "large", someBytes(3_000_000), { replicas: 1 });
   await cluster.deposit(1, "small", someBytes(100), { replicas: 1 });
   let attempts = 0;
@@ -126,12 +126,12 @@ test("Reconcile: a large replica that no node can give takes no time from those 
     attempts += 1;
     throw unreachable(to);
   };
-  await cluster.recount("large", 3);
+  await cluster.setReplicas("large", 3);
   await cluster.until(() => attempts >= 2, "an attempt on each node");
-  const beganMs = cluster.clock.monotonicMs();
-  await cluster.recount("small", 3);
-  await cluster.untilWhole("small", 3);
-  const tookMs = cluster.clock.monotonicMs() - beganMs;
+  const startMs = cluster.clock.monotonicMs();
+  await cluster.setReplicas("small", 3);
+  await cluster.untilReplicated("small", 3);
+  const tookMs = cluster.clock.monotonicMs() - startMs;
   assert.ok(tookMs < 2_000_000, `${tookMs} ms: one attempt at the large one would have been paid for after 2,861 s`);
 });
 
@@ -156,8 +156,8 @@ function firstPullerIsFull() {
 test("Reconcile: a node without room for a replica has another one named for it, which makes it", async () => {
   await cluster.deposit(0, "roomless", someBytes(300_000), { replicas: 1 });
   const full = firstPullerIsFull();
-  await cluster.recount("roomless", 2);
-  await cluster.untilWhole("roomless", 2);
+  await cluster.setReplicas("roomless", 2);
+  await cluster.untilReplicated("roomless", 2);
   const { holders } = await cluster.record(0, "roomless");
   assert.ok(!holders.some(({ node }) => node === full.node));
   assert.equal(full.attempts, 2, "once more, for what was only on its way");
@@ -166,7 +166,7 @@ test("Reconcile: a node without room for a replica has another one named for it,
 test("Reconcile: a node is not named for a replica that would take it below its mark", async () => {
   const { record } = await cluster.deposit(0, "marked", someBytes(300_000), { replicas: 1 });
   const full = firstPullerIsFull();
-  await cluster.recount("marked", 2);
+  await cluster.setReplicas("marked", 2);
   await cluster.until(() => full.node !== undefined, "an attempt");
   const holders = [full.node, record.holders[0]?.node];
   for (const id of cluster.ids) if (!holders.includes(id)) cluster.freeBytes.set(id, minFreeBytes + 200_000);
@@ -181,11 +181,11 @@ test("Reconcile: a node is not named for a replica that would take it below its 
 test("Reconcile: where no other node has room either, a replica is made as soon as there is some", async () => {
   await cluster.deposit(0, "crowded", someBytes(300_000), { replicas: 1 });
   const full = firstPullerIsFull();
-  await cluster.recount("crowded", 3);
+  await cluster.setReplicas("crowded", 3);
   await cluster.until(() => full.attempts >= 2, "two attempts");
   assert.equal((await cluster.record(0, "crowded")).holders.length, 3);
   full.empty();
-  await cluster.untilWhole("crowded", 3);
+  await cluster.untilReplicated("crowded", 3);
 });
 
 test("Reconcile: a replica for which no disk is large enough keeps no other from a node that has room", async () => {
@@ -194,14 +194,14 @@ test("Reconcile: a replica for which no disk is large enough keeps no other from
   cluster.onCall = ({ type, to }) => {
     if (type === "pull") throw unreachable(to);
   };
-  await cluster.recount("large", 3);
-  await cluster.recount("small", 2);
+  await cluster.setReplicas("large", 3);
+  await cluster.setReplicas("small", 2);
   const { holders } = await cluster.record(0, "small");
   const full = holders.find(({ state }) => state === "missing")?.node;
   for (const id of cluster.ids)
     if (id !== record.holders[0]?.node) cluster.freeBytes.set(id, minFreeBytes + (id === full ? 100 : 200_000));
   cluster.onCall = () => undefined;
-  await cluster.untilWhole("small", 2);
+  await cluster.untilReplicated("small", 2);
 });
 
 test("Reconcile: no holder serves all pulls of a node", async () => {
@@ -211,8 +211,8 @@ test("Reconcile: no holder serves all pulls of a node", async () => {
   cluster.onCall = ({ type, from, to }) => {
     if (type === "read" && from !== to) servedBy.set(to, (servedBy.get(to) ?? 0) + 1);
   };
-  for (const name of names) await cluster.recount(name, 3);
-  for (const name of names) await cluster.untilWhole(name, 3);
+  for (const name of names) await cluster.setReplicas(name, 3);
+  for (const name of names) await cluster.untilReplicated(name, 3);
   const most = Math.max(...servedBy.values());
   assert.ok(most < 25, `one served ${most} of ${names.length}`);
 });
@@ -225,7 +225,7 @@ test("Reconcile: attempts get rarer while nothing changes", async () => {
     triedAtMs.push(cluster.clock.monotonicMs());
     throw unreachable(to);
   };
-  await cluster.recount("rare", 2);
+  await cluster.setReplicas("rare", 2);
   await cluster.until(() => triedAtMs.length >= 6, "six attempts");
   const gaps = triedAtMs.slice(1, 6).map((atMs, at) => atMs - (triedAtMs[at] ?? 0));
   assert.ok((gaps[0] ?? 0) <= 1000 && (gaps[4] ?? 0) >= 4000, `gaps ${gaps.join(", ")}`);
@@ -235,15 +235,15 @@ test("Reconcile: reports whose command is lost are proposed again until they are
   await cluster.deposit(0, "unlucky", someBytes(1000), { replicas: 1 });
   let lost = 0;
   for (const { replication } of cluster.nodes) {
-    replication.interfere = (command, order) => {
+    replication.intercept = (command, order) => {
       if (command.type !== "report-replicas" || lost >= 4) return order();
       lost += 1;
       if (lost % 2 === 0) order(); // decided, but the answer is lost
       throw new DepositoError("no-quorum", "no answer");
     };
   }
-  await cluster.recount("unlucky", 3);
-  await cluster.untilWhole("unlucky", 3);
+  await cluster.setReplicas("unlucky", 3);
+  await cluster.untilReplicated("unlucky", 3);
   assert.equal(lost, 4);
 });
 
@@ -251,11 +251,11 @@ test("Reconcile: a count raised and lowered in quick turns ends with what was as
   const bytes = someBytes(50_000);
   await cluster.deposit(0, "restless", bytes, { replicas: 1 });
   for (const replicas of [3, 1, 2, 3, 1, 3, 2]) {
-    await cluster.recount("restless", replicas);
+    await cluster.setReplicas("restless", replicas);
     cluster.clock.advance(700);
     for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));
   }
-  await cluster.untilWhole("restless", 2);
+  await cluster.untilReplicated("restless", 2);
   for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, "restless")).equals(bytes));
 });
 
@@ -272,13 +272,13 @@ test("Reconcile: a blob is never pulled and deleted at once", async () => {
     await hold.promise;
     inFlight.set(to, (inFlight.get(to) ?? 0) - 1);
   };
-  await cluster.recount("clash", 3);
+  await cluster.setReplicas("clash", 3);
   await cluster.until(() => inFlight.size === 2, "two pulls under way");
-  await cluster.recount("clash", 1);
+  await cluster.setReplicas("clash", 1);
   cluster.clock.advance(10_000);
   for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
   hold.resolve();
-  await cluster.untilWhole("clash", 1);
+  await cluster.untilReplicated("clash", 1);
   assert.equal(clashes, 0);
 });
 
@@ -288,7 +288,7 @@ test("Reconcile: a replica wanted again while it is being deleted is pulled only
   const isPull = ({ type, from, to }: { type: string; from: string; to: string }) => type === "pull" && from === to;
   const bytes = someBytes(1000);
   await cluster.deposit(0, "again", bytes, { replicas: 3 });
-  await cluster.recount("again", 2);
+  await cluster.setReplicas("again", 2);
   cluster.onCall = async ({ type }) => {
     if (type !== "discard") return;
     deleting.resolve();
@@ -297,11 +297,11 @@ test("Reconcile: a replica wanted again while it is being deleted is pulled only
   cluster.clock.advance(2000);
   await deleting.promise;
   cluster.calls.length = 0;
-  await cluster.recount("again", 3);
+  await cluster.setReplicas("again", 3);
   for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
   assert.equal(cluster.calls.some(isPull), false);
   hold.resolve();
-  await cluster.untilWhole("again", 3);
+  await cluster.untilReplicated("again", 3);
   assert.equal(cluster.calls.some(isPull), true);
 });
 
@@ -316,9 +316,9 @@ test("Reconcile: a replica doomed while its pull fails is dropped when the pull 
     await hold.promise;
     throw unreachable(to);
   };
-  await cluster.recount("hopeless", 2);
+  await cluster.setReplicas("hopeless", 2);
   await pulling.promise;
-  await cluster.recount("hopeless", 1);
+  await cluster.setReplicas("hopeless", 1);
   cluster.clock.advance(2000); // due, but its pull is still under way
   hold.resolve();
   const startMs = cluster.clock.monotonicMs();
@@ -337,24 +337,24 @@ test("Reconcile: a pull that ends after its file was replaced leaves no blob", a
     pulling.resolve();
     await hold.promise;
   };
-  await cluster.recount("late", 2);
+  await cluster.setReplicas("late", 2);
   await pulling.promise;
   cluster.onCall = () => undefined;
   await cluster.deposit(0, "late", someBytes(20), { replicas: 1 });
   hold.resolve();
-  await cluster.untilWhole("late", 1);
+  await cluster.untilReplicated("late", 1);
   await cluster.until(async () => (await cluster.blobCount()) === 1, "one blob");
 });
 
 test("Reconcile: rows from before the start are found by the scan", async () => {
-  const idle = await DepotCluster.start({ nodes: 3 });
+  const idle = await InProcessCluster.start({ nodes: 3 });
   const names = Array.from({ length: 6 }, (_, at) => `old/${at}`);
   for (const name of names) {
     await idle.deposit(0, name, someBytes(100), { replicas: 1 });
     await idle.deposit(0, name, someBytes(101), { replicas: 3 });
   }
   for (const { service } of idle.nodes) service.start();
-  for (const name of names) await idle.untilWhole(name, 3);
+  for (const name of names) await idle.untilReplicated(name, 3);
   await idle.until(async () => (await idle.blobCount()) === 18, "18 blobs");
 });
 
@@ -376,11 +376,11 @@ test("Reconcile: replicas are pulled while the report of others waits to be deci
   const names = Array.from({ length: 12 }, (_, at) => `piled/${at}`);
   for (const name of names) await cluster.deposit(0, name, someBytes(4 * 1024 * 1024), { replicas: 1 });
   for (const { replication } of cluster.nodes)
-    replication.interfere = (command, order) => {
+    replication.intercept = (command, order) => {
       if (command.type === "report-replicas") throw new DepositoError("no-quorum", "no majority");
       return order();
     };
-  for (const name of names) await cluster.recount(name, 3);
+  for (const name of names) await cluster.setReplicas(name, 3);
   const made = async () => (await Promise.all(cluster.ids.map((_, at) => cluster.blobsOn(at)))).flat();
   await cluster.until(async () => (await made()).length === 3 * names.length, "all of them on all disks");
 });
@@ -394,7 +394,7 @@ test("Reconcile: closing waits for what is under way and starts nothing new", as
     pulling.resolve();
     await hold.promise;
   };
-  const { holders } = await cluster.recount("closing", 2);
+  const { holders } = await cluster.setReplicas("closing", 2);
   await pulling.promise;
   const missing = holders.find(({ state }) => state === "missing")?.node ?? assert.fail("nothing is missing");
   const { service } = cluster.node(cluster.ids.indexOf(missing));

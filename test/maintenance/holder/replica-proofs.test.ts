@@ -6,16 +6,16 @@ import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
 import { ReplicaProofs } from "../../../node/maintenance/holder/replica-proofs.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { headerBytes } from "../../support/encoded-replica.ts";
 import { grantTo } from "../../support/grants.ts";
 import { InProcessPeers } from "../../support/in-process-peers.ts";
 import { nodeStatus } from "../../support/node-status.ts";
-import { flipIn, whereLies } from "../../support/replicas-on-disk.ts";
+import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 beforeEach(async (t) => {
-  cluster = await DepotCluster.start({ nodes: 3, reconciling: true }, t);
+  cluster = await InProcessCluster.start({ nodes: 3, reconciling: true }, t);
 });
 
 /** Places of the nodes that hold a file, in its order, and of one that does not. */
@@ -42,17 +42,17 @@ for (const sizeBytes of [1000, 400_000]) {
   test(`Proofs: a count of a file of ${sizeBytes} B is lowered while the copy that stays has rotted: the good one heals it`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "rot", bytes, { replicas: 2 });
-    const [first, , door] = placesOf(record);
-    flipIn(await whereLies(cluster.node(first).dataDir, record.blob.blobId), headerBytes + sizeBytes / 2);
-    await recount(door, record, 1);
-    await cluster.untilWhole("rot", 1);
-    assert.ok((await cluster.retrieve(door, "rot")).equals(bytes));
+    const [first, , coordinator] = placesOf(record);
+    flipReplicaByte(await locateBlob(cluster.node(first).dataDir, record.blob.blobId), headerBytes + sizeBytes / 2);
+    await recount(coordinator, record, 1);
+    await cluster.untilReplicated("rot", 1);
+    assert.ok((await cluster.retrieve(coordinator, "rot")).equals(bytes));
   });
 
   test(`Proofs: a count of a file of ${sizeBytes} B is lowered right after the holder that stays died: it is made anew from the copy that was to go`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "dead", bytes, { replicas: 2 });
-    const [first, second, door] = placesOf(record);
+    const [first, second, coordinator] = placesOf(record);
     cluster.takeDown(first);
     const { replication } = cluster.node(second);
     // By a node that has not noticed yet: it would have the other one stay.
@@ -63,11 +63,11 @@ for (const sizeBytes of [1000, 400_000]) {
     assert.equal(stateOn(second, record), "doomed");
     const node = cluster.ids[first] as NodeId;
     await replication.propose({ type: "note-away", node, life: cluster.node(first).replication.epoch, away: true });
-    const ranking = [cluster.node(door).id];
+    const ranking = [cluster.node(coordinator).id];
     await replication.propose({ type: "reassign-replicas", files: [{ clientId, name, blobId: blob.blobId, ranking }] });
     await cluster.until(() => stateOn(second, record) === undefined, "another node has made it");
-    assert.equal(stateOn(door, record), "present");
-    assert.ok((await cluster.retrieve(door, "dead")).equals(bytes));
+    assert.equal(stateOn(coordinator, record), "present");
+    assert.ok((await cluster.retrieve(coordinator, "dead")).equals(bytes));
   });
 }
 
@@ -76,8 +76,8 @@ test("Proofs: many small replicas are proved in one question to each holder, and
   for (let file = 0; file < 40; file++)
     records.push((await cluster.deposit(0, `f${file}`, someBytes(100 + file), { replicas: 3 })).record);
   cluster.calls.length = 0;
-  for (const { name } of records) await cluster.recount(name, 2);
-  for (const { name } of records) await cluster.untilWhole(name, 2);
+  for (const { name } of records) await cluster.setReplicas(name, 2);
+  for (const { name } of records) await cluster.untilReplicated(name, 2);
   const asked = cluster.calls.filter(({ type }) => type === "prove").length;
   assert.ok(asked <= 6, `${asked} questions`);
   assert.deepEqual(
@@ -87,37 +87,37 @@ test("Proofs: many small replicas are proved in one question to each holder, and
 });
 
 test("Proofs: a holder reads its disk for them, not what it keeps in memory", async () => {
-  cluster = await DepotCluster.start({ nodes: 3, reconciling: true, recentBytes: 1_000_000 });
+  cluster = await InProcessCluster.start({ nodes: 3, reconciling: true, blobCacheBytes: 1_000_000 });
   const { record } = await cluster.deposit(0, "recent", someBytes(1000), { replicas: 3 });
   const { dataDir, service } = cluster.node(0);
   const { signal } = new AbortController();
   assert.deepEqual(await service.prove([record.blob], signal), [true]);
-  flipIn(await whereLies(dataDir, record.blob.blobId), headerBytes + 500);
-  assert.deepEqual(await cluster.during(service.prove([record.blob], signal)), [false]);
+  flipReplicaByte(await locateBlob(dataDir, record.blob.blobId), headerBytes + 500);
+  assert.deepEqual(await cluster.advanceUntilSettled(service.prove([record.blob], signal)), [false]);
 });
 
 for (const sizeBytes of [1000, 400_000]) {
   test(`Proofs: a holder of ${sizeBytes} B that is given up right after it has proved its replica proves nothing`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "given-up", bytes, { replicas: 2 });
-    const [first, second, door] = placesOf(record);
-    const { replication } = cluster.node(door);
+    const [first, second, coordinator] = placesOf(record);
+    const { replication } = cluster.node(coordinator);
     afterProofs(() => replication.propose({ type: "remove-member", node: cluster.node(first).id, acceptLoss: true }));
-    await recount(door, record, 1);
+    await recount(coordinator, record, 1);
     await pass(30);
     assert.equal((await cluster.blobsOn(second)).length, 1);
     cluster.takeDown(first);
     const { clientId, name, blob } = record;
-    const files = [{ clientId, name, blobId: blob.blobId, ranking: [cluster.node(door).id] }];
+    const files = [{ clientId, name, blobId: blob.blobId, ranking: [cluster.node(coordinator).id] }];
     await replication.propose({ type: "reassign-replicas", files });
-    await cluster.until(() => stateOn(door, record) === "present", "another node has made it");
-    assert.ok((await cluster.retrieve(door, "given-up")).equals(bytes));
+    await cluster.until(() => stateOn(coordinator, record) === "present", "another node has made it");
+    assert.ok((await cluster.retrieve(coordinator, "given-up")).equals(bytes));
   });
 
   test(`Proofs: who is cut off after it was told of a replica of ${sizeBytes} B keeps its own until it knows what became of the other`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "slept", bytes, { replicas: 2 });
-    const [first, second, door] = placesOf(record);
+    const [first, second, coordinator] = placesOf(record);
     const { blobId } = record.blob;
     let cuts = 0;
     afterProofs(async () => {
@@ -126,17 +126,20 @@ for (const sizeBytes of [1000, 400_000]) {
       await cluster.node(first).holder.discard([blobId]);
       cluster.node(first).service.reportLost({ blobId, how: "gone" });
     });
-    await recount(door, record, 1);
-    await cluster.until(() => cuts > 0 && stateOn(door, record, first) === "missing", "the other is known to be lost");
-    cluster.bringBack(second);
-    await cluster.untilWhole("slept", 1);
-    assert.ok((await cluster.retrieve(door, "slept")).equals(bytes));
+    await recount(coordinator, record, 1);
+    await cluster.until(
+      () => cuts > 0 && stateOn(coordinator, record, first) === "missing",
+      "the other is known to be lost",
+    );
+    cluster.bringUp(second);
+    await cluster.untilReplicated("slept", 1);
+    assert.ok((await cluster.retrieve(coordinator, "slept")).equals(bytes));
   });
 }
 
 test("Proofs: a disk that tried for long to show a replica is left alone with it for longer", async () => {
   const { record } = await cluster.deposit(0, "unreadable", someBytes(1000), { replicas: 2 });
-  const [, second, door] = placesOf(record);
+  const [, second, coordinator] = placesOf(record);
   const { prove } = cluster;
   let asked = 0;
   cluster.prove = async (_, blobs) => {
@@ -144,26 +147,26 @@ test("Proofs: a disk that tried for long to show a replica is left alone with it
     cluster.clock.advance(10_000);
     return blobs.map(() => null);
   };
-  await recount(door, record, 1);
+  await recount(coordinator, record, 1);
   await pass(60);
   assert.equal(asked, 1);
   assert.equal(stateOn(second, record), "doomed");
   cluster.prove = prove;
   cluster.clock.advance(100_000);
-  await cluster.untilWhole("unreadable", 1);
+  await cluster.untilReplicated("unreadable", 1);
 });
 
 test("Proofs: a node that is noted as away reads nothing in vain, though this one can reach it", async () => {
   const { record } = await cluster.deposit(0, "away", someBytes(1000), { replicas: 2 });
-  const [first, second, door] = placesOf(record);
+  const [first, second, coordinator] = placesOf(record);
   const { id: node, replication } = cluster.node(first);
-  await recount(door, record, 1);
+  await recount(coordinator, record, 1);
   await replication.propose({ type: "note-away", node, life: replication.epoch, away: true });
   await pass(20);
   assert.equal(stateOn(second, record), "doomed");
   assert.equal(cluster.calls.filter(({ type }) => type === "prove").length, 0);
   await replication.propose({ type: "note-away", node, life: replication.epoch, away: false });
-  await cluster.untilWhole("away", 1);
+  await cluster.untilReplicated("away", 1);
 });
 
 test("Proofs: a copy goes as soon as another is proved, not after all others that were asked about", async () => {
@@ -189,7 +192,7 @@ test("Proofs: a copy goes as soon as another is proved, not after all others tha
     if (type === "prove") goneBefore.push(gone.length);
   };
   const destroy = async (free: readonly BlobId[]) => void gone.push(...free);
-  await cluster.during(proofs.deleteWhenProven(self, blobIds, destroy));
+  await cluster.advanceUntilSettled(proofs.deleteWhenProven(self, blobIds, destroy));
   assert.deepEqual(goneBefore, [0, 1, 2]);
   assert.deepEqual(gone.toSorted(), blobIds.toSorted());
 });

@@ -13,7 +13,7 @@ import { encodeLastReport } from "../../../node/catalog/tables/row-codec.ts";
 import { LastReports, peerLostReport, StartCounter } from "../../../node/consensus/membership/start-counter.ts";
 import type { Replication } from "../../../node/consensus/types.ts";
 import { ReplicaReporter } from "../../../node/maintenance/holder/replica-reporter.ts";
-import { groupOf } from "../../consensus/support/node-disk.ts";
+import { foundingOf } from "../../consensus/support/node-disk.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
 
@@ -34,7 +34,7 @@ function reporting(reported?: { readonly boots: number; readonly life?: number }
     const last = { node: self, life: logIndex(reported.life ?? 1), position: reported.boots * 2 ** 30 + 7 };
     catalog.write([{ key: lastReportKey(self), value: encodeLastReport(last) }]);
   }
-  catalog.write(foundingWrites(groupOf("n1", "n2", "n3")).writes);
+  catalog.write(foundingWrites(foundingOf("n1", "n2", "n3")).writes);
   const members = readMembers(catalog).map((member) => ({ ...member, collectionFence: staged(fence) }));
   catalog.write([{ key: membersKey, value: encodeMembers(members) }]);
   const caughtUp = Promise.resolve();

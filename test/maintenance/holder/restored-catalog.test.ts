@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 beforeEach(async (t) => {
-  cluster = await DepotCluster.start({ nodes: 2 }, t);
+  cluster = await InProcessCluster.start({ nodes: 2 }, t);
 });
 
 for (const sizeBytes of [1000, 300_000]) {
   test(`After a restore, a replica of ${sizeBytes} B is not deleted because an old row says that another node has one`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "moved", bytes, { replicas: 2 });
-    const { holders } = await cluster.recount("moved", 1);
+    const { holders } = await cluster.setReplicas("moved", 1);
     const [named] = holders;
     assert.ok(named !== undefined);
     const namedAt = cluster.ids.indexOf(named.node);
@@ -23,7 +23,7 @@ for (const sizeBytes of [1000, 300_000]) {
     await cluster.until(() => ++turns > 300, "half a minute, in which the other has not compared its disk");
     assert.equal((await cluster.blobsOn(lastAt)).length, 1);
     cluster.node(namedAt).service.start();
-    await cluster.untilWhole("moved", 1);
+    await cluster.untilReplicated("moved", 1);
     assert.ok((await cluster.retrieve(lastAt, "moved")).equals(bytes));
   });
 }

@@ -5,11 +5,11 @@ import type { BlobId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { readLastReport, readReplica } from "../../../node/catalog/tables/read-rows.ts";
-import { DepotCluster, type DepotNode, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, type InProcessNode, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 beforeEach(async (t) => {
-  cluster = await DepotCluster.start({ nodes: 3 }, t);
+  cluster = await InProcessCluster.start({ nodes: 3 }, t);
 });
 
 /** From now on each node announces its start, and looks after its replicas. */
@@ -19,7 +19,7 @@ function startNodes(): void {
 
 test("Reconcile: each start of a node is reported, also where there is nothing else to report", async () => {
   startNodes();
-  const isReported = ({ id, replication }: DepotNode) =>
+  const isReported = ({ id, replication }: InProcessNode) =>
     readLastReport(replication.catalog, id)?.life === replication.epoch;
   await cluster.until(() => cluster.nodes.every(isReported), "the group has heard of every start");
 });
@@ -29,7 +29,7 @@ test("Reconcile: a node deletes nothing before no report of an earlier start of 
   let isHeld = true;
   let asked = 0;
   for (const { replication } of cluster.nodes)
-    replication.interfere = (command, order) => {
+    replication.intercept = (command, order) => {
       if (command.type !== "report-replicas" || !isHeld) return order();
       asked += 1;
       throw new DepositoError("no-quorum", "no answer");
@@ -47,26 +47,26 @@ test("Reconcile: a replica that a report of an earlier start saved is not delete
   const asked = Promise.withResolvers<void>();
   const hold = Promise.withResolvers<void>();
   for (const { replication } of cluster.nodes)
-    replication.interfere = async (command, order) => {
+    replication.intercept = async (command, order) => {
       if (command.type !== "report-replicas" || command.reports.length > 0) return order();
       asked.resolve();
       await hold.promise;
       return order();
     };
   startNodes();
-  const { holders } = await cluster.recount("saved", 2);
+  const { holders } = await cluster.setReplicas("saved", 2);
   const doomed = cluster.nodes.find(({ id }) => !holders.some(({ node }) => node === id));
   assert.ok(doomed !== undefined);
   cluster.clock.advance(2000);
   await asked.promise;
-  await cluster.recount("saved", 3);
+  await cluster.setReplicas("saved", 3);
   const { id, replication } = doomed;
   const own = record.holders.find(({ node }) => node === id);
   assert.ok(own?.state === "present");
   const reports = [{ type: "made", blobId: record.blob.blobId, staged: own.staged }] as const;
   await replication.propose({ type: "report-replicas", node: id, life: replication.epoch, position: 0, reports });
   hold.resolve();
-  await cluster.untilWhole("saved", 3);
+  await cluster.untilReplicated("saved", 3);
   assert.deepEqual(
     cluster.calls.filter(({ type }) => type === "discard"),
     [],
@@ -83,7 +83,7 @@ test("Reconcile: a node without room does not give up a replica that a report of
   const { id: node, replication } = owner;
   const { epoch } = replication;
   const hold = Promise.withResolvers<void>();
-  replication.interfere = async (command, order) => {
+  replication.intercept = async (command, order) => {
     if (command.type === "report-replicas" && command.reports.length === 0) await hold.promise;
     return order();
   };
@@ -112,7 +112,7 @@ test("Reconcile: a node without room does not give up a replica that a report of
     reports: [{ type: "made", blobId, staged }],
   });
   await replication.propose({ type: "collection-fence", node, life: epoch, upTo: staged });
-  await cluster.recount("crowded", 1);
+  await cluster.setReplicas("crowded", 1);
   cluster.freeBytes.set(node, 0);
   hold.resolve();
   await cluster.until(async () => (await cluster.blobCount()) === 1, "one replica is left");

@@ -4,26 +4,30 @@ import { beforeEach, test } from "node:test";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { headerBytes } from "../../support/encoded-replica.ts";
-import { flipIn, whereLies } from "../../support/replicas-on-disk.ts";
+import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 beforeEach(async (t) => {
-  cluster = await DepotCluster.start({ nodes: 3, reconciling: true }, t);
+  cluster = await InProcessCluster.start({ nodes: 3, reconciling: true }, t);
 });
 
 /** A file that one node is to keep; the other that had it is being removed, and silent. The first node leads. */
 async function leftBehind(bytes: Uint8Array, rots: boolean) {
-  for (const at of [1, 2]) cluster.node(at).replication.follow(cluster.ids[0]);
+  for (const at of [1, 2]) cluster.node(at).replication.setLeader(cluster.ids[0]);
   const { record } = await cluster.deposit(0, "kept", bytes, { replicas: 2 });
   const [stays, leaves] = record.holders.map(({ node }) => node);
   assert.ok(stays !== undefined && leaves !== undefined && leaves !== cluster.ids[0]);
   const [staysAt, leavesAt] = [cluster.ids.indexOf(stays), cluster.ids.indexOf(leaves)];
-  if (rots) flipIn(await whereLies(cluster.node(staysAt).dataDir, record.blob.blobId), headerBytes + bytes.length / 2);
+  if (rots)
+    flipReplicaByte(
+      await locateBlob(cluster.node(staysAt).dataDir, record.blob.blobId),
+      headerBytes + bytes.length / 2,
+    );
   cluster.takeDown(leavesAt);
   const { replication } = cluster.node(0);
-  await cluster.recount("kept", 1);
+  await cluster.setReplicas("kept", 1);
   assert.equal(rowOf(leaves, record)?.state, "doomed");
   await replication.propose({ type: "remove-member", node: leaves, acceptLoss: false });
   return { record, stays, leaves, leavesAt };
@@ -47,7 +51,7 @@ for (const sizeBytes of [1000, 400_000]) {
       return holders.every(({ state }) => state === "missing");
     }, "who stays finds its copy damaged");
     assert.equal(rowOf(leaves, record)?.state, "doomed");
-    cluster.bringBack(leavesAt);
+    cluster.bringUp(leavesAt);
     await cluster.until(() => rowOf(stays, record)?.state === "present", "it is healed from who leaves");
     assert.ok((await cluster.retrieve(0, "kept")).equals(bytes));
   });
@@ -57,9 +61,9 @@ test("Removal: what a silent node had of many files costs one question and one c
   const names = Array.from({ length: 100 }, (_, file) => `f${file}`);
   for (const name of names) await cluster.deposit(0, name, someBytes(100), { replicas: 3 });
   const [leads, , leaves] = cluster.ids as [NodeId, NodeId, NodeId];
-  for (const at of [1, 2]) cluster.node(at).replication.follow(leads);
+  for (const at of [1, 2]) cluster.node(at).replication.setLeader(leads);
   cluster.takeDown(2);
-  for (const name of names) await cluster.recount(name, 2);
+  for (const name of names) await cluster.setReplicas(name, 2);
   const { replication } = cluster.node(0);
   const toForget = () => replication.totals().nodes.get(leaves)?.doomed ?? 0;
   assert.ok(toForget() > 16);

@@ -18,7 +18,7 @@ const enabled = "<VersioningConfiguration><Status>Enabled</Status></VersioningCo
 
 /** One node with both APIs, whose client keeps an undo history, and the leader's work on histories. */
 async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
-  const { cluster, door: s3 } = await startS3Server();
+  const { cluster, s3 } = await startS3Server();
   const http = await HttpClient.open(cluster, 0);
   const { service, replication: group } = cluster.node(0);
   await service.rules.set(cluster.grant, "", rules);
@@ -40,10 +40,10 @@ async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
       while (await ends.step());
     },
     /** New bytes each time. */
-    async put(name: string, sizeBytes: number, asked: Parameters<HttpClient["ask"]>[2] = {}) {
+    async put(name: string, sizeBytes: number, asked: Parameters<HttpClient["request"]>[2] = {}) {
       cluster.clock.advance(1000);
       const body = `${++sent}`.padEnd(sizeBytes, ".");
-      return (await http.ask("PUT", `/v1/files/${name}`, { ...asked, body })).status;
+      return (await http.request("PUT", `/v1/files/${name}`, { ...asked, body })).status;
     },
     async key(can: "add" | "write", folder: string) {
       const { key, secret } = await service.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
@@ -55,7 +55,7 @@ async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
       return undoBytesOf(client);
     },
     async listed(bucket: string) {
-      const { text } = await s3.ask("GET", `/${bucket}?versions`);
+      const { text } = await s3.request("GET", `/${bucket}?versions`);
       return [...text.matchAll(/<(Version|DeleteMarker)>/g)].map(([, kind]) => kind);
     },
   };
@@ -80,18 +80,18 @@ test("Eviction: an add-only key that completes a multipart upload evicts nothing
   const { s3, cluster } = node;
   await node.service.editClient(cluster.client, { quotaBytes: 10_000 });
   for (let at = 0; at < 3; at++) await node.put("documents/a", 2000);
-  await s3.ask("PUT", "/inbox");
+  await s3.request("PUT", "/inbox");
   const as = await node.key("add", "inbox/");
   const upload = async (name: string) => {
-    const id = /<UploadId>(.*?)</.exec((await s3.ask("POST", `/inbox/${name}?uploads`, { as })).text)?.[1];
+    const id = /<UploadId>(.*?)</.exec((await s3.request("POST", `/inbox/${name}?uploads`, { as })).text)?.[1];
     const url = `/inbox/${name}?uploadId=${id}`;
-    const part = await s3.ask("PUT", `${url}&partNumber=1`, { as, body: name.repeat(3000) });
+    const part = await s3.request("PUT", `${url}&partNumber=1`, { as, body: name.repeat(3000) });
     if (part.status !== 200) return part.status;
     const body = `<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part></CompleteMultipartUpload>`;
-    return (await s3.ask("POST", url, { as, body })).status;
+    return (await s3.request("POST", url, { as, body })).status;
   };
   let rounds = 0;
-  cluster.node(0).replication.interfere = async (command, order) => {
+  cluster.node(0).replication.intercept = async (command, order) => {
     const outcome = order();
     if (command.type === "deposit" && command.name === "inbox/a") await node.round().then(() => rounds++);
     return outcome;
@@ -107,15 +107,15 @@ test("Eviction: moving, locking and deleting does not escape the quota", async (
   const node = await start();
   const { s3, cluster } = node;
   await node.service.editClient(cluster.client, { quotaBytes: 1000 });
-  await s3.ask("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
+  await s3.request("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
   const statuses: number[] = [];
   for (let at = 0; at < 3; at++) {
     statuses.push(await node.put("loose", 400));
     if (statuses.at(-1) !== 201) break;
     const names = { name: parseFileName("loose"), newName: parseFileName("vault/a") };
     await node.service.edit({ grant: cluster.grant, ...names, metadata: {}, preconditions: noPreconditions });
-    const held = await s3.ask("PUT", "/vault/a?legal-hold", { body: "<LegalHold><Status>ON</Status></LegalHold>" });
-    assert.deepEqual([held.status, (await s3.ask("DELETE", "/vault/a")).status], [200, 204]);
+    const held = await s3.request("PUT", "/vault/a?legal-hold", { body: "<LegalHold><Status>ON</Status></LegalHold>" });
+    assert.deepEqual([held.status, (await s3.request("DELETE", "/vault/a")).status], [200, 204]);
     await node.round();
   }
   assert.deepEqual(statuses, [201, 201, 507]);
@@ -124,10 +124,10 @@ test("Eviction: moving, locking and deleting does not escape the quota", async (
 for (const what of ["a disk", "the quota"])
   test(`Eviction: where there is no room in ${what}, the undo history goes and the versions of S3 stay`, async () => {
     const node = await start();
-    await node.s3.ask("PUT", "/photos");
-    await node.s3.ask("PUT", "/photos?versioning", { body: enabled });
+    await node.s3.request("PUT", "/photos");
+    await node.s3.request("PUT", "/photos?versioning", { body: enabled });
     for (const name of ["photos/a", "photos/a", "photos/a", "notes", "notes"]) await node.put(name, 100);
-    await node.s3.ask("DELETE", "/photos/a");
+    await node.s3.request("DELETE", "/photos/a");
     await node.round();
     if (what === "a disk") node.disk.freeBytes = 0;
     else await node.service.editClient(node.cluster.client, { quotaBytes: 1 });
@@ -168,7 +168,7 @@ test("Expiry: markers and moves expire with the undo history", async () => {
   await node.put("a", 10);
   const names = { name: parseFileName("a"), newName: parseFileName("b") };
   await service.edit({ grant: cluster.grant, ...names, metadata: {}, preconditions: noPreconditions });
-  await node.http.ask("DELETE", "/v1/files/b");
+  await node.http.request("DELETE", "/v1/files/b");
   const left = async () => {
     await node.round();
     return (await cluster.node(0).replication.catalog.range({ ...expiryRange(cluster.client), limit: 10 })).length;
@@ -181,11 +181,11 @@ test("Expiry: markers and moves expire with the undo history", async () => {
 test("Expiry: a delete marker of S3 stays for as long as it hides a version", async () => {
   const node = await start();
   const { cluster, s3 } = node;
-  await s3.ask("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
+  await s3.request("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
   await node.service.rules.set(cluster.grant, "vault/", { keepFormerMs: dayMs });
   const attributes = { retention: { mode: "compliance", until: cluster.clock.wallMs() + 5 * dayMs } } as const;
   await cluster.deposit(0, "vault/a", Buffer.from("a"), { attributes });
-  for (let at = 0; at < 2; at++) await s3.ask("DELETE", "/vault/a");
+  for (let at = 0; at < 2; at++) await s3.request("DELETE", "/vault/a");
   cluster.clock.advance(2 * dayMs);
   await node.round();
   assert.deepEqual(await node.listed("vault"), ["DeleteMarker", "DeleteMarker", "Version"]);
@@ -201,10 +201,10 @@ for (const [what, rule, afterMs] of [
   test(`Expiry: a delete marker that is all that is left of its name goes ${what} by a rule`, async () => {
     const node = await start();
     const { cluster, s3 } = node;
-    await s3.ask("PUT", "/photos");
-    await s3.ask("PUT", "/photos?versioning", { body: enabled });
+    await s3.request("PUT", "/photos");
+    await s3.request("PUT", "/photos?versioning", { body: enabled });
     await node.put("photos/hidden", 10);
-    for (const name of ["hidden", "lone", "replaced"]) await s3.ask("DELETE", `/photos/${name}`);
+    for (const name of ["hidden", "lone", "replaced"]) await s3.request("DELETE", `/photos/${name}`);
     await node.put("photos/replaced", 10);
     await node.service.rules.set(cluster.grant, "photos/", rule);
     if (afterMs > 0) {

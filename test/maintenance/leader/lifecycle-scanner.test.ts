@@ -5,7 +5,7 @@ import { partName, targetNameAttributes, uploadName } from "../../../node/catalo
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
 import { LifecycleScanner } from "../../../node/maintenance/leader/lifecycle-scanner.ts";
-import { chunksOf, DepotCluster } from "../../support/depot-cluster.ts";
+import { chunksOf, InProcessCluster } from "../../support/depot-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
 const dayMs = 86_400_000;
@@ -15,9 +15,9 @@ const one = 1 as ReplicaCount;
 /** Three nodes, the first of which leads and carries out the rules of a client. */
 class Ruled {
   readonly walk: LifecycleScanner;
-  readonly cluster: DepotCluster;
+  readonly cluster: InProcessCluster;
 
-  private constructor(cluster: DepotCluster) {
+  private constructor(cluster: InProcessCluster) {
     this.cluster = cluster;
     const gossipOf = (node: string) => ({
       status: nodeStatus(node as never, { freeBytes: 1e9, takesBytes: true }),
@@ -34,7 +34,7 @@ class Ruled {
   }
 
   static async start(): Promise<Ruled> {
-    const cluster = await DepotCluster.start({ nodes: 3 });
+    const cluster = await InProcessCluster.start({ nodes: 3 });
     return new Ruled(cluster);
   }
 
@@ -132,7 +132,7 @@ for (const { down, drained } of [{ down: 1 }, { down: 2 }, { down: 2, drained: 1
     cluster.takeDown(down);
     await ruled.rule("ruled/", { replicas: one });
     assert.equal((await ruled.pass()).length, byRule.length);
-    for (const name of byRequest) await cluster.recount(name, 1);
+    for (const name of byRequest) await cluster.setReplicas(name, 1);
     for (const name of names) {
       const { holders } = await cluster.record(0, name);
       const up = holders.filter(({ node, state }) => state === "present" && !cluster.isDown(node));
@@ -148,10 +148,10 @@ test("Rules: what changes while a rule is carried out stays as it was changed", 
   cluster.clock.advance(2 * dayMs);
   const { replication } = cluster.node(0);
   let isFirst = true;
-  replication.interfere = async (command, order) => {
+  replication.intercept = async (command, order) => {
     if (command.type === "batch" && isFirst) {
       isFirst = false;
-      await cluster.recount("edited", 3);
+      await cluster.setReplicas("edited", 3);
       await cluster.deposit(1, "replaced", Buffer.from("new"));
     }
     return order();
@@ -168,7 +168,7 @@ test("Rules: a rule that is withdrawn while it is carried out does nothing any m
   for (const name of names) await cluster.deposit(0, name, Buffer.from("1"));
   cluster.clock.advance(2 * dayMs);
   const { replication } = cluster.node(0);
-  replication.interfere = async (command, order) => {
+  replication.intercept = async (command, order) => {
     if (command.type === "batch") await ruled.rule("f/", { removeAfterMs: null });
     return order();
   };
@@ -210,7 +210,7 @@ test("Rules: an upload stays where the rule that would end it is withdrawn while
   await cluster.deposit(0, "logs/1", Buffer.from("1"));
   await ruled.beginUpload("going-on", "logs/2");
   cluster.clock.advance(5 * dayMs);
-  cluster.node(0).replication.interfere = async (command, order) => {
+  cluster.node(0).replication.intercept = async (command, order) => {
     if (command.type === "batch") await ruled.rule("logs/", { endUploadsMs: null });
     return order();
   };

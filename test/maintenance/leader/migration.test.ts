@@ -17,7 +17,7 @@ import { Migration } from "../../../node/maintenance/leader/migration.ts";
 import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
 import { S3Client } from "../../api/s3/support/s3-client.ts";
-import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 
 const dayMs = 86_400_000;
 const versioning = (status: string) => `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
@@ -36,19 +36,19 @@ const names = ["deleted", "twice-deleted", "moved", "replaced"];
 
 /** Three nodes with what a client can leave at level 3. */
 class Upgrade {
-  readonly cluster: DepotCluster;
+  readonly cluster: InProcessCluster;
   readonly s3: S3Client;
   readonly http: HttpClient;
   #sent = 0;
 
-  private constructor(cluster: DepotCluster, s3: S3Client, http: HttpClient) {
+  private constructor(cluster: InProcessCluster, s3: S3Client, http: HttpClient) {
     this.cluster = cluster;
     this.s3 = s3;
     this.http = http;
   }
 
   static async start(): Promise<Upgrade> {
-    const cluster = await DepotCluster.start({ nodes: 3, level: 3, clusterSecret: "the secret of the cluster" });
+    const cluster = await InProcessCluster.start({ nodes: 3, level: 3, clusterSecret: "the secret of the cluster" });
     const upgrade = new Upgrade(cluster, await S3Client.open(cluster, 0), await HttpClient.open(cluster, 0));
     await upgrade.#fill();
     return upgrade;
@@ -82,7 +82,7 @@ class Upgrade {
 
   async change(method: string, url: string, body = "", headers: Readonly<Record<string, string>> = {}): Promise<void> {
     this.cluster.clock.advance(1000);
-    const { status, text } = await this.s3.ask(method, url, { body, headers });
+    const { status, text } = await this.s3.request(method, url, { body, headers });
     assert.ok(status < 300, `${method} ${url}: ${text}`);
   }
 
@@ -120,8 +120,8 @@ class Upgrade {
     const note = (url: string, { status, text }: { readonly status: number; readonly text: string }) => {
       answers[url] = `${status} ${status === 200 ? text : ""}`;
     };
-    for (const url of signed) note(url, await this.s3.ask("GET", url));
-    for (const url of byApi) note(url, await this.http.ask("GET", url));
+    for (const url of signed) note(url, await this.s3.request("GET", url));
+    for (const url of byApi) note(url, await this.http.request("GET", url));
     for (const url of ["/site/open", "/site/closed", "/plain/replaced"]) note(url, await this.s3.send("GET", url));
     return answers;
   }
@@ -163,7 +163,7 @@ test("Migration: every answer is the same before it, after each of its steps, an
   do assert.deepEqual(await upgrade.answers(), before, `after ${steps++} steps`);
   while (await migration.step());
   assert.ok(steps > 3);
-  upgrade.cluster.bringBack(2);
+  upgrade.cluster.bringUp(2);
   await upgrade.mustBeMigrated();
 });
 
@@ -173,7 +173,7 @@ test("Migration: the next leader resumes it after any command, also one whose ou
   await upgrade.raise();
   const { cluster } = upgrade;
   for (const { replication } of cluster.nodes)
-    replication.interfere = (_, order) => {
+    replication.intercept = (_, order) => {
       order();
       throw new DepositoError("no-quorum", "another node leads");
     };
@@ -193,7 +193,7 @@ test("Migration: the next leader resumes it after any command, also one whose ou
 test("Migration: changes that overtake any of its commands have the effect that they have after it", async () => {
   const effects = async (beforeCommand: number) => {
     const upgrade = await Upgrade.start();
-    const listed = (await upgrade.s3.ask("GET", "/versioned?versions")).text;
+    const listed = (await upgrade.s3.request("GET", "/versioned?versions")).text;
     const idOf = (kind: string, name: string) =>
       new RegExp(`<${kind}><Key>${name}</Key>.*?<VersionId>(.*?)<`).exec(listed)?.[1];
     const write = async () => {
@@ -210,7 +210,7 @@ test("Migration: changes that overtake any of its commands have the effect that 
     };
     await upgrade.raise();
     let commands = 0;
-    upgrade.cluster.node(1).replication.interfere = async (_, order) => {
+    upgrade.cluster.node(1).replication.intercept = async (_, order) => {
       if (commands++ === beforeCommand) await write();
       return order();
     };

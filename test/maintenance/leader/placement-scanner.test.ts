@@ -9,8 +9,8 @@ import { RiskCounter } from "../../../node/maintenance/health/risk-counter.ts";
 import { reassignReplica } from "../../../node/maintenance/holder/reassign-replica.ts";
 import { PlacementScanner } from "../../../node/maintenance/leader/placement-scanner.ts";
 import type { MaintenanceOptions } from "../../../node/maintenance/options.ts";
-import { Files } from "../../consensus/support/files.ts";
-import { groupOf } from "../../consensus/support/node-disk.ts";
+import { FakeFiles } from "../../consensus/support/files.ts";
+import { foundingOf } from "../../consensus/support/node-disk.ts";
 import { noPreconditions } from "../../support/depot-cluster.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
@@ -35,7 +35,7 @@ class Group {
   readonly #others: readonly InProcessReplication[];
 
   private constructor(zones: readonly string[]) {
-    const { members, ...founding } = groupOf(...all);
+    const { members, ...founding } = foundingOf(...all);
     const log = new InProcessLog({
       ...founding,
       members: members.map((member, at) => ({ ...member, zone: zones[at] ?? member.zone })),
@@ -51,16 +51,16 @@ class Group {
     this.survey = new RiskCounter({ ...options, snapshotCatalog, throttle: unthrottled, onFatal });
   }
 
-  static async open(...zones: string[]): Promise<{ readonly group: Group; readonly files: Files }> {
+  static async open(...zones: string[]): Promise<{ readonly group: Group; readonly files: FakeFiles }> {
     const group = new Group(zones);
-    return { group, files: await Files.open({ id: n1, replicated: group.replication }) };
+    return { group, files: await FakeFiles.open({ id: n1, replicated: group.replication }) };
   }
 
   /** From now on each node makes what it is asked for, and deletes what it is to delete. */
-  answerForAll(files: Files): void {
+  answerForAll(files: FakeFiles): void {
     for (const [at, replicated] of [this.replication, ...this.#others].entries()) {
       const id = all[at] as NodeId;
-      files.answerFor({ id, replicated });
+      files.serveTasksOn({ id, replicated });
       replicated.onLocalTasks((rows) => {
         for (const { state, blob } of rows) if (state === "doomed") void this.#drop(id, blob.blobId);
       });
@@ -283,11 +283,11 @@ test("Walk: a page that no majority answered is read again", async () => {
   const { group, files } = await Group.open();
   await files.deposit("f", [n1, n2], 2);
   await group.note(n2);
-  group.replication.interfere = () => {
+  group.replication.intercept = () => {
     throw new DepositoError("no-quorum", "no node answered");
   };
   await assert.rejects(group.walk.step());
-  group.replication.interfere = (_, order) => order();
+  group.replication.intercept = (_, order) => order();
   assert.deepEqual(await group.passAll(), ["reassign-replicas"]);
 });
 
@@ -398,7 +398,7 @@ test("Evenness: moves that a former leader began go on, beside a file that is lo
   assert.equal(files.holders("f"), "n1", "until its node takes nothing any more");
 });
 
-const zonesOf = (files: Files, name: string, zones: readonly string[]) =>
+const zonesOf = (files: FakeFiles, name: string, zones: readonly string[]) =>
   new Set(files.record(name).holders.map(({ node }) => zones[all.indexOf(node)])).size;
 
 test("Zones: files that lie in one zone, though there are two, are mended in quiet times, each by one move", async () => {

@@ -2,16 +2,16 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
-import { Files } from "../../consensus/support/files.ts";
-import { hasty, ReplicationGroup, type RunningNode } from "../../consensus/support/replication-group.ts";
+import { FakeFiles } from "../../consensus/support/files.ts";
+import { fastTimings, ReplicationGroup, type RunningNode } from "../../consensus/support/replication-group.ts";
 
 const graceMs = 1500;
 
 /** A group with its leader, three other nodes, and a client. */
 async function start(t: Parameters<typeof ReplicationGroup.start>[0], count = 4, grace = graceMs) {
-  const group = await ReplicationGroup.start(t, count, {}, hasty, grace);
+  const group = await ReplicationGroup.start(t, count, {}, fastTimings, grace);
   const leader = await group.leader();
-  const files = await Files.open(leader);
+  const files = await FakeFiles.open(leader);
   const [one, other, third] = group.nodes.filter(({ id }) => id !== leader.id);
   assert.ok(one && other && third);
   return { group, leader, files, one, other, third };
@@ -28,9 +28,9 @@ function rowsOf({ replicated }: RunningNode, node: NodeId): number {
   return present + missing;
 }
 
-async function drain(door: RunningNode, node: NodeId, cancel = false): Promise<void> {
-  const { life } = memberBy(door, node);
-  const outcome = await door.replicated.propose({ type: "drain-member", node, life, cancel });
+async function drain(coordinator: RunningNode, node: NodeId, cancel = false): Promise<void> {
+  const { life } = memberBy(coordinator, node);
+  const outcome = await coordinator.replicated.propose({ type: "drain-member", node, life, cancel });
   assert.deepEqual(outcome, { type: "done" });
 }
 
@@ -38,7 +38,7 @@ describe("repair: nodes that are away", () => {
   test("what a silent node holds is made elsewhere, and files of few copies are whole again", async (t) => {
     const { group, leader, files, one: gone, other } = await start(t);
     for (let file = 0; file < 150; file++) await files.deposit(`f${file}`, [gone.id, other.id], 2);
-    for (const node of group.nodes) if (node !== gone) files.answerFor(node);
+    for (const node of group.nodes) if (node !== gone) files.serveTasksOn(node);
     await group.stop(gone.id);
     await group.until("it is away", () => memberBy(leader, gone.id).away);
     await group.until("everything is elsewhere", () => rowsOf(leader, gone.id) === 0);
@@ -80,7 +80,7 @@ describe("repair: nodes that are away", () => {
   test("the next leader hears of no node at first, waits for the grace itself, and goes on with what is to be made", async (t) => {
     const { group, leader: first, files, one: gone, other } = await start(t, 5);
     await files.deposit("f", [gone.id, other.id], 2);
-    group.fits = (node) => node === first.id;
+    group.hasSpace = (node) => node === first.id;
     await group.stop(gone.id);
     await group.until("the leader is asked for it", () => rowsOf(first, first.id) === 1);
     await group.stop(first.id);
@@ -95,7 +95,7 @@ describe("repair: nodes that are away", () => {
     await files.deposit("f", [gone.id, other.id], 2);
     await group.stop(gone.id);
     await group.until("it is away", () => memberBy(leader, gone.id).away);
-    for (const node of group.nodes) files.answerFor(node);
+    for (const node of group.nodes) files.serveTasksOn(node);
     await leader.replicated.propose({ type: "remove-member", node: gone.id, acceptLoss: false });
     await files.forgetDoomed(group, gone.id);
     await group.until("it is forgotten", () => !leader.replicated.members().some(({ id }) => id === gone.id));
@@ -107,7 +107,7 @@ describe("repair: nodes that are drained", () => {
   test("everything goes elsewhere, and the node votes on with nothing on it", async (t) => {
     const { group, leader, files, one: drained, other } = await start(t);
     for (let file = 0; file < 150; file++) await files.deposit(`f${file}`, [drained.id, other.id], 2);
-    for (const node of group.nodes) files.answerFor(node);
+    for (const node of group.nodes) files.serveTasksOn(node);
     await drain(leader, drained.id);
     await group.until("everything is elsewhere", () => rowsOf(leader, drained.id) === 0);
     const { wanted, present, missing } = leader.replicated.totals();
@@ -129,7 +129,7 @@ describe("repair: nodes that are drained", () => {
   test("a new leader goes on with it", async (t) => {
     const { group, leader: first, files, one: drained, other, third } = await start(t);
     await files.deposit("f", [drained.id, other.id], 2);
-    for (const node of group.nodes) files.answerFor(node);
+    for (const node of group.nodes) files.serveTasksOn(node);
     await first.supervisor.stop();
     await drain(first, drained.id);
     await group.stop(first.id);

@@ -25,12 +25,12 @@ import { Supervisor } from "../../../node/maintenance/leader/supervisor.ts";
 import type { NodeStatus } from "../../../node/peers/streams/node-status.ts";
 import { encodeConfiguration } from "../../../node/raft/configuration.ts";
 import type { DesiredMembers } from "../../../node/raft/types.ts";
-import { groupOf, member, registerClient } from "../../consensus/support/node-disk.ts";
+import { foundingOf, member, registerClient } from "../../consensus/support/node-disk.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
 import { nodeStatus } from "../../support/node-status.ts";
-import { releasedFounding } from "../../support/released-founding.ts";
+import { firstReleaseFounding } from "../../support/released-founding.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 
 const [n1, n2, n3] = ["n1", "n2", "n3"] as NodeId[] as [NodeId, NodeId, NodeId];
@@ -59,7 +59,7 @@ class Supervised {
   readonly supervisor: Supervisor;
 
   constructor(found = foundingWrites, graceMs = 3_600_000) {
-    this.#log = new InProcessLog(groupOf("n1", "n2", "n3"), found);
+    this.#log = new InProcessLog(foundingOf("n1", "n2", "n3"), found);
     this.replication = new InProcessReplication(n1, this.#log);
     this.supervisor = new Supervisor({
       self: n1,
@@ -271,7 +271,7 @@ describe("membership supervisor", () => {
   });
 
   test("the leader raises a group of released data to the level of its build, once, when all have been well for a while", async () => {
-    const group = new Supervised(releasedFounding, 1_000);
+    const group = new Supervised(firstReleaseFounding, 1_000);
     group.supervisor.start();
     await group.pass(2);
     assert.deepEqual(group.proposed, [], "no node has told what it can follow");
@@ -286,13 +286,13 @@ describe("membership supervisor", () => {
   });
 
   test("the wait for a higher level goes on across changes of leader", async () => {
-    const group = new Supervised(releasedFounding, 1_000);
+    const group = new Supervised(firstReleaseFounding, 1_000);
     const build = { version: "1.0.0", level: currentLevel };
     group.heard = (node) => ({ status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: true });
     group.supervisor.start();
     for (const leader of [n1, n2, undefined, n1]) {
       assert.deepEqual(group.proposed, []);
-      group.replication.follow(leader);
+      group.replication.setLeader(leader);
       await group.pass(3);
     }
     assert.deepEqual(group.proposed, ["raise-level", "finish-migration"]);
@@ -364,7 +364,7 @@ describe("membership supervisor", () => {
 
   test("where this node does not lead it does nothing", async () => {
     const group = new Supervised();
-    group.replication.follow(n2);
+    group.replication.setLeader(n2);
     group.supervisor.start();
     await group.leave(n3);
     await group.pass(5);
@@ -376,7 +376,7 @@ describe("membership supervisor", () => {
   test("what no majority answered is tried again", async () => {
     const group = new Supervised();
     let failures = 3;
-    group.replication.interfere = (command, order) => {
+    group.replication.intercept = (command, order) => {
       if (command.type === "forget-member" && failures-- > 0) throw new DepositoError("no-quorum", "no node answered");
       return order();
     };
@@ -390,7 +390,7 @@ describe("membership supervisor", () => {
 
   test("a bug ends the node", async () => {
     const group = new Supervised();
-    group.replication.interfere = (command, order) => {
+    group.replication.intercept = (command, order) => {
       if (command.type === "forget-member") throw new TypeError("a bug");
       return order();
     };
@@ -406,7 +406,7 @@ describe("membership supervisor", () => {
     for (let file = 0; file < 400; file++) await group.deposit(n3, `f${file}`);
     const commandMs = 30;
     let commands = 0;
-    group.replication.interfere = (command, order) => {
+    group.replication.intercept = (command, order) => {
       if (command.type === "reassign-replicas") {
         group.clock.advance(commandMs);
         commands += 1;
@@ -415,7 +415,7 @@ describe("membership supervisor", () => {
     };
     await group.leave(n3);
     group.supervisor.start();
-    const beganMs = group.clock.monotonicMs();
+    const startMs = group.clock.monotonicMs();
     const untilOrdered = async (count: number) => {
       while (commands < count) {
         group.clock.advance(1);
@@ -423,7 +423,7 @@ describe("membership supervisor", () => {
       }
     };
     await untilOrdered(5);
-    const tookMs = group.clock.monotonicMs() - beganMs;
+    const tookMs = group.clock.monotonicMs() - startMs;
     assert.ok(tookMs >= 9 * commandMs, `five commands and four rests: ${tookMs} ms`);
     await group.supervisor.stop();
   });

@@ -4,7 +4,7 @@ import type { NodeId, ReplicaCount } from "../../../node/base/ids.ts";
 import { originalName } from "../../../node/catalog/model/names.ts";
 import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
 import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
-import { DepotCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/depot-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
 const dayMs = 86_400_000;
@@ -12,11 +12,11 @@ const dayMs = 86_400_000;
 /** Three nodes, the first of which leads and ends the former versions of a client. */
 class Ending {
   readonly ends: VersionExpiry;
-  readonly cluster: DepotCluster;
+  readonly cluster: InProcessCluster;
   /** Of each disk, with 1000 bytes of replicas. */
   readonly freeBytes = new Map<NodeId, number>();
 
-  private constructor(cluster: DepotCluster) {
+  private constructor(cluster: InProcessCluster) {
     this.cluster = cluster;
     const gossipOf = (node: NodeId) => {
       const disk = { bytes: 1000, freeBytes: this.freeBytes.get(node) ?? 1000 };
@@ -27,7 +27,7 @@ class Ending {
   }
 
   static async start(rules: RulesChange, reconciling = true): Promise<Ending> {
-    const cluster = await DepotCluster.start({ nodes: 3, reconciling });
+    const cluster = await InProcessCluster.start({ nodes: 3, reconciling });
     await cluster.node(0).service.rules.set(cluster.grant, "", rules);
     return new Ending(cluster);
   }
@@ -95,7 +95,7 @@ test("Former versions: those that a rule keeps again meanwhile stay", async () =
   const { cluster } = ending;
   await ending.replace(...Array.from({ length: 201 }, () => "a"));
   const { service, replication } = cluster.node(0);
-  replication.interfere = async (command, order) => {
+  replication.intercept = async (command, order) => {
     if (command.type === "batch") await service.rules.set(cluster.grant, "", { keepFormerMs: 999 * dayMs });
     return order();
   };

@@ -11,12 +11,12 @@ import {
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
 import { rankCandidates } from "../../../node/maintenance/replica-ranking.ts";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
 const zones = ["a", "a", "b", "b"];
-const cluster = await DepotCluster.start({ nodes: 4, zones });
+const cluster = await InProcessCluster.start({ nodes: 4, zones });
 afterEach(() => {
   cluster.onCall = () => undefined;
 });
@@ -29,7 +29,7 @@ function zonesOf({ holders }: FileRecord): string {
 test("Zones: a raised count is made in another zone, whichever door is asked", async () => {
   for (let file = 0; file < 40; file++) {
     await cluster.deposit(file % 4, `raised/${file}`, someBytes(100), { replicas: 1 });
-    assert.equal(zonesOf(await cluster.recount(`raised/${file}`, 2)), "a,b", `file ${file}`);
+    assert.equal(zonesOf(await cluster.setReplicas(`raised/${file}`, 2)), "a,b", `file ${file}`);
   }
 });
 

@@ -4,11 +4,11 @@ import { type BackupId, logIndex, staged } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
 import type { Hello } from "../../../node/peers/calls/hello.ts";
 import { encodeHello, parseHello } from "../../../node/peers/calls/hello.ts";
-import { Group, groupId } from "../support/nodes.ts";
+import { PeerCluster, testClusterId } from "../support/nodes.ts";
 
-const group = new Group();
-const [n1, n2] = [group.record(group.add("n1")), group.record(group.add("n2"))];
-const roster = { clusterId: groupId, clusterName: "test", applied: logIndex(70) };
+const cluster = new PeerCluster();
+const [n1, n2] = [cluster.record(cluster.add("n1")), cluster.record(cluster.add("n2"))];
+const roster = { clusterId: testClusterId, clusterName: "test", applied: logIndex(70) };
 
 test("Hello: a node and its group are read as they were told", () => {
   const members = [

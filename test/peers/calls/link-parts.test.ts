@@ -1,23 +1,25 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { factsOf } from "../support/nodes.ts";
-import { bytesOf, failsWith, never, pair } from "../support/pair.ts";
+import { blobInfoOf } from "../support/nodes.ts";
+import { bytesOf, failsWith, neverAborted, pair } from "../support/pair.ts";
 
 const [one, other] = [Buffer.from(bytesOf("first ")), Buffer.from(bytesOf("second"))];
-const parts = [factsOf(one), factsOf(other)] as const;
-const whole = factsOf(Buffer.concat([one, other]));
+const parts = [blobInfoOf(one), blobInfoOf(other)] as const;
+const whole = blobInfoOf(Buffer.concat([one, other]));
 
 async function pairWithParts(): ReturnType<typeof pair> {
   const nodes = await pair();
-  nodes.holder.holder.keep(parts[0], one);
-  nodes.holder.holder.keep(parts[1], other);
+  nodes.holder.holder.put(parts[0], one);
+  nodes.holder.holder.put(parts[1], other);
   return nodes;
 }
 
 for (const hashes of [true, false])
   test(`linkParts: the peer reports ${hashes ? "its" : "no"} sha256, and keeps the blob once it is committed`, async () => {
-    const { door, holder } = await pairWithParts();
-    const linked = await door.client().linkParts(holder.id, { blobId: whole.blobId, parts, hashes }, never);
+    const { coordinator, holder } = await pairWithParts();
+    const linked = await coordinator
+      .client()
+      .linkParts(holder.id, { blobId: whole.blobId, parts, hashes }, neverAborted);
     assert.equal(linked.sha256, hashes ? whole.sha256 : undefined);
     assert.equal(holder.holder.blobs.has(whole.blobId), false);
     const staged = await linked.commit(whole, linked.checksum);
@@ -26,14 +28,16 @@ for (const hashes of [true, false])
   });
 
 test("linkParts: a missing part is reported as that", async () => {
-  const { door, holder } = await pair();
-  const linking = door.client().linkParts(holder.id, { blobId: whole.blobId, parts, hashes: true }, never);
+  const { coordinator, holder } = await pair();
+  const linking = coordinator
+    .client()
+    .linkParts(holder.id, { blobId: whole.blobId, parts, hashes: true }, neverAborted);
   await assert.rejects(linking, failsWith("blob-not-found"));
 });
 
 for (const when of ["while it reads", "before the commit"])
   test(`linkParts: the peer drops a blob that is given up ${when}`, async () => {
-    const { door, holder } = await pairWithParts();
+    const { coordinator, holder } = await pairWithParts();
     const dropped = Promise.withResolvers<void>();
     const caller = new AbortController();
     const link = holder.holder.linkParts.bind(holder.holder);
@@ -41,7 +45,9 @@ for (const when of ["while it reads", "before the commit"])
       if (when === "while it reads") caller.abort();
       return { ...(await link(request)), abort: async () => dropped.resolve() };
     };
-    const linking = door.client().linkParts(holder.id, { blobId: whole.blobId, parts, hashes: true }, caller.signal);
+    const linking = coordinator
+      .client()
+      .linkParts(holder.id, { blobId: whole.blobId, parts, hashes: true }, caller.signal);
     if (when === "while it reads") await assert.rejects(linking, failsWith("peer-unreachable"));
     else await (await linking).abort();
     await dropped.promise;

@@ -6,33 +6,33 @@ import { newBlobId } from "../../../node/base/ids.ts";
 import { encodeMessage } from "../../../node/peers/rpc/exchange.ts";
 import { encodeFrame, frameTypes } from "../../../node/peers/transport/frames.ts";
 import type { BlobRead } from "../../../node/peers/types.ts";
-import { factsOf } from "../support/nodes.ts";
-import { answerInPlaceOf, bytesOf, failsWith, never, OutlastingClock, pair, readAll } from "../support/pair.ts";
+import { blobInfoOf } from "../support/nodes.ts";
+import { bytesOf, failsWith, KeepAliveClock, neverAborted, pair, readAll, startFakePeer } from "../support/pair.ts";
 
 test("readBlob: exactly the bytes of the range arrive", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const bytes = Buffer.from(Array.from({ length: 300_000 }, (_, at) => at % 251));
-  const facts = factsOf(bytes);
-  holder.holder.keep(facts, bytes);
-  const client = door.client();
+  const facts = blobInfoOf(bytes);
+  holder.holder.put(facts, bytes);
+  const client = coordinator.client();
   for (const [start, end] of [
     [0, 300_000],
     [65_530, 65_540],
     [299_999, 300_000],
     [5, 5],
   ] as const) {
-    const read = await readAll(await client.readBlob(holder.id, facts.blobId, { start, end }, never));
+    const read = await readAll(await client.readBlob(holder.id, facts.blobId, { start, end }, neverAborted));
     assert.ok(read.equals(bytes.subarray(start, end)), `${start}-${end}`);
   }
 });
 
 test("readBlob: a blob that is not there, and one found damaged, are told at once and reported to their node", async () => {
-  const { door, holder } = await pair();
-  const client = door.client();
-  const facts = factsOf(bytesOf("soon gone"));
-  const read = () => client.readBlob(holder.id, facts.blobId, { start: 0, end: 4 }, never);
+  const { coordinator, holder } = await pair();
+  const client = coordinator.client();
+  const facts = blobInfoOf(bytesOf("soon gone"));
+  const read = () => client.readBlob(holder.id, facts.blobId, { start: 0, end: 4 }, neverAborted);
   await assert.rejects(read(), failsWith("blob-not-found"));
-  holder.holder.keep(facts, bytesOf("soon gone"));
+  holder.holder.put(facts, bytesOf("soon gone"));
   holder.holder.damagedAfterBytes = 0;
   await assert.rejects(read(), failsWith("blob-damaged"));
   assert.deepEqual(holder.lost, [
@@ -42,12 +42,14 @@ test("readBlob: a blob that is not there, and one found damaged, are told at onc
 });
 
 test("readBlob: damage in the middle breaks the read off after the bytes that were right", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const bytes = Buffer.alloc(1_000_000, 6);
-  const facts = factsOf(bytes);
-  holder.holder.keep(facts, bytes);
+  const facts = blobInfoOf(bytes);
+  holder.holder.put(facts, bytes);
   holder.holder.damagedAfterBytes = 300_000;
-  const chunks = await door.client().readBlob(holder.id, facts.blobId, { start: 0, end: bytes.length }, never);
+  const chunks = await coordinator
+    .client()
+    .readBlob(holder.id, facts.blobId, { start: 0, end: bytes.length }, neverAborted);
   let received = 0;
   await assert.rejects(async () => {
     for await (const chunk of chunks) received += chunk.length;
@@ -57,11 +59,13 @@ test("readBlob: damage in the middle breaks the read off after the bytes that we
 });
 
 test("readBlob: a node that dies in the middle breaks the read off", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const bytes = Buffer.alloc(30_000_000, 6);
-  const facts = factsOf(bytes);
-  holder.holder.keep(facts, bytes);
-  const chunks = await door.client().readBlob(holder.id, facts.blobId, { start: 0, end: bytes.length }, never);
+  const facts = blobInfoOf(bytes);
+  holder.holder.put(facts, bytes);
+  const chunks = await coordinator
+    .client()
+    .readBlob(holder.id, facts.blobId, { start: 0, end: bytes.length }, neverAborted);
   await assert.rejects(async () => {
     for await (const chunk of chunks) {
       assert.ok(chunk.length > 0);
@@ -71,41 +75,43 @@ test("readBlob: a node that dies in the middle breaks the read off", async () =>
 });
 
 test("readBlob: a client may take minutes for each piece, and gets all of them", async () => {
-  const clock = new OutlastingClock(100_000);
-  const { door, holder } = await pair({ clock, uploadIdleMs: 10_000 });
+  const clock = new KeepAliveClock(100_000);
+  const { coordinator, holder } = await pair({ clock, uploadIdleMs: 10_000 });
   const bytes = Buffer.alloc(20_000_000, 6);
-  const facts = factsOf(bytes);
-  holder.holder.keep(facts, bytes);
+  const facts = blobInfoOf(bytes);
+  holder.holder.put(facts, bytes);
   let [received, pauses] = [0, 0];
   const whole = { start: 0, end: bytes.length };
-  for await (const chunk of await door.client({ clock }).readBlob(holder.id, facts.blobId, whole, never)) {
+  for await (const chunk of await coordinator
+    .client({ clock })
+    .readBlob(holder.id, facts.blobId, whole, neverAborted)) {
     received += chunk.length;
-    if (++pauses <= 3) await clock.outlast();
+    if (++pauses <= 3) await clock.advancePastTimeout();
   }
   assert.equal(received, bytes.length);
 });
 
 test("readBlob: an answer that ends properly, but short or long, is not taken for the whole", async () => {
-  const { group, door, holder } = await pair();
-  await answerInPlaceOf(group, holder.id, ({ type, number }, line) => {
+  const { cluster, coordinator, holder } = await pair();
+  await startFakePeer(cluster, holder.id, ({ type, number }, line) => {
     if (type !== frameTypes.call) return;
     line.send(encodeFrame("piece", number, Buffer.alloc(100_000, 7)), "bulk");
     line.send(encodeMessage("answer", number, null), "bulk");
   });
   const read = async (end: number) =>
-    readAll(await door.client().readBlob(holder.id, newBlobId(), { start: 0, end }, never));
+    readAll(await coordinator.client().readBlob(holder.id, newBlobId(), { start: 0, end }, neverAborted));
   for (const end of [99_999, 100_001]) await assert.rejects(read(end), failsWith("peer-unreachable"));
   assert.ok((await read(100_000)).equals(Buffer.alloc(100_000, 7)));
 });
 
 test("readBlob: a reader that has enough, and one that aborts, leave both nodes well", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const bytes = Buffer.alloc(20_000_000, 6);
-  const facts = factsOf(bytes);
-  holder.holder.keep(facts, bytes);
-  const client = door.client();
+  const facts = blobInfoOf(bytes);
+  holder.holder.put(facts, bytes);
+  const client = coordinator.client();
   const whole = { start: 0, end: bytes.length };
-  for await (const chunk of await client.readBlob(holder.id, facts.blobId, whole, never)) {
+  for await (const chunk of await client.readBlob(holder.id, facts.blobId, whole, neverAborted)) {
     assert.ok(chunk.length > 0);
     break;
   }
@@ -117,7 +123,10 @@ test("readBlob: a reader that has enough, and one that aborts, leave both nodes 
     }
   }, reason);
   await assert.rejects(client.readBlob(holder.id, facts.blobId, whole, reader.signal), reason);
-  assert.equal((await readAll(await client.readBlob(holder.id, facts.blobId, whole, never))).length, bytes.length);
+  assert.equal(
+    (await readAll(await client.readBlob(holder.id, facts.blobId, whole, neverAborted))).length,
+    bytes.length,
+  );
   assert.deepEqual(holder.lost, []);
 });
 
@@ -128,12 +137,12 @@ async function readEach(reads: AsyncIterable<BlobRead>, into: string[] = []): Pr
 }
 
 test("readBlobs: all arrive in the order asked for; those damaged or gone are told, and reported to their node", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const contents = ["one", "", "three", "x".repeat(200_000), "five"];
-  const wanted = contents.map((content) => factsOf(bytesOf(content)));
-  for (const [at, facts] of wanted.entries()) if (at !== 2) holder.holder.keep(facts, bytesOf(contents[at] ?? ""));
+  const wanted = contents.map((content) => blobInfoOf(bytesOf(content)));
+  for (const [at, facts] of wanted.entries()) if (at !== 2) holder.holder.put(facts, bytesOf(contents[at] ?? ""));
   holder.holder.damagedAfterBytes = 100_000;
-  const reads = await readEach(door.client().readBlobs(holder.id, wanted, never));
+  const reads = await readEach(coordinator.client().readBlobs(holder.id, wanted, neverAborted));
   assert.deepEqual(reads, ["one", "", "blob-not-found", "blob-damaged", "five"]);
   assert.deepEqual(holder.lost, [
     { blobId: wanted[2]?.blobId, how: "gone" },
@@ -142,31 +151,31 @@ test("readBlobs: all arrive in the order asked for; those damaged or gone are to
 });
 
 test("readBlobs: a blob that cannot be read for another reason fails alone, and is not called lost", async () => {
-  const { door, holder } = await pair();
-  const [one, longer, three] = ["one", "two", "three"].map((content) => factsOf(bytesOf(content)));
+  const { coordinator, holder } = await pair();
+  const [one, longer, three] = ["one", "two", "three"].map((content) => blobInfoOf(bytesOf(content)));
   assert.ok(one && longer && three);
-  for (const facts of [one, longer, three]) holder.holder.keep(facts, bytesOf(facts === three ? "three" : "one"));
+  for (const facts of [one, longer, three]) holder.holder.put(facts, bytesOf(facts === three ? "three" : "one"));
   const read = holder.holder.read.bind(holder.holder);
   holder.holder.read = (blobId, range) => {
     if (blobId === longer.blobId) throw new DepositoError("range-not-satisfiable", "it has other bytes");
     return read(blobId, range);
   };
-  const reads = await readEach(door.client().readBlobs(holder.id, [one, longer, three], never));
+  const reads = await readEach(coordinator.client().readBlobs(holder.id, [one, longer, three], neverAborted));
   assert.deepEqual(reads, ["one", "peer-refused", "three"]);
   assert.deepEqual(holder.lost, []);
 });
 
 test("readBlobs: no more than a few blobs are read before the reader takes them", async () => {
-  const { door, holder } = await pair();
-  const wanted = Array.from({ length: 30 }, (_, at) => factsOf(bytesOf(`${at}`)));
-  for (const [at, facts] of wanted.entries()) holder.holder.keep(facts, bytesOf(`${at}`));
+  const { coordinator, holder } = await pair();
+  const wanted = Array.from({ length: 30 }, (_, at) => blobInfoOf(bytesOf(`${at}`)));
+  for (const [at, facts] of wanted.entries()) holder.holder.put(facts, bytesOf(`${at}`));
   const read = holder.holder.read.bind(holder.holder);
   let asked = 0;
   holder.holder.read = (blobId, range) => {
     asked += 1;
     return read(blobId, range);
   };
-  const reads = door.client().readBlobs(holder.id, wanted, never);
+  const reads = coordinator.client().readBlobs(holder.id, wanted, neverAborted);
   for await (const _ of reads) {
     assert.ok(asked <= 8, `${asked} read`);
     break;
@@ -174,26 +183,26 @@ test("readBlobs: no more than a few blobs are read before the reader takes them"
 });
 
 test("readBlobs: a connection that breaks in the middle fails what has not arrived", async () => {
-  const { group, door, holder } = await pair();
+  const { cluster, coordinator, holder } = await pair();
   let asked = 0;
-  await answerInPlaceOf(group, holder.id, ({ number }, line) => {
+  await startFakePeer(cluster, holder.id, ({ number }, line) => {
     asked += 1;
     if (asked === 1) line.send(encodeMessage("answer", number, null, [bytesOf("one")]), "urgent");
     else void line.written().then(() => line.close());
   });
-  const wanted = ["one", "two"].map((content) => factsOf(bytesOf(content)));
+  const wanted = ["one", "two"].map((content) => blobInfoOf(bytesOf(content)));
   const arrived: string[] = [];
-  const reads = door.client().readBlobs(holder.id, wanted, never);
+  const reads = coordinator.client().readBlobs(holder.id, wanted, neverAborted);
   await assert.rejects(readEach(reads, arrived), failsWith("peer-unreachable"));
   assert.deepEqual(arrived, ["one"]);
 });
 
 test("readBlobs: a reader that aborts, one that has enough and a peer that is given up end the call", async () => {
-  const { door, holder } = await pair();
-  const wanted = Array.from({ length: 30 }, (_, at) => factsOf(Buffer.alloc(250_000, at)));
-  for (const [at, facts] of wanted.entries()) holder.holder.keep(facts, Buffer.alloc(250_000, at));
-  const client = door.client();
-  for await (const read of client.readBlobs(holder.id, wanted, never)) {
+  const { coordinator, holder } = await pair();
+  const wanted = Array.from({ length: 30 }, (_, at) => blobInfoOf(Buffer.alloc(250_000, at)));
+  for (const [at, facts] of wanted.entries()) holder.holder.put(facts, Buffer.alloc(250_000, at));
+  const client = coordinator.client();
+  for await (const read of client.readBlobs(holder.id, wanted, neverAborted)) {
     assert.ok("bytes" in read);
     break;
   }
@@ -203,21 +212,21 @@ test("readBlobs: a reader that aborts, one that has enough and a peer that is gi
     for await (const _ of client.readBlobs(holder.id, wanted, reader.signal)) reader.abort(reason);
   }, reason);
   await assert.rejects(async () => {
-    for await (const _ of client.readBlobs(holder.id, wanted, never)) client.abortCalls(holder.id);
+    for await (const _ of client.readBlobs(holder.id, wanted, neverAborted)) client.abortCalls(holder.id);
   }, failsWith("peer-unreachable"));
-  assert.equal((await readEach(client.readBlobs(holder.id, wanted, never))).length, 30);
+  assert.equal((await readEach(client.readBlobs(holder.id, wanted, neverAborted))).length, 30);
   assert.deepEqual([holder.lost, holder.fatal], [[], []]);
 });
 
 test("readBlob: many that stop in the middle take few connections, and each arrives whole when it goes on", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const bytes = Buffer.from(Array.from({ length: 200_000 }, (_, at) => at % 251));
-  const facts = factsOf(bytes);
-  holder.holder.keep(facts, bytes);
-  const client = door.client();
+  const facts = blobInfoOf(bytes);
+  holder.holder.put(facts, bytes);
+  const client = coordinator.client();
   const range = { start: 5, end: bytes.length };
   const reads = await Promise.all(
-    Array.from({ length: 100 }, () => client.readBlob(holder.id, facts.blobId, range, never)),
+    Array.from({ length: 100 }, () => client.readBlob(holder.id, facts.blobId, range, neverAborted)),
   );
   const connections = await promisify(holder.server.getConnections.bind(holder.server))();
   assert.ok(connections < 50, `${connections} connections`);

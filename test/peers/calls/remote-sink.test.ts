@@ -5,32 +5,32 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import { type BlobId, newBlobId } from "../../../node/base/ids.ts";
 import { SpaceBudget } from "../../../node/maintenance/disk/space-budget.ts";
 import type { BlobSink } from "../../../node/storage/local-holder.ts";
-import { heldBytes } from "../../support/held-bytes.ts";
+import { retainedBytes } from "../../support/held-bytes.ts";
 import { examples } from "../../support/long-form.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
-import { factsOf, ok } from "../support/nodes.ts";
-import { bytesOf, failsWith, never, OutlastingClock, pair, rawServer } from "../support/pair.ts";
+import { blobInfoOf, ok } from "../support/nodes.ts";
+import { bytesOf, failsWith, KeepAliveClock, neverAborted, pair, rawServer } from "../support/pair.ts";
 import { storeOne } from "../support/store-one.ts";
 
 test("openSink: a blob written in chunks of any size, none and empty ones too, lies whole on the peer", async () => {
-  const { door, holder } = await pair();
-  const client = door.client();
+  const { coordinator, holder } = await pair();
+  const client = coordinator.client();
   for (const sizes of [[], [0, 1, 0, 2], [1_000_000, 3, 70_000, 65_536]]) {
     const chunks = sizes.map((size, at) => Buffer.alloc(size, at + 1));
     const bytes = Buffer.concat(chunks);
-    const facts = factsOf(bytes);
-    const sink = await client.openSink(holder.id, facts.blobId);
+    const info = blobInfoOf(bytes);
+    const sink = await client.openSink(holder.id, info.blobId);
     assert.equal(sink.node, holder.id);
     for (const chunk of chunks) await sink.write([chunk]);
-    const staged = await sink.commit(facts);
-    assert.deepEqual(holder.holder.blobs.get(facts.blobId), { facts, bytes, staged });
+    const staged = await sink.commit(info);
+    assert.deepEqual(holder.holder.blobs.get(info.blobId), { info, bytes, staged });
     await sink.abort(); // after a commit it does nothing
   }
   assert.equal(holder.holder.aborted, 0);
 });
 
 test("openSink: the peer gets the size and the checksum of a blob where they are known", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const heard: unknown[] = [];
   const open = holder.holder.openSink.bind(holder.holder);
   Object.assign(holder.holder, {
@@ -51,8 +51,8 @@ test("openSink: the peer gets the size and the checksum of a blob where they are
     [5, true, 0xffffffff],
   ] as const;
   for (const [expectedBytes, hasChecksum, checksum] of known) {
-    const facts = factsOf(bytes);
-    const sink = await door.client().openSink(holder.id, facts.blobId, expectedBytes, hasChecksum);
+    const facts = blobInfoOf(bytes);
+    const sink = await coordinator.client().openSink(holder.id, facts.blobId, expectedBytes, hasChecksum);
     await sink.write([bytes]);
     await sink.commit(facts, checksum);
   }
@@ -60,14 +60,14 @@ test("openSink: the peer gets the size and the checksum of a blob where they are
 });
 
 test("openSink: a node without room says so before the first byte", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   holder.holder.refuseWith = new DepositoError("not-enough-space", "full");
-  await assert.rejects(door.client().openSink(holder.id, newBlobId()), failsWith("not-enough-space"));
+  await assert.rejects(coordinator.client().openSink(holder.id, newBlobId()), failsWith("not-enough-space"));
 });
 
 test("openSink: of two blobs that do not both fit, the second is refused before its first byte; of unknown size, none is", async () => {
-  const { door, holder } = await pair();
-  const client = door.client();
+  const { coordinator, holder } = await pair();
+  const client = coordinator.client();
   const budget = new SpaceBudget({ freeBytes: () => 1000e9, minFreeBytes: 0 });
   const open = holder.holder.openSink.bind(holder.holder);
   Object.assign(holder.holder, {
@@ -83,8 +83,8 @@ test("openSink: of two blobs that do not both fit, the second is refused before 
 });
 
 test("openSink: a disk that fills up in the middle fails the next writes, and nothing is kept", async () => {
-  const { door, holder } = await pair();
-  const sink = await door.client().openSink(holder.id, newBlobId());
+  const { coordinator, holder } = await pair();
+  const sink = await coordinator.client().openSink(holder.id, newBlobId());
   await sink.write([Buffer.alloc(10)]);
   holder.holder.refuseWith = new DepositoError("not-enough-space", "full");
   await assert.rejects(async () => {
@@ -94,31 +94,31 @@ test("openSink: a disk that fills up in the middle fails the next writes, and no
 });
 
 test("openSink: behind a blob that was refused in the middle, the next call is answered at once", async () => {
-  const { door, holder } = await pair();
-  const client = door.client();
+  const { coordinator, holder } = await pair();
+  const client = coordinator.client();
   holder.holder.beforeWrite = () => Promise.reject(new DepositoError("not-enough-space", "full"));
   // All of it is on its way before the refusal is heard, so that the connection is used again.
   const refused = async () => {
     const sink = await client.openSink(holder.id, newBlobId());
     for (let chunk = 0; chunk < 5; chunk++) await sink.write([Buffer.alloc(65_536)]);
-    await sink.commit(factsOf(bytesOf("")));
+    await sink.commit(blobInfoOf(bytesOf("")));
   };
   for (let again = 0; again < 20; again++) await assert.rejects(refused(), failsWith("not-enough-space"));
 });
 
 test("openSink: bytes that are not those of the facts are refused, and nothing is kept", async () => {
-  const { door, holder } = await pair();
-  const facts = factsOf(bytesOf("these"));
-  const sink = await door.client().openSink(holder.id, facts.blobId);
+  const { coordinator, holder } = await pair();
+  const facts = blobInfoOf(bytesOf("these"));
+  const sink = await coordinator.client().openSink(holder.id, facts.blobId);
   await sink.write([bytesOf("those")]);
   await assert.rejects(sink.commit(facts), failsWith("digest-mismatch"));
   assert.deepEqual([holder.holder.blobs.size, holder.holder.aborted], [0, 1]);
 });
 
 test("openSink: an aborted blob is not kept, and may be aborted twice", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const aborted = Promise.withResolvers<void>();
-  const sink = await door.client().openSink(holder.id, newBlobId());
+  const sink = await coordinator.client().openSink(holder.id, newBlobId());
   holder.holder.beforeWrite = async () => aborted.resolve();
   await sink.write([Buffer.alloc(300_000)]);
   await sink.abort();
@@ -131,11 +131,11 @@ test("openSink: an aborted blob is not kept, and may be aborted twice", async ()
 
 test("Slow clients hold up no transfer between nodes, however many of them read and deposit", async () => {
   const clock = new ManualClock(); // no deadline passes, however busy the machine is
-  const { door, holder } = await pair({ clock });
-  const client = door.client({ clock });
+  const { coordinator, holder } = await pair({ clock });
+  const client = coordinator.client({ clock });
   const bytes = Buffer.alloc(512 * 1024);
-  const facts = factsOf(bytes);
-  holder.holder.keep(facts, bytes);
+  const facts = blobInfoOf(bytes);
+  holder.holder.put(facts, bytes);
   const stop = new AbortController();
   const range = { start: 0, end: bytes.length };
   const slow = Array.from({ length: 260 }, () => ({
@@ -144,7 +144,7 @@ test("Slow clients hold up no transfer between nodes, however many of them read 
   }));
   await Promise.all(slow.map(({ reading }) => reading));
   const sinks = await Promise.all(slow.map(({ depositing }) => depositing));
-  const chunks = await client.readBlob(holder.id, facts.blobId, range, never);
+  const chunks = await client.readBlob(holder.id, facts.blobId, range, neverAborted);
   let readBytes = 0;
   for await (const chunk of chunks) readBytes += chunk.length;
   assert.equal(readBytes, bytes.length);
@@ -156,21 +156,21 @@ test("Slow clients hold up no transfer between nodes, however many of them read 
 });
 
 test("openSink: a node that dies in the middle fails the write, and the commit", async () => {
-  const { door, holder } = await pair();
-  const sink = await door.client().openSink(holder.id, newBlobId());
+  const { coordinator, holder } = await pair();
+  const sink = await coordinator.client().openSink(holder.id, newBlobId());
   await sink.write([Buffer.alloc(10)]);
   await holder.close();
   await assert.rejects(async () => {
     for (;;) await sink.write([Buffer.alloc(100_000)]);
   }, failsWith("peer-unreachable"));
-  await assert.rejects(sink.commit(factsOf(bytesOf(""))), failsWith("peer-unreachable"));
+  await assert.rejects(sink.commit(blobInfoOf(bytesOf(""))), failsWith("peer-unreachable"));
 });
 
 test("openSink: a node that stops taking bytes fails the write after the deadline", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const gate = Promise.withResolvers<void>();
   holder.holder.beforeWrite = () => gate.promise;
-  const sink = await door.client({ deadlines: { progressMs: 200 } }).openSink(holder.id, newBlobId());
+  const sink = await coordinator.client({ deadlines: { progressMs: 200 } }).openSink(holder.id, newBlobId());
   await assert.rejects(async () => {
     for (;;) await sink.write([Buffer.alloc(1024 * 1024)]);
   }, failsWith("peer-unreachable"));
@@ -178,40 +178,43 @@ test("openSink: a node that stops taking bytes fails the write after the deadlin
 });
 
 test("openSink: a node that accepts the connection and says nothing is given up", async () => {
-  const { group, door, holder } = await pair();
+  const { cluster, coordinator, holder } = await pair();
   const { port } = await rawServer(() => {});
-  ok(group.members.get(holder.id)).address = { host: "127.0.0.1", port };
-  const client = door.client({ deadlines: { handshakeMs: 100, progressMs: 100 } });
+  ok(cluster.members.get(holder.id)).address = { host: "127.0.0.1", port };
+  const client = coordinator.client({ deadlines: { handshakeMs: 100, progressMs: 100 } });
   await assert.rejects(client.openSink(holder.id, newBlobId()), failsWith("peer-unreachable"));
-  await assert.rejects(storeOne(client, holder.id, factsOf(bytesOf("x")), bytesOf("x")), failsWith("peer-unreachable"));
+  await assert.rejects(
+    storeOne(client, holder.id, blobInfoOf(bytesOf("x")), bytesOf("x")),
+    failsWith("peer-unreachable"),
+  );
 });
 
 test("openSink: a commit that takes longer than the deadline succeeds, for the node shows that it lives", async () => {
-  const clock = new OutlastingClock();
-  const { door, holder } = await pair({ clock });
-  holder.holder.beforeCommit = () => clock.outlast();
-  const facts = factsOf(bytesOf("slow"));
-  const sink = await door.client({ clock, deadlines: clock }).openSink(holder.id, facts.blobId);
+  const clock = new KeepAliveClock();
+  const { coordinator, holder } = await pair({ clock });
+  holder.holder.beforeCommit = () => clock.advancePastTimeout();
+  const facts = blobInfoOf(bytesOf("slow"));
+  const sink = await coordinator.client({ clock, deadlines: clock }).openSink(holder.id, facts.blobId);
   await sink.write([bytesOf("slow")]);
   await sink.commit(facts);
   assert.equal(holder.holder.blobs.size, 1);
 });
 
 test("openSink: the next piece may come minutes later, from a slow client or one that waited for its turn", async () => {
-  const clock = new OutlastingClock(100_000);
-  const { door, holder } = await pair({ clock, uploadIdleMs: 10_000 });
-  const facts = factsOf(bytesOf("slow"));
-  const sink = await door.client({ clock }).openSink(holder.id, facts.blobId);
+  const clock = new KeepAliveClock(100_000);
+  const { coordinator, holder } = await pair({ clock, uploadIdleMs: 10_000 });
+  const facts = blobInfoOf(bytesOf("slow"));
+  const sink = await coordinator.client({ clock }).openSink(holder.id, facts.blobId);
   for (const piece of ["sl", "ow"]) {
     await sink.write([bytesOf(piece)]);
-    await clock.outlast();
+    await clock.advancePastTimeout();
   }
   await sink.commit(facts);
   assert.equal(holder.holder.blobs.size, 1);
 });
 
 test("openSink: a large blob to a slow disk leaves memory flat: the door is slowed down, not filled up", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   holder.holder.discardBytes = true;
   // One disk: what is written at once takes its turn.
   let turn = Promise.resolve();
@@ -223,14 +226,14 @@ test("openSink: a large blob to a slow disk leaves memory flat: the door is slow
   };
   const chunk = Buffer.alloc(1024 * 1024, 3);
   const hash = createHash("sha256");
-  const sink = await door.client().openSink(holder.id, newBlobId());
+  const sink = await coordinator.client().openSink(holder.id, newBlobId());
   let highestBytes = 0;
   let farthestBytes = 0;
-  const before = heldBytes();
+  const before = retainedBytes();
   for (let mib = 1; mib <= examples(80, 256); mib += 1) {
     hash.update(chunk);
     await sink.write([chunk]);
-    if (mib % 16 === 0) highestBytes = Math.max(highestBytes, heldBytes() - before);
+    if (mib % 16 === 0) highestBytes = Math.max(highestBytes, retainedBytes() - before);
     farthestBytes = Math.max(farthestBytes, mib * chunk.length - holder.holder.receivedBytes);
   }
   await sink.abort();

@@ -6,24 +6,24 @@ import { InvariantError } from "../../../node/base/invariant.ts";
 import { CallConnection } from "../../../node/peers/rpc/connection-pool.ts";
 import { SocketConnection } from "../../../node/peers/transport/connection.ts";
 import { dial } from "../../../node/peers/transport/handshake.ts";
-import { factsOf, ok } from "../support/nodes.ts";
-import { bytesOf, failsWith, handshakeOf, never, pair } from "../support/pair.ts";
+import { blobInfoOf, ok } from "../support/nodes.ts";
+import { bytesOf, failsWith, handshakeOf, neverAborted, pair } from "../support/pair.ts";
 import { storeOne } from "../support/store-one.ts";
 
 test("storeSmall: a blob lies on the peer when it is answered, with the peer's staged number", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const bytes = bytesOf("a small blob");
-  const facts = factsOf(bytes);
-  const staged = await storeOne(door.client(), holder.id, facts, bytes);
-  const kept = ok(holder.holder.blobs.get(facts.blobId));
-  assert.deepEqual(kept, { facts, bytes, staged });
+  const info = blobInfoOf(bytes);
+  const staged = await storeOne(coordinator.client(), holder.id, info, bytes);
+  const kept = ok(holder.holder.blobs.get(info.blobId));
+  assert.deepEqual(kept, { info, bytes, staged });
 });
 
 test("storeSmall: blobs that wait together travel together, each with its own answer", async () => {
-  const { door, holder } = await pair();
-  const client = door.client();
+  const { coordinator, holder } = await pair();
+  const client = coordinator.client();
   const blobs = Array.from({ length: 100 }, (_, at) => bytesOf(`blob ${at}`));
-  const facts = blobs.map((bytes) => factsOf(bytes));
+  const facts = blobs.map((bytes) => blobInfoOf(bytes));
   const staged = await Promise.all(blobs.map((bytes, at) => storeOne(client, holder.id, ok(facts[at]), bytes)));
   assert.deepEqual(holder.holder.batches, [100]);
   assert.deepEqual(
@@ -33,14 +33,14 @@ test("storeSmall: blobs that wait together travel together, each with its own an
 });
 
 test("storeSmall: one batch is under way at a time, and the rest waits together", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const gate = Promise.withResolvers<void>();
   holder.holder.beforeWrite = () => gate.promise;
-  const client = door.client();
+  const client = coordinator.client();
   const stored: Promise<unknown>[] = [];
   for (let at = 0; at < 10; at += 1) {
     const bytes = bytesOf(`blob ${at}`);
-    stored.push(storeOne(client, holder.id, factsOf(bytes), bytes));
+    stored.push(storeOne(client, holder.id, blobInfoOf(bytes), bytes));
     await new Promise(setImmediate);
   }
   gate.resolve();
@@ -51,29 +51,29 @@ test("storeSmall: one batch is under way at a time, and the rest waits together"
 });
 
 test("storeSmall: when the peer is given up, what waits fails with what is under way, and is not sent", async () => {
-  const { door, holder } = await pair();
+  const { coordinator, holder } = await pair();
   const gate = Promise.withResolvers<void>();
   holder.holder.beforeWrite = () => gate.promise;
-  const client = door.client();
+  const client = coordinator.client();
   const failed: Promise<unknown>[] = [];
   for (let at = 0; at < 10; at += 1) {
     const bytes = bytesOf(`blob ${at}`);
-    failed.push(assert.rejects(storeOne(client, holder.id, factsOf(bytes), bytes), failsWith("peer-unreachable")));
+    failed.push(assert.rejects(storeOne(client, holder.id, blobInfoOf(bytes), bytes), failsWith("peer-unreachable")));
     await new Promise(setImmediate);
   }
   client.abortCalls(holder.id);
   await Promise.all(failed);
   gate.resolve();
   const bytes = bytesOf("after it");
-  await storeOne(client, holder.id, factsOf(bytes), bytes);
+  await storeOne(client, holder.id, blobInfoOf(bytes), bytes);
   assert.ok(holder.holder.batches.length <= 2, `sent all the same: ${holder.holder.batches.join(", ")}`);
 });
 
 test("storeSmall: a batch is bounded in bytes, and one blob beyond the bound travels alone", async () => {
-  const { door, holder } = await pair();
-  const client = door.client();
+  const { coordinator, holder } = await pair();
+  const client = coordinator.client();
   const blobs = [3, 3, 3, 8].map((mib) => Buffer.alloc(mib * 1024 * 1024, mib));
-  await Promise.all(blobs.map((bytes) => storeOne(client, holder.id, factsOf(bytes), bytes)));
+  await Promise.all(blobs.map((bytes) => storeOne(client, holder.id, blobInfoOf(bytes), bytes)));
   assert.deepEqual(
     holder.holder.batches.toSorted((one, other) => one - other),
     [1, 1, 2],
@@ -81,28 +81,28 @@ test("storeSmall: a batch is bounded in bytes, and one blob beyond the bound tra
 });
 
 test("storeSmall: a blob that arrives damaged fails alone", async () => {
-  const { door, holder } = await pair();
-  const client = door.client();
+  const { coordinator, holder } = await pair();
+  const client = coordinator.client();
   const good = bytesOf("good");
   const results = await Promise.allSettled([
-    storeOne(client, holder.id, factsOf(good), good),
-    storeOne(client, holder.id, factsOf(bytesOf("true")), bytesOf("fals")),
+    storeOne(client, holder.id, blobInfoOf(good), good),
+    storeOne(client, holder.id, blobInfoOf(bytesOf("true")), bytesOf("fals")),
   ]);
   assert.equal(results[0].status, "fulfilled");
   assert.ok(results[1].status === "rejected" && hasCode(results[1].reason, "digest-mismatch"));
 });
 
 test("storeSmall: a peer gets the checksums that are known, and an older door, which sends none, is served", async () => {
-  const { group, door, holder } = await pair();
-  const client = door.client();
+  const { cluster, coordinator, holder } = await pair();
+  const client = coordinator.client();
   const [one, other, last] = [bytesOf("one"), bytesOf("other"), bytesOf("last")];
   const stored = [[one, 0xffffffff] as const, [other, undefined] as const];
-  await Promise.all(stored.map(([bytes, checksum]) => storeOne(client, holder.id, factsOf(bytes), bytes, checksum)));
-  const [peer] = group.directory(door.id).peers();
-  const dialed = { to: holder.id, address: ok(peer).address, purpose: "calls", signal: never } as const;
-  const connection = new SocketConnection((await dial(handshakeOf(group.directory(door.id)), dialed)).socket);
+  await Promise.all(stored.map(([bytes, checksum]) => storeOne(client, holder.id, blobInfoOf(bytes), bytes, checksum)));
+  const [peer] = cluster.directory(coordinator.id).peers();
+  const dialed = { to: holder.id, address: ok(peer).address, purpose: "calls", signal: neverAborted } as const;
+  const connection = new SocketConnection((await dial(handshakeOf(cluster.directory(coordinator.id)), dialed)).socket);
   const calls = new CallConnection({ peer: "n2", connection, kind: "own", clock: systemClock });
-  const { blobId, sizeBytes, sha256 } = factsOf(last);
+  const { blobId, sizeBytes, sha256 } = blobInfoOf(last);
   assert.deepEqual(
     (await calls.call("store", [[blobId, sizeBytes, sha256]], { bytes: [last] }).finalMessage).args,
     [3],
@@ -112,7 +112,7 @@ test("storeSmall: a peer gets the checksums that are known, and an older door, w
 });
 
 test("storeSmall: the size of the facts is the size of the bytes, or it is a bug", async () => {
-  const { door, holder } = await pair();
-  const facts = { ...factsOf(bytesOf("four")), sizeBytes: 5 };
-  await assert.rejects(storeOne(door.client(), holder.id, facts, bytesOf("four")), InvariantError);
+  const { coordinator, holder } = await pair();
+  const facts = { ...blobInfoOf(bytesOf("four")), sizeBytes: 5 };
+  await assert.rejects(storeOne(coordinator.client(), holder.id, facts, bytesOf("four")), InvariantError);
 });

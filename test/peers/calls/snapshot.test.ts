@@ -4,7 +4,7 @@ import { logIndex, term } from "../../../node/base/ids.ts";
 import { decodeSnapshotChunk, encodeSnapshotChunk } from "../../../node/peers/calls/snapshot.ts";
 import { type SnapshotChunk, type SnapshotCursor } from "../../../node/peers/types.ts";
 import { ok } from "../support/nodes.ts";
-import { always, answerInPlaceOf, bytesOf, failsWith, pair } from "../support/pair.ts";
+import { alwaysRespond, bytesOf, failsWith, pair, startFakePeer } from "../support/pair.ts";
 
 test("snapshotChunk: cursor and rows arrive as they were given, whatever their bytes", async () => {
   const asked: (SnapshotCursor | undefined)[] = [];
@@ -20,8 +20,8 @@ test("snapshotChunk: cursor and rows arrive as they were given, whatever their b
     through: Buffer.from("é"),
     same: [0, 2 ** 31],
   };
-  const { door, holder } = await pair({ snapshots: { chunk: async (_peer, at) => (asked.push(at), chunk) } });
-  const client = door.client();
+  const { coordinator, holder } = await pair({ snapshots: { chunk: async (_peer, at) => (asked.push(at), chunk) } });
+  const client = coordinator.client();
   const first = await client.snapshotChunk(holder.id, undefined);
   const held = [{ through: Buffer.from([255, 0]), digest: "0123456789abcdef".repeat(2) }];
   const cursor = { session: first.session, after: ok(first.rows.at(-1)).key, held };
@@ -31,7 +31,7 @@ test("snapshotChunk: cursor and rows arrive as they were given, whatever their b
 });
 
 test("snapshotChunk: a chunk that arrives damaged counts as a broken connection, to be asked for again", async () => {
-  const { group, door, holder } = await pair();
+  const { cluster, coordinator, holder } = await pair();
   const bytes = encodeSnapshotChunk({
     session: "00".repeat(16),
     applied: logIndex(7),
@@ -40,8 +40,8 @@ test("snapshotChunk: a chunk that arrives damaged counts as a broken connection,
     last: true,
   });
   bytes[20] = (bytes[20] ?? 0) ^ 1;
-  await answerInPlaceOf(group, holder.id, always(null, bytes));
-  await assert.rejects(door.client().snapshotChunk(holder.id, undefined), failsWith("peer-unreachable"));
+  await startFakePeer(cluster, holder.id, alwaysRespond(null, bytes));
+  await assert.rejects(coordinator.client().snapshotChunk(holder.id, undefined), failsWith("peer-unreachable"));
 });
 
 test("snapshotChunk: a chunk with a flipped bit, or cut short, is refused", () => {
@@ -71,10 +71,10 @@ test("snapshotChunk: nodes of the first releases of this wire understand a chunk
     rows: [{ key: bytesOf("k"), value: bytesOf("value") }],
     last: true,
   };
-  const { group, door, holder } = await pair();
+  const { cluster, coordinator, holder } = await pair();
   // They take nothing behind the rows.
   const bytes = encodeSnapshotChunk({ ...chunk, through: bytesOf("k"), same: [] });
   assert.equal(bytes.length, 4 + 1 + 16 + 8 + 8 + 4 + (4 + 4 + 1 + 5));
-  await answerInPlaceOf(group, holder.id, always(null, bytes));
-  assert.deepEqual(await door.client().snapshotChunk(holder.id, undefined), chunk);
+  await startFakePeer(cluster, holder.id, alwaysRespond(null, bytes));
+  assert.deepEqual(await coordinator.client().snapshotChunk(holder.id, undefined), chunk);
 });

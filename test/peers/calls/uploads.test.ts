@@ -39,9 +39,9 @@ async function peer(state: Partial<UploadState> = {}) {
     },
     remove: async (key) => void (await answer(key)),
   };
-  const { door, holder } = await pair({ uploads });
+  const { coordinator, holder } = await pair({ uploads });
   return {
-    remote: door.client().uploads(holder.id),
+    remote: coordinator.client().uploads(holder.id),
     key: { clientId, uploadId: newUploadId(holder.id) },
     asked,
     parts,

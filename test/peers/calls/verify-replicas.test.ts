@@ -3,27 +3,27 @@ import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { BlobInfo } from "../../../node/catalog/model/types.ts";
 import { maxBlobsPerRead } from "../../../node/peers/types.ts";
-import { factsOf } from "../support/nodes.ts";
-import { always, answerInPlaceOf, bytesOf, failsWith, never, pair } from "../support/pair.ts";
+import { blobInfoOf } from "../support/nodes.ts";
+import { alwaysRespond, bytesOf, failsWith, neverAborted, pair, startFakePeer } from "../support/pair.ts";
 
-const blobs = ["one", "two", "three"].map((text) => factsOf(bytesOf(text)));
+const blobs = ["one", "two", "three"].map((text) => blobInfoOf(bytesOf(text)));
 
 test("Proofs: a peer is told which replicas to read, and its verdicts come back in their order", async () => {
   const asked: BlobInfo[] = [];
-  const { door, holder } = await pair({
+  const { coordinator, holder } = await pair({
     prove: async (facts) => {
       asked.push(...facts);
       return facts.map((_, at) => at !== 1);
     },
   });
-  assert.deepEqual(await door.client().verify(holder.id, blobs, never), [true, false, true]);
+  assert.deepEqual(await coordinator.client().verify(holder.id, blobs, neverAborted), [true, false, true]);
   assert.deepEqual(asked, blobs);
 });
 
 test("Proofs: a holder stops reading when its peer has gone", async () => {
   const begun = Promise.withResolvers<void>();
   const stopped = Promise.withResolvers<void>();
-  const { door, holder } = await pair({
+  const { coordinator, holder } = await pair({
     prove: async (_, signal) => {
       begun.resolve();
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
@@ -32,7 +32,7 @@ test("Proofs: a holder stops reading when its peer has gone", async () => {
     },
   });
   const asking = new AbortController();
-  const proof = door.client().verify(holder.id, blobs, asking.signal);
+  const proof = coordinator.client().verify(holder.id, blobs, asking.signal);
   const failed = assert.rejects(proof, failsWith("no-quorum"));
   await begun.promise;
   asking.abort(new DepositoError("no-quorum", "this node is stopping"));
@@ -41,9 +41,9 @@ test("Proofs: a holder stops reading when its peer has gone", async () => {
 });
 
 test("Proofs: a question about too many replicas, and an answer about too few, are refused", async () => {
-  const { group, door, holder } = await pair();
+  const { cluster, coordinator, holder } = await pair();
   const many = Array.from({ length: maxBlobsPerRead + 1 }, () => blobs[0] as BlobInfo);
-  await assert.rejects(door.client().verify(holder.id, many, never), DepositoError);
-  await answerInPlaceOf(group, holder.id, always([true, true]));
-  await assert.rejects(door.client().verify(holder.id, blobs, never), failsWith("peer-refused"));
+  await assert.rejects(coordinator.client().verify(holder.id, many, neverAborted), DepositoError);
+  await startFakePeer(cluster, holder.id, alwaysRespond([true, true]));
+  await assert.rejects(coordinator.client().verify(holder.id, blobs, neverAborted), failsWith("peer-refused"));
 });

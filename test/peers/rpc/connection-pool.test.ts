@@ -14,8 +14,8 @@ import {
 } from "../../../node/peers/transport/connection.ts";
 import { type EncodedFrame, frameTypes } from "../../../node/peers/transport/frames.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
-import { factsOf, ok } from "../support/nodes.ts";
-import { answerInPlaceOf, bytesOf, failsWith, never, pair, readAll } from "../support/pair.ts";
+import { blobInfoOf, ok } from "../support/nodes.ts";
+import { bytesOf, failsWith, neverAborted, pair, readAll, startFakePeer } from "../support/pair.ts";
 import { storeOne } from "../support/store-one.ts";
 
 const bytes = bytesOf("a small blob");
@@ -28,10 +28,10 @@ interface RequestContext {
 
 /** A door, and a member in whose place the test answers each call. */
 async function answeredBy(answer: (asked: RequestContext) => void, clock?: Clock) {
-  const { group, door, holder } = await pair();
+  const { cluster, coordinator, holder } = await pair();
   const sockets: Socket[] = [];
-  await answerInPlaceOf(
-    group,
+  await startFakePeer(
+    cluster,
     holder.id,
     ({ type, number }, line) => {
       const socket = sockets.at(-1);
@@ -40,9 +40,9 @@ async function answeredBy(answer: (asked: RequestContext) => void, clock?: Clock
     },
     (socket) => sockets.push(socket),
   );
-  const client = door.client(clock && { clock });
+  const client = coordinator.client(clock && { clock });
   return {
-    store: () => storeOne(client, holder.id, factsOf(bytes), bytes),
+    store: () => storeOne(client, holder.id, blobInfoOf(bytes), bytes),
     connections: () => sockets.length,
     client,
     holder,
@@ -59,7 +59,7 @@ test("Call lines: all small calls to a peer share one connection, and answers ma
     for (const [at, { number, send }] of waiting.toReversed().entries())
       send(encodeMessage("answer", number, null, [Buffer.of(at)]));
   });
-  const read = async () => readAll(await client.readBlob(holder.id, newBlobId(), { start: 0, end: 1 }, never));
+  const read = async () => readAll(await client.readBlob(holder.id, newBlobId(), { start: 0, end: 1 }, neverAborted));
   assert.deepEqual(await Promise.all([read(), read(), read()]), [Buffer.of(2), Buffer.of(1), Buffer.of(0)]);
   assert.equal(connections(), 1);
 });
@@ -118,7 +118,7 @@ test("Call lines: a read with other bytes than asked for is refused, and one tha
     if (reads === 1) send(encodeMessage("answer", number, null, [bytes]));
     else reader.abort(reason);
   });
-  const read = () => client.readBlob(holder.id, factsOf(bytes).blobId, { start: 0, end: 5 }, reader.signal);
+  const read = () => client.readBlob(holder.id, blobInfoOf(bytes).blobId, { start: 0, end: 5 }, reader.signal);
   await assert.rejects(read(), failsWith("peer-refused"));
   await assert.rejects(read(), reason);
   await assert.rejects(read(), reason);
@@ -131,11 +131,11 @@ test("Call lines: one that was used for a long call is used again, and closed wh
     socket.once("close", () => closed.resolve());
     send(encodeMessage("answer", number, [true]));
   }, clock);
-  for (let again = 0; again < 3; again++) await client.verify(holder.id, [factsOf(bytes)], never);
+  for (let again = 0; again < 3; again++) await client.verify(holder.id, [blobInfoOf(bytes)], neverAborted);
   assert.equal(connections(), 1);
   clock.advance(30_000);
   await closed.promise;
-  await client.verify(holder.id, [factsOf(bytes)], never);
+  await client.verify(holder.id, [blobInfoOf(bytes)], neverAborted);
   assert.equal(connections(), 2);
 });
 
@@ -156,9 +156,9 @@ test("Call lines: a call that begins in the moment in which its peer is given up
 });
 
 test("Call lines: why a holder could not is told, but for its mistakes, and the stream goes on", async () => {
-  const { door, holder } = await pair();
-  const client = door.client();
-  const store = () => storeOne(client, holder.id, factsOf(bytes), bytes);
+  const { coordinator, holder } = await pair();
+  const client = coordinator.client();
+  const store = () => storeOne(client, holder.id, blobInfoOf(bytes), bytes);
   holder.holder.refuseWith = new DepositoError("not-enough-space", "full");
   await assert.rejects(store(), failsWith("not-enough-space"));
   holder.holder.refuseWith = new TypeError("an ordinary mistake");
@@ -169,12 +169,12 @@ test("Call lines: why a holder could not is told, but for its mistakes, and the 
 });
 
 test("Call lines: a node that stops ends them, and is unreachable from then on", async () => {
-  const { door, holder } = await pair();
-  const client = door.client();
-  await storeOne(client, holder.id, factsOf(bytes), bytes);
+  const { coordinator, holder } = await pair();
+  const client = coordinator.client();
+  await storeOne(client, holder.id, blobInfoOf(bytes), bytes);
   await holder.close();
   for (let again = 0; again < 2; again++)
-    await assert.rejects(client.discard(holder.id, [factsOf(bytes).blobId]), failsWith("peer-unreachable"));
+    await assert.rejects(client.discard(holder.id, [blobInfoOf(bytes).blobId]), failsWith("peer-unreachable"));
 });
 
 /** A line whose other end a test plays, with one call on it that must be answered within ten seconds. */

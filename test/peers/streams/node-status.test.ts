@@ -6,14 +6,14 @@ import type { ConsensusReport } from "../../../node/peers/streams/node-status.ts
 import { decodeStatus, encodeStatus } from "../../../node/peers/streams/node-status.ts";
 import { emptyHistogram } from "../../../node/service/cluster/request-latencies.ts";
 import { freeBytesOf } from "../../../node/storage/system/system-files.ts";
-import { nodeStatus, quietFollower } from "../../support/node-status.ts";
+import { idleFollower, nodeStatus } from "../../support/node-status.ts";
 import { nodeId } from "../support/nodes.ts";
 
 const packr = new Packr({ useRecords: false });
 
 test("Statuses: what is one comes back, with its checkpoint or without, and anything else is none", () => {
   const leading: ConsensusReport = {
-    ...quietFollower,
+    ...idleFollower,
     role: "leader",
     syncs: { meanMs: 1.25, longestMs: 30 },
     followers: [{ node: nodeId("n2"), matchIndex: logIndex(4), state: "snapshot", isActive: false }],
@@ -41,12 +41,15 @@ test("Statuses: what is one comes back, with its checkpoint or without, and anyt
 
 test("Statuses: of what a newer release says in its own way, the rest of the status is kept", () => {
   const follower = { node: nodeId("n2"), matchIndex: logIndex(4), state: "snapshot", isActive: false } as const;
-  const status = nodeStatus(nodeId("n1"), { consensus: { ...quietFollower, followers: [follower] } });
+  const status = nodeStatus(nodeId("n1"), { consensus: { ...idleFollower, followers: [follower] } });
   const newer: readonly [object, object][] = [
     [{ scrub: { roundStartedAt: 7, cursor: "no blob id" } }, { scrub: undefined }],
-    [{ door: { atMs: 1, deposits: { below: 1 }, retrievals: [] } }, { door: undefined }],
-    [{ door: { atMs: 1, deposits: [1.5], retrievals: [] } }, { door: undefined }],
-    [{ door: { atMs: 1, deposits: [], retrievals: Array.from({ length: 65 }, () => 0) } }, { door: undefined }],
+    [{ coordinator: { atMs: 1, deposits: { below: 1 }, retrievals: [] } }, { coordinator: undefined }],
+    [{ coordinator: { atMs: 1, deposits: [1.5], retrievals: [] } }, { coordinator: undefined }],
+    [
+      { coordinator: { atMs: 1, deposits: [], retrievals: Array.from({ length: 65 }, () => 0) } },
+      { coordinator: undefined },
+    ],
     [{ checkpoint: { index: 8, digest: "blake3:00" } }, { checkpoint: undefined }],
     [{ build: "3.0.0" }, { build: undefined }],
     [{ promises: [1, 2] }, { promises: undefined }],

@@ -19,17 +19,17 @@ import { wireVersion } from "../../../node/peers/transport/handshake.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { nodeStatus } from "../../support/node-status.ts";
-import { Group, ok, type TestNode } from "../support/nodes.ts";
-import { answerInPlaceOf, atEnd, rawServer, start } from "../support/pair.ts";
+import { ok, PeerCluster, type TestNode } from "../support/nodes.ts";
+import { atEnd, rawServer, start, startFakePeer } from "../support/pair.ts";
 import { dial, heartbeat, streamOptionsOf, streamsOf } from "../support/streams.ts";
 
-async function connectedPair(): Promise<{ group: Group; one: TestNode; two: TestNode }> {
-  const group = new Group();
-  const one = await start(group, "n1");
-  const two = await start(group, "n2");
+async function connectedPair(): Promise<{ cluster: PeerCluster; one: TestNode; two: TestNode }> {
+  const cluster = new PeerCluster();
+  const one = await start(cluster, "n1");
+  const two = await start(cluster, "n2");
   // n1 started before it knew of n2, as a node that learns of a new member does.
   await Promise.all([one.events.until("connected"), two.events.until("connected")]);
-  return { group, one, two };
+  return { cluster, one, two };
 }
 
 test("Streams: each node sends to the other, in order, over streams they dialed themselves", async () => {
@@ -60,26 +60,26 @@ test("Streams: append-requests with large entries arrive whole", async () => {
 });
 
 test("Streams: a frame to a node without a stream is dropped and counted", async () => {
-  const group = new Group();
-  const [n1, n2] = [group.add("n1"), group.add("n2")];
+  const cluster = new PeerCluster();
+  const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
   const metrics = createMetrics();
-  const { streams } = streamsOf(group, n1, { metrics });
+  const { streams } = streamsOf(cluster, n1, { metrics });
   assert.equal(streams.send(n2, heartbeat(1)), false);
   assert.match(await metrics.metrics(), /deposito_peer_frames_dropped_total\{peer="n2"\} 1/);
   assert.match(await metrics.metrics(), /deposito_peer_connected\{peer="n2"\} 0/);
 });
 
 test("Streams: a killed process is refused at once, not after it was silent, and found again when it returns", async () => {
-  const group = new Group();
-  const one = await start(group, "n1");
-  const n2 = group.add("n2");
+  const cluster = new PeerCluster();
+  const one = await start(cluster, "n1");
+  const n2 = cluster.add("n2");
   const child = spawn(process.execPath, [new URL("../support/stream-child.ts", import.meta.url).pathname], {
     stdio: ["pipe", "pipe", "inherit"],
   });
   atEnd(() => child.kill("SIGKILL"));
-  const members = [...group.members].map(([id, member]) => [id, member]);
+  const members = [...cluster.members].map(([id, member]) => [id, member]);
   child.stdin.end(JSON.stringify({ self: n2, members }));
-  ok(group.members.get(n2)).address = { host: "127.0.0.1", port: await portOf(child) };
+  ok(cluster.members.get(n2)).address = { host: "127.0.0.1", port: await portOf(child) };
   await one.events.until("connected");
   // A stream that lived is dialed anew at once: this is the one to be killed.
   await settled(one);
@@ -92,7 +92,7 @@ test("Streams: a killed process is refused at once, not after it was silent, and
   );
   assert.equal(one.streams.isConnected(n2), false);
 
-  await start(group, "n2");
+  await start(cluster, "n2");
   await one.events.until("connected", 2);
 });
 
@@ -108,40 +108,40 @@ async function settled(node: TestNode): Promise<void> {
 }
 
 test("Streams: a peer that only ever refused is not reported as gone", async () => {
-  const group = new Group();
-  group.add("n1");
-  group.add("n2");
+  const cluster = new PeerCluster();
+  cluster.add("n1");
+  cluster.add("n2");
   const { server, port } = await rawServer(() => {});
   server.close();
-  ok(group.members.get("n2" as never)).address = { host: "127.0.0.1", port };
-  const one = await start(group, "n1");
+  ok(cluster.members.get("n2" as never)).address = { host: "127.0.0.1", port };
+  const one = await start(cluster, "n1");
   // Long enough for the first three attempts.
   await new Promise<void>((resolve) => systemClock.after(120, resolve));
   assert.deepEqual(one.events.all, []);
 });
 
 test("Streams: who is refused for good says why in its log, once", async () => {
-  const group = new Group();
-  const id = group.add("n1");
-  await start(group, "n2", { peerEncryption: "required" });
+  const cluster = new PeerCluster();
+  const id = cluster.add("n1");
+  await start(cluster, "n2", { peerEncryption: "required" });
   const told = Promise.withResolvers<string>();
   const lines: string[] = [];
   const write = (line: string) => {
     lines.push(line);
     told.resolve(line);
   };
-  streamsOf(group, id, { peerEncryption: "off", logger: pino({ level: "info" }, { write }) });
+  streamsOf(cluster, id, { peerEncryption: "off", logger: pino({ level: "info" }, { write }) });
   assert.match(await told.promise, /"peer":"n2".*only encrypted connections are taken.*stream refused/);
   await new Promise<void>((resolve) => systemClock.after(600, resolve)); // one more attempt
   assert.equal(lines.length, 1);
 });
 
 test("Streams: a peer that stays out of reach is named in the log with the reason, once, and when it is back", async () => {
-  const group = new Group();
-  const [n1, n2] = [group.add("n1"), group.add("n2")];
+  const cluster = new PeerCluster();
+  const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
   const { server, port } = await rawServer(() => {});
   server.close();
-  ok(group.members.get(n2)).address = { host: "127.0.0.1", port };
+  ok(cluster.members.get(n2)).address = { host: "127.0.0.1", port };
   const clock = new ManualClock();
   const told: string[] = [];
   let failures = 0;
@@ -153,28 +153,28 @@ test("Streams: a peer that stays out of reach is named in the log with the reaso
     if (++failures === 60) failedForLong.resolve();
     setImmediate(() => clock.advance(500));
   };
-  const { events } = streamsOf(group, n1, { clock, logger: pino({ level: "debug" }, { write }) });
+  const { events } = streamsOf(cluster, n1, { clock, logger: pino({ level: "debug" }, { write }) });
   await failedForLong.promise;
   assert.equal(told.length, 1);
   const where = `peer cannot be reached: ${port}, peer-unreachable, node n2: connect ECONNREFUSED`;
   assert.ok(told[0]?.startsWith(where), told.join());
-  await start(group, "n2");
+  await start(cluster, "n2");
   await events.until("connected");
   assert.deepEqual(told.slice(1), ["peer reached again"]);
 });
 
 test("Streams: a peer that stops reading gets frames up to the bound, then they are dropped", async () => {
-  const group = new Group();
-  group.add("n1");
-  const n2 = group.add("n2");
-  await answerInPlaceOf(
-    group,
+  const cluster = new PeerCluster();
+  cluster.add("n1");
+  const n2 = cluster.add("n2");
+  await startFakePeer(
+    cluster,
     n2,
     () => {},
     (socket) => setImmediate(() => socket.pause()),
   );
   const maxQueuedBytes = 256 * 1024;
-  const one = await start(group, "n1", { maxQueuedBytes });
+  const one = await start(cluster, "n1", { maxQueuedBytes });
   await one.events.until("connected");
   const frame: PeerFrame = { type: "proposals", proposals: [Buffer.alloc(60_000)] };
   let sent = 0;
@@ -188,23 +188,23 @@ test("Streams: a peer that stops reading gets frames up to the bound, then they 
 });
 
 test("Streams: a frame of an impossible length closes the connection, and a status in another's name reaches no listener", async () => {
-  const group = new Group();
-  const n1 = group.add("n1");
-  const two = await start(group, "n2");
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
+  const two = await start(cluster, "n2");
   const status: PeerFrame = { type: "status", status: nodeStatus(two.id) };
-  const socket = await dial(group, two, group.directory(n1));
+  const socket = await dial(cluster, two, cluster.directory(n1));
   socket.write(Buffer.concat([...encodeStreamFrame(status), Buffer.alloc(9, 0xff)]));
   await once(socket, "close");
   assert.deepEqual(two.events.all, []);
 });
 
 test("Streams: what the next release may send besides leaves the stream open, and what is understood arrives", async () => {
-  const group = new Group();
-  const n1 = group.add("n1");
-  const two = await start(group, "n2");
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
+  const two = await start(cluster, "n2");
   const status = nodeStatus(n1);
   const newer = { ...status, consensus: { ...status.consensus, role: "witness" } };
-  const socket = await dial(group, two, group.directory(n1));
+  const socket = await dial(cluster, two, cluster.directory(n1));
   for (const frame of [
     [Buffer.from("0000000763000000000102", "hex")],
     encodeFrame("raft", 0, Buffer.of(99), Buffer.alloc(16)),
@@ -220,36 +220,36 @@ test("Streams: what the next release may send besides leaves the stream open, an
 });
 
 test("Streams: what a node sends after another incarnation of its id was taken in reaches no listener", async () => {
-  const { group, one, two } = await connectedPair();
+  const { cluster, one, two } = await connectedPair();
   one.streams.send(two.id, heartbeat(1));
   await two.events.until("frame");
   // Only n2 knows of it so far; n1 is a process that was paused meanwhile, and goes on.
-  const former = ok(group.members.get(one.id));
-  group.members.set(one.id, { ...former, incarnation: newIncarnation() });
+  const former = ok(cluster.members.get(one.id));
+  cluster.members.set(one.id, { ...former, incarnation: newIncarnation() });
   one.streams.send(two.id, heartbeat(2));
   await one.events.until("disconnected");
   assert.equal(two.events.count("frame"), 1);
 });
 
 test("Streams: who dials again replaces the former stream", async () => {
-  const group = new Group();
-  const n1 = group.add("n1");
-  const two = await start(group, "n2");
-  const former = await dial(group, two, group.directory(n1));
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
+  const two = await start(cluster, "n2");
+  const former = await dial(cluster, two, cluster.directory(n1));
   former.write(Buffer.concat(encodeStreamFrame({ type: "ping" })));
   await once(former, "data"); // it is served
   const formerClosed = once(former, "close");
-  const next = await dial(group, two, group.directory(n1));
+  const next = await dial(cluster, two, cluster.directory(n1));
   await formerClosed;
   next.write(Buffer.concat(encodeStreamFrame(heartbeat(3))));
   await two.events.until("frame");
 });
 
 test("Streams: a peer that accepts and then stays silent is dialed anew", async () => {
-  const group = new Group();
-  const n1 = group.add("n1");
-  const n2 = group.add("n2");
-  const two = await start(group, "n2");
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
+  const n2 = cluster.add("n2");
+  const two = await start(cluster, "n2");
   // Lets nothing back after the handshake, as a frozen process or a cut cable does.
   const { port } = await rawServer((socket) => {
     const onward = connect((two.server.address() as AddressInfo).port, "127.0.0.1");
@@ -258,9 +258,9 @@ test("Streams: a peer that accepts and then stays silent is dialed anew", async 
     socket.on("data", (chunk: Buffer) => onward.write(chunk));
     onward.once("data", (chunk: Buffer) => socket.write(chunk));
   });
-  ok(group.members.get(n2)).address = { host: "127.0.0.1", port };
+  ok(cluster.members.get(n2)).address = { host: "127.0.0.1", port };
   const timing = { handshakeMs: 1_000, pingMs: 30, maxUnansweredPings: 3, maxBulkDelayMs: 125 };
-  const { events } = streamsOf(group, n1, {}, timing);
+  const { events } = streamsOf(cluster, n1, {}, timing);
   await events.until("connected", 2);
   assert.deepEqual(
     events.all.map(({ type }) => type),
@@ -269,11 +269,11 @@ test("Streams: a peer that accepts and then stays silent is dialed anew", async 
 });
 
 test("Streams: bytes that arrive are answered before their frame is whole, so that a slow link does not look dead", async () => {
-  const group = new Group();
-  const n1 = group.add("n1");
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
   const clock = new ManualClock();
-  const two = await start(group, "n2", { clockOfStreams: clock });
-  const socket = await dial(group, two, group.directory(n1));
+  const two = await start(cluster, "n2", { streamClock: clock });
+  const socket = await dial(cluster, two, cluster.directory(n1));
   const [head, ...rest] = encodeStreamFrame({ type: "proposals", proposals: [Buffer.alloc(100_000)] });
   socket.write(ok(head));
   const answered = once(socket, "data");
@@ -288,12 +288,12 @@ test("Streams: bytes that arrive are answered before their frame is whole, so th
 });
 
 test("Streams: a peer that left the directory has no stream any more, and one whose address is not known yet is dialed later", async () => {
-  const group = new Group();
-  const n1 = group.add("n1");
-  const two = await start(group, "n2");
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
+  const two = await start(cluster, "n2");
   const clock = new ManualClock();
   const metrics = createMetrics();
-  const directory = group.directory(n1);
+  const directory = cluster.directory(n1);
   let isFounded = false;
   const unfounded: PeerDirectory = {
     ...directory,
@@ -301,15 +301,15 @@ test("Streams: a peer that left the directory has no stream any more, and one wh
       return { ...directory.self, clusterId: isFounded ? directory.self.clusterId : undefined };
     },
   };
-  const { streams, events } = streamsOf(group, n1, { directory: unfounded, clock, metrics });
+  const { streams, events } = streamsOf(cluster, n1, { directory: unfounded, clock, metrics });
   assert.match(await metrics.metrics(), /deposito_peer_queue_bytes\{peer="n2"\} 0/);
   isFounded = true;
   clock.advance(500);
   await events.until("connected");
   assert.match(await metrics.metrics(), /deposito_peer_connected\{peer="n2"\} 1/);
 
-  const former = ok(group.members.get(two.id));
-  group.members.delete(two.id);
+  const former = ok(cluster.members.get(two.id));
+  cluster.members.delete(two.id);
   clock.advance(1_000);
   assert.equal(streams.isConnected(two.id), false);
   assert.doesNotMatch(await metrics.metrics(), /deposito_peer_connected\{/);
@@ -318,39 +318,39 @@ test("Streams: a peer that left the directory has no stream any more, and one wh
     ["connected"],
     "its end was this node's own decision",
   );
-  group.members.set(two.id, former);
+  cluster.members.set(two.id, former);
   clock.advance(1_000);
   await events.until("connected", 2);
 });
 
 test("Streams: a node that was added again on another machine is found there, whatever the configuration says", async () => {
-  const group = new Group();
-  const n1 = group.add("n1");
-  const { id: n2 } = await start(group, "n2");
-  const members = [group.record(n1), group.record(n2)];
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
+  const { id: n2 } = await start(cluster, "n2");
+  const members = [cluster.record(n1), cluster.record(n2)];
   const { server: closed, port } = await rawServer(() => {});
   closed.close();
   const directory = new MemberDirectory({
-    self: () => group.directory(n1).self,
+    self: () => cluster.directory(n1).self,
     configured: [{ id: n2, peer: { host: "127.0.0.1", port } }],
     members: () => members,
   });
-  const { events } = streamsOf(group, n1, { directory });
+  const { events } = streamsOf(cluster, n1, { directory });
   await events.until("connected");
 });
 
 test("Streams: what an acceptor says besides its pongs shows that it is there, and reaches no listener", async () => {
-  const group = new Group();
-  const n1 = group.add("n1");
-  const n2 = group.add("n2");
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
+  const n2 = cluster.add("n2");
   let pings = 0;
   const enough = Promise.withResolvers<void>();
-  await answerInPlaceOf(group, n2, (_, line) => {
+  await startFakePeer(cluster, n2, (_, line) => {
     line.send(encodeStreamFrame(heartbeat(1)), "urgent");
     if (++pings === 6) enough.resolve();
   });
   const timing = { handshakeMs: 1_000, pingMs: 30, maxUnansweredPings: 3, maxBulkDelayMs: 125 };
-  const { events } = streamsOf(group, n1, {}, timing);
+  const { events } = streamsOf(cluster, n1, {}, timing);
   await enough.promise;
   assert.deepEqual(
     events.all.map(({ type }) => type),
@@ -359,28 +359,28 @@ test("Streams: what an acceptor says besides its pongs shows that it is there, a
 });
 
 test("Streams: a handler that closes the streams is given none of the frames that came behind", async (t) => {
-  const group = new Group();
-  const n1 = group.add("n1");
-  const two = await start(group, "n2");
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
+  const two = await start(cluster, "n2");
   const handler = t.mock.method(two.events, "frame", () => void two.streams.close());
-  const socket = await dial(group, two, group.directory(n1));
+  const socket = await dial(cluster, two, cluster.directory(n1));
   socket.write(Buffer.concat([1, 2, 3].flatMap((round) => encodeStreamFrame(heartbeat(round)))));
   await once(socket, "close");
   assert.equal(handler.mock.callCount(), 1);
-  const late = await dial(group, two, group.directory(n1));
+  const late = await dial(cluster, two, cluster.directory(n1));
   if (!late.destroyed) await once(late, "close"); // who stops accepts no more
 });
 
 test("Streams: every status arrives as it was sent, whether it travels whole or as an update", async () => {
   const { one, two } = await connectedPair();
-  const door = { atMs: 1.5, deposits: [1], retrievals: [] };
+  const coordinator = { atMs: 1.5, deposits: [1], retrievals: [] };
   const statuses = [
     {},
     { freeBytes: 2 },
-    { wallMs: 5, door },
-    { wallMs: 6, door: { ...door, atMs: 2.5 }, freeBytes: 3 },
-    { wallMs: 7, door: { ...door, deposits: [2] } },
-    { wallMs: 8, door: { ...door, deposits: [2] } },
+    { wallMs: 5, door: coordinator },
+    { wallMs: 6, door: { ...coordinator, atMs: 2.5 }, freeBytes: 3 },
+    { wallMs: 7, coordinator: { ...coordinator, deposits: [2] } },
+    { wallMs: 8, coordinator: { ...coordinator, deposits: [2] } },
   ].map((fields) => nodeStatus(one.id, fields));
   for (const status of statuses) one.streams.send(two.id, { type: "status", status });
   await two.events.until("frame", statuses.length);
@@ -395,9 +395,9 @@ for (const [version, second] of [
   [wireVersion, frameTypes["status-update"]],
 ] as const)
   test(`Streams: an unchanged status is an update only for a peer that understands it: version ${version}`, async () => {
-    const group = new Group();
-    const [n1, n2] = [group.add("n1"), group.add("n2")];
-    const { events, options } = streamOptionsOf(group, n1);
+    const cluster = new PeerCluster();
+    const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
+    const { events, options } = streamOptionsOf(cluster, n1);
     const decoder = new FrameDecoder();
     const types: number[] = [];
     const socket = new Duplex({
@@ -416,10 +416,10 @@ for (const [version, second] of [
   });
 
 test("Streams: an update that is malformed, or follows no status that was understood, is passed over", async () => {
-  const group = new Group();
-  const n1 = group.add("n1");
-  const two = await start(group, "n2");
-  const socket = await dial(group, two, group.directory(n1));
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
+  const two = await start(cluster, "n2");
+  const socket = await dial(cluster, two, cluster.directory(n1));
   const status = encodeStreamFrame({ type: "status", status: nodeStatus(n1) });
   const update = (freeBytes: number) =>
     encodeStreamFrame({ type: "status-update", update: { wallMs: 1, trafficAtMs: 1, freeBytes } });

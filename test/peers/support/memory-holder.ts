@@ -8,12 +8,12 @@ import type { SmallBlob, StoreResult } from "../../../node/storage/types.ts";
 
 /** A node's disk in memory: keeps what it is given, checks every digest, and can be told to misbehave as disks do. */
 export class MemoryHolder implements LocalHolder {
-  readonly blobs = new Map<BlobId, { readonly facts: BlobInfo; readonly bytes: Buffer; readonly staged: Staged }>();
+  readonly blobs = new Map<BlobId, { readonly info: BlobInfo; readonly bytes: Buffer; readonly staged: Staged }>();
   /** How many blobs each call of `storeSmall` brought. */
   readonly batches: number[] = [];
   /** What came with each blob of them. */
   readonly checksums: (number | undefined)[] = [];
-  readonly pulls: { readonly from: NodeId; readonly facts: BlobInfo }[] = [];
+  readonly pulls: { readonly from: NodeId; readonly info: BlobInfo }[] = [];
   aborted = 0;
   /** Thrown by everything that would store. */
   refuseWith: Error | undefined;
@@ -34,17 +34,18 @@ export class MemoryHolder implements LocalHolder {
   }
 
   async linkParts({ blobId, parts, hashes }: LinkRequest): Promise<LinkedParts> {
-    const held = parts.map((part) => this.blobs.get(part.blobId)?.bytes);
-    if (!held.every((bytes) => bytes !== undefined)) throw new DepositoError("blob-not-found", "a part is not here");
-    const whole = Buffer.concat(held);
+    const partBytes = parts.map((part) => this.blobs.get(part.blobId)?.bytes);
+    if (!partBytes.every((bytes) => bytes !== undefined))
+      throw new DepositoError("blob-not-found", "a part is not here");
+    const joined = Buffer.concat(partBytes);
     const sink = await this.openSink(blobId);
-    await sink.write([whole]);
-    const sha256 = hashes ? (createHash("sha256").update(whole).digest("hex") as Sha256) : undefined;
-    const commit: LinkedParts["commit"] = (facts, checksum) => {
+    await sink.write([joined]);
+    const sha256 = hashes ? (createHash("sha256").update(joined).digest("hex") as Sha256) : undefined;
+    const commit: LinkedParts["commit"] = (info, checksum) => {
       this.checksums.push(checksum);
-      return sink.commit(facts);
+      return sink.commit(info);
     };
-    return { ...sink, commit, sha256, checksum: crc32(whole) };
+    return { ...sink, commit, sha256, checksum: crc32(joined) };
   }
 
   async openSink(blobId: BlobId): Promise<BlobSink> {
@@ -55,8 +56,8 @@ export class MemoryHolder implements LocalHolder {
     let open = true;
     return {
       node: this.#node,
-      write: async (given) => {
-        const chunk = Buffer.concat(given);
+      write: async (parts) => {
+        const chunk = Buffer.concat(parts);
         await this.beforeWrite();
         if (this.refuseWith !== undefined) throw this.refuseWith;
         hash.update(chunk);
@@ -64,11 +65,11 @@ export class MemoryHolder implements LocalHolder {
         this.receivedBytes += chunk.length;
         if (!this.discardBytes) chunks.push(chunk);
       },
-      commit: async (facts) => {
+      commit: async (info) => {
         await this.beforeCommit();
-        if (sizeBytes !== facts.sizeBytes || hash.digest("hex") !== facts.sha256) throw mismatch(blobId);
+        if (sizeBytes !== info.sizeBytes || hash.digest("hex") !== info.sha256) throw mismatch(blobId);
         open = false;
-        return this.keep(facts, Buffer.concat(chunks));
+        return this.put(info, Buffer.concat(chunks));
       },
       abort: async () => {
         if (open) this.aborted += 1;
@@ -84,7 +85,7 @@ export class MemoryHolder implements LocalHolder {
     if (this.refuseWith !== undefined) throw this.refuseWith;
     return blobs.map(({ info, bytes }) => {
       if (createHash("sha256").update(bytes).digest("hex") !== info.sha256) return { failed: "digest-mismatch" };
-      return { ...info, staged: this.keep(info, Buffer.from(bytes)) };
+      return { ...info, staged: this.put(info, Buffer.from(bytes)) };
     });
   }
 
@@ -98,26 +99,26 @@ export class MemoryHolder implements LocalHolder {
     return this.#chunks(blob.bytes.subarray(range.start, range.end));
   }
 
-  async pull(from: NodeId, facts: BlobInfo): Promise<Staged> {
-    this.pulls.push({ from, facts });
+  async pull(from: NodeId, info: BlobInfo): Promise<Staged> {
+    this.pulls.push({ from, info });
     await this.beforePull();
     if (this.refuseWith !== undefined) throw this.refuseWith;
     return staged(77);
   }
 
-  async copy(source: BlobId, facts: BlobInfo): Promise<Staged> {
+  async copy(source: BlobId, info: BlobInfo): Promise<Staged> {
     const blob = this.blobs.get(source);
     if (blob === undefined) throw new DepositoError("blob-not-found", `no blob ${source}`);
-    return this.keep(facts, blob.bytes);
+    return this.put(info, blob.bytes);
   }
 
   async discard(blobIds: readonly BlobId[]): Promise<void> {
     for (const blobId of blobIds) this.blobs.delete(blobId);
   }
 
-  keep(facts: BlobInfo, bytes: Buffer): Staged {
+  put(info: BlobInfo, bytes: Buffer): Staged {
     this.#last += 1;
-    this.blobs.set(facts.blobId, { facts, bytes, staged: staged(this.#last) });
+    this.blobs.set(info.blobId, { info, bytes, staged: staged(this.#last) });
     return staged(this.#last);
   }
 

@@ -31,7 +31,7 @@ import type { LocalHolder, LostReplica } from "../../../node/storage/local-holde
 import type { UploadHolder } from "../../../node/storage/uploads/upload-holder.ts";
 import { MemoryHolder } from "./memory-holder.ts";
 
-export const groupId: ClusterId = ok(parseClusterId("11111111-2222-3333-4444-555555555555"));
+export const testClusterId: ClusterId = ok(parseClusterId("11111111-2222-3333-4444-555555555555"));
 export const secret = "the secret of this group";
 
 /** The value, which must be there. */
@@ -44,14 +44,14 @@ export function nodeId(text: string): NodeId {
   return ok(parseNodeId(text));
 }
 
-export function factsOf(bytes: Uint8Array, blobId: BlobId = newBlobId()): BlobInfo {
+export function blobInfoOf(bytes: Uint8Array, blobId: BlobId = newBlobId()): BlobInfo {
   const sha256 = ok(parseSha256(createHash("sha256").update(bytes).digest("hex")));
   return { blobId, sizeBytes: bytes.length, sha256 };
 }
 
 /** A group as every node in a test sees it: who belongs to it, and where each listens. */
-export class Group {
-  readonly clusterId: ClusterId | undefined = groupId;
+export class PeerCluster {
+  readonly clusterId: ClusterId | undefined = testClusterId;
   readonly members = new Map<NodeId, { incarnation: Incarnation; address: Address }>();
 
   add(name: string): NodeId {
@@ -60,11 +60,11 @@ export class Group {
     return id;
   }
 
-  /** The group as `self` sees it; `changes` make it see itself otherwise. */
-  directory(self: NodeId, changes: Partial<PeerDirectory["self"]> = {}): PeerDirectory {
-    const own = { nodeId: self, incarnation: ok(this.members.get(self)).incarnation, clusterId: this.clusterId };
+  /** The group as `self` sees it; `overrides` make it see itself otherwise. */
+  directory(self: NodeId, overrides: Partial<PeerDirectory["self"]> = {}): PeerDirectory {
+    const identity = { nodeId: self, incarnation: ok(this.members.get(self)).incarnation, clusterId: this.clusterId };
     return {
-      self: { ...own, ...changes },
+      self: { ...identity, ...overrides },
       peers: () => [...this.members].filter(([id]) => id !== self).map(([id, { address }]) => ({ id, address })),
       isMember: (node, incarnation) => this.members.get(node)?.incarnation === incarnation,
       reportUnreachable: () => undefined,
@@ -96,14 +96,14 @@ interface ClientOptions {
   readonly clock?: Clock;
 }
 
-export interface NodeChanges {
+export interface NodeOverrides {
   /** Of the peer port. */
   readonly clock?: Clock;
-  readonly clockOfStreams?: Clock;
+  readonly streamClock?: Clock;
   readonly holder?: LocalHolder;
   readonly snapshots?: SnapshotSource;
   readonly services?: PeerPortOptions["services"];
-  readonly notServing?: () => DepositoError;
+  readonly unavailableError?: () => DepositoError;
   readonly maxQueuedBytes?: number;
   readonly secret?: string;
   readonly otherSecret?: string;
@@ -118,33 +118,38 @@ const noSnapshots: SnapshotSource = {
   chunk: async () => ({ session: "00".repeat(16), applied: logIndex(0), term: term(0), rows: [], last: true }),
 };
 
-const notHere = () => Promise.reject(new DepositoError("upload-not-found", "there are no uploads here"));
-const noUploads: UploadHolder = { create: notHere, status: notHere, append: notHere, remove: notHere };
+const rejectNotFound = () => Promise.reject(new DepositoError("upload-not-found", "there are no uploads here"));
+const noUploads: UploadHolder = {
+  create: rejectNotFound,
+  status: rejectNotFound,
+  append: rejectNotFound,
+  remove: rejectNotFound,
+};
 
 /** Starts one node of the group: its peer port, and its streams to the others. */
-export async function startNode(group: Group, id: NodeId, changes: NodeChanges = {}): Promise<TestNode> {
-  const directory = changes.directory ?? group.directory(id);
+export async function startNode(cluster: PeerCluster, id: NodeId, overrides: NodeOverrides = {}): Promise<TestNode> {
+  const directory = overrides.directory ?? cluster.directory(id);
   const holder = new MemoryHolder(id);
   const events = new RecordedEvents();
   const lost: LostReplica[] = [];
   const fatal: unknown[] = [];
-  const { otherSecret, peerEncryption } = changes;
-  const secrets = { secret: changes.secret ?? secret, otherSecret, peerEncryption };
+  const { otherSecret, peerEncryption } = overrides;
+  const secrets = { secret: overrides.secret ?? secret, otherSecret, peerEncryption };
   const streams = new SocketPeerStreams({
     directory,
     ...secrets,
     events,
-    clock: changes.clockOfStreams ?? systemClock,
+    clock: overrides.streamClock ?? systemClock,
     random: () => 0.5,
     logger: silentLogger,
     metrics: undefined,
-    maxQueuedBytes: changes.maxQueuedBytes ?? 4 * 1024 * 1024,
+    maxQueuedBytes: overrides.maxQueuedBytes ?? 4 * 1024 * 1024,
   });
   const services = {
-    holder: changes.holder ?? holder,
-    prove: changes.prove ?? (async (blobs) => blobs.map(() => true)),
-    uploads: changes.uploads ?? noUploads,
-    snapshots: changes.snapshots ?? noSnapshots,
+    holder: overrides.holder ?? holder,
+    prove: overrides.prove ?? (async (blobs) => blobs.map(() => true)),
+    uploads: overrides.uploads ?? noUploads,
+    snapshots: overrides.snapshots ?? noSnapshots,
     streams,
     buffers: new ReadBufferPool(),
     reportLost: (replica: LostReplica) => void lost.push(replica),
@@ -152,18 +157,19 @@ export async function startNode(group: Group, id: NodeId, changes: NodeChanges =
   const port = createPeerPort({
     directory,
     ...secrets,
-    hello: () => ({ self: group.record(id), roster: undefined }),
-    services: changes.services ?? (() => services),
-    unavailableError: changes.notServing ?? (() => new DepositoError("no-quorum", "this node is still starting")),
-    clock: changes.clock ?? systemClock,
+    hello: () => ({ self: cluster.record(id), roster: undefined }),
+    services: overrides.services ?? (() => services),
+    unavailableError:
+      overrides.unavailableError ?? (() => new DepositoError("no-quorum", "this node is still starting")),
+    clock: overrides.clock ?? systemClock,
     logger: silentLogger,
-    uploadIdleMs: changes.uploadIdleMs ?? 30_000,
+    uploadIdleMs: overrides.uploadIdleMs ?? 30_000,
     fatal: (error) => fatal.push(error),
   });
   const { server } = port;
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
-  ok(group.members.get(id)).address = { host: "127.0.0.1", port: (server.address() as AddressInfo).port };
+  ok(cluster.members.get(id)).address = { host: "127.0.0.1", port: (server.address() as AddressInfo).port };
   const clients: PeerClient[] = [];
   return {
     id,
@@ -202,7 +208,7 @@ export type RecordedEvent =
 /** Everything that happened on a node's streams, to be awaited. */
 export class RecordedEvents implements PeerStreamEvents {
   readonly all: RecordedEvent[] = [];
-  #onEvent: (() => void)[] = [];
+  #waiters: (() => void)[] = [];
 
   frame(from: NodeId, frame: PeerFrame): void {
     this.#add({ type: "frame", from, frame });
@@ -226,13 +232,13 @@ export class RecordedEvents implements PeerStreamEvents {
 
   /** Resolves once `count` events of `type` have happened since the start. */
   async until(type: RecordedEvent["type"], count = 1): Promise<void> {
-    while (this.count(type) < count) await new Promise<void>((resolve) => this.#onEvent.push(resolve));
+    while (this.count(type) < count) await new Promise<void>((resolve) => this.#waiters.push(resolve));
   }
 
   #add(event: RecordedEvent): void {
     this.all.push(event);
-    const waiting = this.#onEvent;
-    this.#onEvent = [];
-    for (const resolve of waiting) resolve();
+    const waiters = this.#waiters;
+    this.#waiters = [];
+    for (const resolve of waiters) resolve();
   }
 }

@@ -16,7 +16,7 @@ import {
   createHandshakeContext as nodeHandshake,
 } from "../../../node/peers/transport/handshake.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
-import { Group, type NodeChanges, nodeId, ok, secret, startNode, type TestNode } from "./nodes.ts";
+import { type NodeOverrides, nodeId, ok, PeerCluster, secret, startNode, type TestNode } from "./nodes.ts";
 
 /** Done when the test that asks for it has ended, or the file where none runs. */
 export function atEnd(cleanup: () => unknown): void {
@@ -26,26 +26,28 @@ export function atEnd(cleanup: () => unknown): void {
 }
 
 /** A node of the group, which takes it in if it does not know it yet. */
-export async function start(group: Group, name: string, changes?: NodeChanges): Promise<TestNode> {
-  const id = group.members.has(nodeId(name)) ? nodeId(name) : group.add(name);
-  const node = await startNode(group, id, changes);
+export async function start(cluster: PeerCluster, name: string, overrides?: NodeOverrides): Promise<TestNode> {
+  const id = cluster.members.has(nodeId(name)) ? nodeId(name) : cluster.add(name);
+  const node = await startNode(cluster, id, overrides);
   atEnd(() => node.close());
   return node;
 }
 
 /** A door and a holder of the same group. */
-export async function pair(changes?: NodeChanges): Promise<{ group: Group; door: TestNode; holder: TestNode }> {
-  const group = new Group();
-  group.add("n1");
-  const holder = await start(group, "n2", changes);
-  return { group, door: await start(group, "n1"), holder };
+export async function pair(
+  overrides?: NodeOverrides,
+): Promise<{ cluster: PeerCluster; coordinator: TestNode; holder: TestNode }> {
+  const cluster = new PeerCluster();
+  cluster.add("n1");
+  const holder = await start(cluster, "n2", overrides);
+  return { cluster, coordinator: await start(cluster, "n1"), holder };
 }
 
 /** A clock for both ends of a call that takes longer than one of them waits for a silent node. */
-export class OutlastingClock extends ManualClock {
+export class KeepAliveClock extends ManualClock {
   /** How long that one waits. */
   readonly progressMs: number;
-  #heard: () => void = () => undefined;
+  #onKeepAlive: () => void = () => undefined;
 
   constructor(progressMs = 4_000) {
     super();
@@ -53,16 +55,16 @@ export class OutlastingClock extends ManualClock {
   }
 
   override after(delayMs: number, task: () => void): () => void {
-    if (delayMs === this.progressMs) this.#heard(); // it begins to wait anew
+    if (delayMs === this.progressMs) this.#onKeepAlive(); // it begins to wait anew
     return super.after(delayMs, task);
   }
 
   /** Each second passes once the sign of the one before was heard. */
-  async outlast(): Promise<void> {
+  async advancePastTimeout(): Promise<void> {
     for (let passedMs = 0; passedMs <= this.progressMs; passedMs += 1_000) {
-      const heard = new Promise<void>((resolve) => (this.#heard = resolve));
+      const keepAlive = new Promise<void>((resolve) => (this.#onKeepAlive = resolve));
       this.advance(1_000);
-      await heard;
+      await keepAlive;
     }
   }
 }
@@ -77,30 +79,33 @@ export function handshakeOf(
 }
 
 /** Puts at a member's address who proves to be it, and answers each frame as the test says. */
-export async function answerInPlaceOf(
-  group: Group,
+export async function startFakePeer(
+  cluster: PeerCluster,
   id: NodeId,
-  answer: (frame: Frame, line: SocketConnection) => void,
-  opened: (socket: Socket) => void = () => undefined,
+  respond: (frame: Frame, connection: SocketConnection) => void,
+  onOpen: (socket: Socket) => void = () => undefined,
 ): Promise<void> {
-  const own = handshakeOf(group.directory(id));
+  const handshake = handshakeOf(cluster.directory(id));
   const { port } = await rawServer((socket) => {
-    accept(own, socket, () => undefined).then(
+    accept(handshake, socket, () => undefined).then(
       () => {
-        const line = new SocketConnection(socket);
-        line.listen({ frame: (frame) => answer(frame, line), closed: () => undefined });
-        opened(socket);
+        const connection = new SocketConnection(socket);
+        connection.listen({ frame: (frame) => respond(frame, connection), closed: () => undefined });
+        onOpen(socket);
       },
       () => undefined,
     );
   });
-  ok(group.members.get(id)).address = { host: "127.0.0.1", port };
+  ok(cluster.members.get(id)).address = { host: "127.0.0.1", port };
 }
 
 /** Answers every call with the same. */
-export function always(args: unknown, ...bytes: readonly Uint8Array[]): (frame: Frame, line: SocketConnection) => void {
-  return ({ type, number }, line) => {
-    if (type === frameTypes.call) line.send(encodeMessage("answer", number, args, bytes), "urgent");
+export function alwaysRespond(
+  args: unknown,
+  ...bytes: readonly Uint8Array[]
+): (frame: Frame, connection: SocketConnection) => void {
+  return ({ type, number }, connection) => {
+    if (type === frameTypes.call) connection.send(encodeMessage("answer", number, args, bytes), "urgent");
   };
 }
 
@@ -130,7 +135,7 @@ export function failsWith(code: ErrorCode): (error: unknown) => true {
 
 export const bytesOf = (text: string) => Buffer.from(text);
 /** A signal that is never given. */
-export const never = new AbortController().signal;
+export const neverAborted = new AbortController().signal;
 
 export async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   const all: Uint8Array[] = [];

@@ -7,8 +7,8 @@ import { SocketPeerStreams } from "../../../node/peers/streams/peer-streams.ts";
 import { dial as dialNode, type Purpose } from "../../../node/peers/transport/handshake.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import { SteadyClock } from "../../support/steady-clock.ts";
-import { type Group, ok, RecordedEvents, secret, type TestNode } from "./nodes.ts";
-import { atEnd, handshakeOf, never } from "./pair.ts";
+import { ok, type PeerCluster, RecordedEvents, secret, type TestNode } from "./nodes.ts";
+import { atEnd, handshakeOf, neverAborted } from "./pair.ts";
 
 export function heartbeat(round: number): PeerFrame {
   return {
@@ -18,10 +18,10 @@ export function heartbeat(round: number): PeerFrame {
 }
 
 /** The options for the streams of one node, and what happens on them. */
-export function streamOptionsOf(group: Group, id: NodeId, changes: Partial<PeerStreamsOptions> = {}) {
+export function streamOptionsOf(cluster: PeerCluster, id: NodeId, overrides: Partial<PeerStreamsOptions> = {}) {
   const events = new RecordedEvents();
   const options: PeerStreamsOptions = {
-    directory: group.directory(id),
+    directory: cluster.directory(id),
     secret,
     events,
     clock: new SteadyClock(),
@@ -29,14 +29,19 @@ export function streamOptionsOf(group: Group, id: NodeId, changes: Partial<PeerS
     logger: silentLogger,
     metrics: undefined,
     maxQueuedBytes: 1_000_000,
-    ...changes,
+    ...overrides,
   };
   return { events, options };
 }
 
 /** The streams of one node alone, without a port, and what happens on them. */
-export function streamsOf(group: Group, id: NodeId, changes: Partial<PeerStreamsOptions> = {}, timing?: StreamTiming) {
-  const { events, options } = streamOptionsOf(group, id, changes);
+export function streamsOf(
+  cluster: PeerCluster,
+  id: NodeId,
+  overrides: Partial<PeerStreamsOptions> = {},
+  timing?: StreamTiming,
+) {
+  const { events, options } = streamOptionsOf(cluster, id, overrides);
   const streams = new SocketPeerStreams(options, timing);
   atEnd(() => streams.close());
   return { streams, events };
@@ -44,14 +49,19 @@ export function streamsOf(group: Group, id: NodeId, changes: Partial<PeerStreams
 
 /** The connection of a dialer that a test plays itself, once both ends have proved themselves. */
 export async function dial(
-  group: Group,
+  cluster: PeerCluster,
   node: TestNode,
   directory: PeerDirectory,
-  changes: { readonly purpose?: Purpose; readonly secret?: string } = {},
+  overrides: { readonly purpose?: Purpose; readonly secret?: string } = {},
 ): Promise<Socket> {
-  const own = handshakeOf(directory, { secret: changes.secret ?? secret });
-  const { address } = ok(group.members.get(node.id));
-  const { socket } = await dialNode(own, { to: node.id, address, purpose: changes.purpose ?? "stream", signal: never });
+  const handshake = handshakeOf(directory, { secret: overrides.secret ?? secret });
+  const { address } = ok(cluster.members.get(node.id));
+  const { socket } = await dialNode(handshake, {
+    to: node.id,
+    address,
+    purpose: overrides.purpose ?? "stream",
+    signal: neverAborted,
+  });
   atEnd(() => socket.destroy());
   return (socket as Socket).resume();
 }

@@ -10,8 +10,8 @@ import {
 } from "node:tls";
 import { Encryption, type PeerEncryption } from "../../../node/peers/transport/encryption.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
-import { factsOf, Group, ok, type TestNode } from "../support/nodes.ts";
-import { atEnd, failsWith, never, rawServer, readAll, start } from "../support/pair.ts";
+import { blobInfoOf, ok, PeerCluster, type TestNode } from "../support/nodes.ts";
+import { atEnd, failsWith, neverAborted, rawServer, readAll, start } from "../support/pair.ts";
 import { storeOne } from "../support/store-one.ts";
 import { heartbeat } from "../support/streams.ts";
 
@@ -19,17 +19,22 @@ const bytes = Buffer.from("these words can be read by who listens ".repeat(10_00
 
 /** n2, behind a proxy that keeps all that passes, and n1, which knows n2 by the proxy's address only. */
 async function overheard(encryption: { readonly n1: PeerEncryption; readonly n2: PeerEncryption }) {
-  const group = new Group();
-  group.add("n1");
-  const holder = await start(group, "n2", { peerEncryption: encryption.n2 });
+  const cluster = new PeerCluster();
+  cluster.add("n1");
+  const holder = await start(cluster, "n2", { peerEncryption: encryption.n2 });
   const passed: Buffer[] = [];
-  await behindProxy(group, holder, (chunk) => passed.push(chunk));
-  const door = await start(group, "n1", { peerEncryption: encryption.n1 });
-  return { group, door, holder, isReadable: () => Buffer.concat(passed).includes("can be read by who listens") };
+  await behindProxy(cluster, holder, (chunk) => passed.push(chunk));
+  const coordinator = await start(cluster, "n1", { peerEncryption: encryption.n1 });
+  return {
+    cluster,
+    coordinator,
+    holder,
+    isReadable: () => Buffer.concat(passed).includes("can be read by who listens"),
+  };
 }
 
-async function behindProxy(group: Group, node: TestNode, onBytes: (chunk: Buffer) => void): Promise<void> {
-  const member = ok(group.members.get(node.id));
+async function behindProxy(cluster: PeerCluster, node: TestNode, onBytes: (chunk: Buffer) => void): Promise<void> {
+  const member = ok(cluster.members.get(node.id));
   const { port: target } = member.address;
   const { port } = await rawServer((near) => {
     const far = connect({ port: target, host: "127.0.0.1" });
@@ -49,33 +54,33 @@ async function behindProxy(group: Group, node: TestNode, onBytes: (chunk: Buffer
 }
 
 /** Everything that carries a file's bytes or a frame of consensus, once. */
-async function useAll(door: TestNode, holder: TestNode): Promise<void> {
-  const client = door.client();
-  const facts = factsOf(bytes);
+async function useAll(coordinator: TestNode, holder: TestNode): Promise<void> {
+  const client = coordinator.client();
+  const facts = blobInfoOf(bytes);
   const sink = await client.openSink(holder.id, facts.blobId);
   await sink.write([bytes]);
   await sink.commit(facts);
   const range = { start: 0, end: bytes.length };
-  assert.deepEqual(await readAll(await client.readBlob(holder.id, facts.blobId, range, never)), bytes);
+  assert.deepEqual(await readAll(await client.readBlob(holder.id, facts.blobId, range, neverAborted)), bytes);
   const small = bytes.subarray(0, 500);
-  const smallFacts = factsOf(small);
+  const smallFacts = blobInfoOf(small);
   await storeOne(client, holder.id, smallFacts, small);
   const whole = { start: 0, end: small.length };
-  assert.deepEqual(await readAll(await client.readBlob(holder.id, smallFacts.blobId, whole, never)), small);
-  await door.events.until("connected");
-  assert.ok(door.streams.send(holder.id, heartbeat(1)));
+  assert.deepEqual(await readAll(await client.readBlob(holder.id, smallFacts.blobId, whole, neverAborted)), small);
+  await coordinator.events.until("connected");
+  assert.ok(coordinator.streams.send(holder.id, heartbeat(1)));
   await holder.events.until("frame");
 }
 
 test("Encryption: nothing that travels can be read, of large blobs, of small ones, and of frames", async () => {
-  const { door, holder, isReadable } = await overheard({ n1: "on", n2: "on" });
-  await useAll(door, holder);
+  const { coordinator, holder, isReadable } = await overheard({ n1: "on", n2: "on" });
+  await useAll(coordinator, holder);
   assert.equal(isReadable(), false);
 });
 
 test("Encryption: on loopback there is none unless it is asked for", async () => {
-  const { door, holder, isReadable } = await overheard({ n1: "auto", n2: "auto" });
-  await useAll(door, holder);
+  const { coordinator, holder, isReadable } = await overheard({ n1: "auto", n2: "auto" });
+  await useAll(coordinator, holder);
   assert.equal(isReadable(), true);
 });
 
@@ -86,27 +91,30 @@ for (const [n1, n2] of [
   ["on", "required"],
 ] as const) {
   test(`Encryption: a node with "${n1}" and one with "${n2}" work together`, async () => {
-    const { door, holder, isReadable } = await overheard({ n1, n2 });
-    await useAll(door, holder);
+    const { coordinator, holder, isReadable } = await overheard({ n1, n2 });
+    await useAll(coordinator, holder);
     assert.equal(isReadable(), n1 !== "on");
   });
 }
 
 test("Encryption: where it is required, who comes without is refused and told why", async () => {
-  const { group, door, holder } = await overheard({ n1: "off", n2: "required" });
-  const facts = factsOf(bytes);
-  await assert.rejects(door.client().openSink(holder.id, facts.blobId), (error: Error) => {
+  const { cluster, coordinator, holder } = await overheard({ n1: "off", n2: "required" });
+  const facts = blobInfoOf(bytes);
+  await assert.rejects(coordinator.client().openSink(holder.id, facts.blobId), (error: Error) => {
     assert.match(error.message, /only encrypted connections .* set peerEncryption/);
     assert.doesNotMatch(error.message, /secret/, "that is not the cause");
     return failsWith("not-a-member")(error);
   });
-  await assert.rejects(door.client().hello(ok(group.members.get(holder.id)).address), /only encrypted connections/);
+  await assert.rejects(
+    coordinator.client().hello(ok(cluster.members.get(holder.id)).address),
+    /only encrypted connections/,
+  );
 });
 
 test("Encryption: another secret gets nothing, and its owner hears what may be wrong", async () => {
-  const { door, holder } = await overheard({ n1: "on", n2: "on" });
-  const client = door.client({ secret: "the secret of others" });
-  const facts = factsOf(bytes);
+  const { coordinator, holder } = await overheard({ n1: "on", n2: "on" });
+  const client = coordinator.client({ secret: "the secret of others" });
+  const facts = blobInfoOf(bytes);
   const refused = (error: Error) => {
     assert.match(error.message, /secret/);
     return failsWith("not-a-member")(error);
@@ -117,16 +125,16 @@ test("Encryption: another secret gets nothing, and its owner hears what may be w
 });
 
 test("Encryption: both secrets are taken while one follows the other, on either side", async () => {
-  const group = new Group();
+  const cluster = new PeerCluster();
   const both = (secret: string, otherSecret: string) => ({ secret, otherSecret, peerEncryption: "required" as const });
-  const former = await start(group, "n1", both("the former secret", "the secret to come"));
-  const next = await start(group, "n2", both("the secret to come", "the former secret"));
+  const former = await start(cluster, "n1", both("the former secret", "the secret to come"));
+  const next = await start(cluster, "n2", both("the secret to come", "the former secret"));
   await useAll(former, next);
   await useAll(next, former);
 });
 
 test("Encryption: who presents a certificate in place of the secret is not believed", async () => {
-  const { door, holder, group } = await overheard({ n1: "on", n2: "on" });
+  const { coordinator, holder, cluster } = await overheard({ n1: "on", n2: "on" });
   const usual = getCACertificates("default");
   setDefaultCACertificates([certificate.cert]);
   atEnd(() => setDefaultCACertificates(usual));
@@ -134,8 +142,8 @@ test("Encryption: who presents a certificate in place of the secret is not belie
   let isTrusted = false;
   server.on("secureConnection", () => (isTrusted = true));
   const { port } = await rawServer((socket) => server.emit("connection", socket));
-  ok(group.members.get(holder.id)).address = { host: "127.0.0.1", port };
-  await assert.rejects(door.client().openSink(holder.id, factsOf(bytes).blobId));
+  ok(cluster.members.get(holder.id)).address = { host: "127.0.0.1", port };
+  await assert.rejects(coordinator.client().openSink(holder.id, blobInfoOf(bytes).blobId));
   assert.equal(isTrusted, false);
   const client = connectEncrypted({ port, host: "127.0.0.1" });
   atEnd(() => client.destroy());
@@ -143,8 +151,8 @@ test("Encryption: who presents a certificate in place of the secret is not belie
 });
 
 test("Encryption: who has no key at all is not answered", async () => {
-  const { group, holder } = await overheard({ n1: "on", n2: "on" });
-  const { port } = ok(group.members.get(holder.id)).address;
+  const { cluster, holder } = await overheard({ n1: "on", n2: "on" });
+  const { port } = ok(cluster.members.get(holder.id)).address;
   const socket = connectEncrypted({ port, host: "127.0.0.1", rejectUnauthorized: false });
   const ended = new Promise<string>((resolve) => {
     socket.on("secureConnect", () => resolve("connected"));

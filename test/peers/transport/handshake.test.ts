@@ -16,30 +16,30 @@ import {
 } from "../../../node/peers/transport/handshake.ts";
 import { PeerAuthenticator, proofBytes } from "../../../node/peers/transport/peer-authenticator.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
-import { Group, nodeId, ok, secret } from "../support/nodes.ts";
-import { atEnd, failsWith, handshakeOf, never, rawServer, start } from "../support/pair.ts";
+import { nodeId, ok, PeerCluster, secret } from "../support/nodes.ts";
+import { atEnd, failsWith, handshakeOf, neverAborted, rawServer, start } from "../support/pair.ts";
 import { dial, heartbeat, streamsOf } from "../support/streams.ts";
 
 const otherGroup = ok(parseClusterId("99999999-2222-3333-4444-555555555555"));
 
 /** n1, and n2 with a port. */
 async function two() {
-  const group = new Group();
-  const n1 = group.add("n1");
-  return { group, n1, node: await start(group, "n2"), directory: group.directory(n1) };
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
+  return { cluster, n1, node: await start(cluster, "n2"), directory: cluster.directory(n1) };
 }
 
 /** n1, and an n2 whose port the test answers itself. */
 async function playing(onConnection: (socket: Socket) => void) {
-  const group = new Group();
-  const [n1, n2] = [group.add("n1"), group.add("n2")];
+  const cluster = new PeerCluster();
+  const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
   const { port } = await rawServer(onConnection);
   const address = { host: "127.0.0.1", port };
   const clock = new ManualClock();
   const closing = new AbortController();
-  const own = handshakeOf(group.directory(n1), { secret }, clock);
+  const own = handshakeOf(cluster.directory(n1), { secret }, clock);
   const dialed = { to: n2, address, purpose: "stream", signal: closing.signal } as const;
-  return { group, n2, clock, closing, dial: () => dialNode(own, dialed) };
+  return { cluster, n2, clock, closing, dial: () => dialNode(own, dialed) };
 }
 
 /** A message of a handshake, as it is sent. */
@@ -50,35 +50,35 @@ function message(proof: Uint8Array, text: string): Buffer {
 }
 
 test("Handshake: refused are another secret, another group, a former incarnation, and a dialer that means another node", async () => {
-  const { group, n1, node, directory } = await two();
+  const { cluster, n1, node, directory } = await two();
   await assert.rejects(
-    dial(group, node, directory, { secret: "another secret altogether" }),
+    dial(cluster, node, directory, { secret: "another secret altogether" }),
     /is the cluster secret the same/,
   );
   const others: readonly (readonly [PeerDirectory, RegExp])[] = [
-    [group.directory(n1, { clusterId: otherGroup }), /another group/],
-    [group.directory(n1, { clusterId: undefined }), /another group/],
-    [group.directory(n1, { incarnation: newIncarnation() }), /not a member/],
-    [group.directory(n1, { nodeId: nodeId("n9") }), /not a member/],
+    [cluster.directory(n1, { clusterId: otherGroup }), /another group/],
+    [cluster.directory(n1, { clusterId: undefined }), /another group/],
+    [cluster.directory(n1, { incarnation: newIncarnation() }), /not a member/],
+    [cluster.directory(n1, { nodeId: nodeId("n9") }), /not a member/],
   ];
   for (const [other, why] of others)
     await assert.rejects(
-      dial(group, node, other),
+      dial(cluster, node, other),
       (error) => failsWith("not-a-member")(error) && why.test(String(error)),
     );
   const own = handshakeOf(directory);
-  const { address } = ok(group.members.get(node.id));
-  const third = { to: nodeId("n3"), address, purpose: "calls", signal: never } as const;
+  const { address } = ok(cluster.members.get(node.id));
+  const third = { to: nodeId("n3"), address, purpose: "calls", signal: neverAborted } as const;
   await assert.rejects(dialNode(own, third), /this is node n2, not n3/);
   assert.deepEqual([node.events.all, node.fatal], [[], []]);
 });
 
 test("Handshake: the group goes from one secret to another node by node, and the former one ends with the last step", () => {
-  const group = new Group();
+  const cluster = new PeerCluster();
   const next = "the secret from now on";
   const at = (id: NodeId, its: { secret: string; otherSecret?: string }) =>
-    new PeerAuthenticator({ ...its, directory: group.directory(id) });
-  const [n1, n2] = [group.add("n1"), group.add("n2")];
+    new PeerAuthenticator({ ...its, directory: cluster.directory(id) });
+  const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
   // Old alone; old, and the new one taken; new, and the old one taken; new alone.
   const steps = [{ secret }, { secret, otherSecret: next }, { secret: next, otherSecret: secret }, { secret: next }];
   for (const [place, its] of steps.entries())
@@ -91,8 +91,8 @@ test("Handshake: the group goes from one secret to another node by node, and the
 });
 
 test("Handshake: a proof is one over exactly its facts, however they are split", () => {
-  const group = new Group();
-  const membership = new PeerAuthenticator({ secret, directory: group.directory(group.add("n1")) });
+  const cluster = new PeerCluster();
+  const membership = new PeerAuthenticator({ secret, directory: cluster.directory(cluster.add("n1")) });
   const proof = membership.prove(["dial", "ab", "c"]);
   assert.equal(membership.verify(["dial", "ab", "c"], proof), true);
   for (const facts of [
@@ -105,7 +105,7 @@ test("Handshake: a proof is one over exactly its facts, however they are split",
 });
 
 test("Handshake: one that was recorded opens nothing, and neither does a guess", async () => {
-  const { group, n1, node, directory } = await two();
+  const { cluster, n1, node, directory } = await two();
   const { port } = node.server.address() as AddressInfo;
   const recorded: Buffer[] = [];
   const proxy = await rawServer((near) => {
@@ -123,7 +123,7 @@ test("Handshake: one that was recorded opens nothing, and neither does a guess",
     to: node.id,
     address,
     purpose: "stream",
-    signal: never,
+    signal: neverAborted,
   });
   opened.write(Buffer.concat(encodeStreamFrame(heartbeat(1))));
   await node.events.until("frame");
@@ -140,7 +140,7 @@ test("Handshake: one that was recorded opens nothing, and neither does a guess",
     await once(socket, "close");
   }
   assert.equal(node.events.count("frame"), 1);
-  assert.ok(group.members.has(n1));
+  assert.ok(cluster.members.has(n1));
 });
 
 test("Handshake: what is no greeting is refused, whatever it says", async () => {
@@ -166,8 +166,8 @@ test("Handshake: what is no greeting is refused, whatever it says", async () => 
 });
 
 test("Handshake: a connection for what only a newer node knows is refused by name, and so is one by a newer reason", async () => {
-  const { group, node, directory } = await two();
-  await assert.rejects(dial(group, node, directory, { purpose: "mirror" as never }), (error) => {
+  const { cluster, node, directory } = await two();
+  await assert.rejects(dial(cluster, node, directory, { purpose: "mirror" as never }), (error) => {
     return (
       failsWith("peer-unreachable")(error) && /invalid-request: .* without connections for "mirror"/.test(String(error))
     );
@@ -190,25 +190,25 @@ test("Handshake: a dialer takes no answer without the peer's proof, nor one of a
     const { dial: dialPlayed } = await playing((socket) => socket.write(answer));
     await assert.rejects(dialPlayed(), failsWith("not-a-member"));
   }
-  const group = new Group();
-  const [n1, n2] = [group.add("n1"), group.add("n2")];
-  const older = handshakeOf(group.directory(n2, { incarnation: newIncarnation() }));
+  const cluster = new PeerCluster();
+  const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
+  const older = handshakeOf(cluster.directory(n2, { incarnation: newIncarnation() }));
   const { port } = await rawServer((socket) => void accept(older, socket, () => undefined).catch(() => undefined));
-  ok(group.members.get(n2)).address = { host: "127.0.0.1", port };
-  const { streams, events } = streamsOf(group, n1);
-  const dialed = { to: n2, address: { host: "127.0.0.1", port }, purpose: "stream", signal: never } as const;
-  await assert.rejects(dialNode(handshakeOf(group.directory(n1)), dialed), failsWith("not-a-member"));
+  ok(cluster.members.get(n2)).address = { host: "127.0.0.1", port };
+  const { streams, events } = streamsOf(cluster, n1);
+  const dialed = { to: n2, address: { host: "127.0.0.1", port }, purpose: "stream", signal: neverAborted } as const;
+  await assert.rejects(dialNode(handshakeOf(cluster.directory(n1)), dialed), failsWith("not-a-member"));
   assert.deepEqual([streams.isConnected(n2), events.all], [false, []]);
 });
 
 test("Handshake: a port without a listener is unreachable, with the socket's error code", async () => {
-  const group = new Group();
-  const [n1, n2] = [group.add("n1"), group.add("n2")];
+  const cluster = new PeerCluster();
+  const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
   const { server, port } = await rawServer(() => {});
   server.close();
-  const dialed = { to: n2, address: { host: "127.0.0.1", port }, purpose: "calls", signal: never } as const;
+  const dialed = { to: n2, address: { host: "127.0.0.1", port }, purpose: "calls", signal: neverAborted } as const;
   await assert.rejects(
-    dialNode(handshakeOf(group.directory(n1)), dialed),
+    dialNode(handshakeOf(cluster.directory(n1)), dialed),
     (error) => hasCode(error, "peer-unreachable") && socketErrorCode(error) === "ECONNREFUSED",
   );
   assert.equal(socketErrorCode(new Error("of no socket")), undefined);
@@ -223,13 +223,13 @@ test("Handshake: a host of which no address answers is unreachable, and the erro
 
 for (const peerEncryption of ["on", "off"] as const)
   test(`Handshake: a port that speaks HTTP is not taken for a node with another secret (encryption ${peerEncryption})`, async () => {
-    const group = new Group();
-    const [n1, n2] = [group.add("n1"), group.add("n2")];
+    const cluster = new PeerCluster();
+    const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
     const { port } = await rawServer((socket) =>
       socket.once("data", () => socket.end("HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n")),
     );
-    const own = handshakeOf(group.directory(n1), { secret, peerEncryption });
-    const dialed = { to: n2, address: { host: "127.0.0.1", port }, purpose: "stream", signal: never } as const;
+    const own = handshakeOf(cluster.directory(n1), { secret, peerEncryption });
+    const dialed = { to: n2, address: { host: "127.0.0.1", port }, purpose: "stream", signal: neverAborted } as const;
     await assert.rejects(dialNode(own, dialed), /node n2 does not speak this release's protocol/);
   });
 
@@ -245,8 +245,8 @@ test("Handshake: an acceptor that answers nothing is given up in time, and one t
 });
 
 test("Handshake: an address to which there is no way is given up long before a busy node is", async () => {
-  const group = new Group();
-  const [n1, n2] = [group.add("n1"), group.add("n2")];
+  const cluster = new PeerCluster();
+  const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
   const clock = new ManualClock();
   const socket = Object.assign(new Socket(), { connecting: true });
   const encryption = new (class extends Encryption {
@@ -254,9 +254,9 @@ test("Handshake: an address to which there is no way is given up long before a b
       return socket;
     }
   })({ secret });
-  const own = { ...handshakeOf(group.directory(n1), { secret }, clock), handshakeMs: 10_000, encryption };
+  const own = { ...handshakeOf(cluster.directory(n1), { secret }, clock), handshakeMs: 10_000, encryption };
   const address = { host: "127.0.0.1", port: 9 };
-  const dialed = dialNode(own, { to: n2, address, purpose: "calls", signal: never });
+  const dialed = dialNode(own, { to: n2, address, purpose: "calls", signal: neverAborted });
   socket.emit("connectionAttempt", address.host, address.port, 4);
   clock.advance(2_000);
   await assert.rejects(dialed, failsWith("peer-unreachable"));
@@ -287,7 +287,12 @@ test("Handshake: it may come in pieces of any size, and frames right behind it",
     });
   });
   const address = { host: "127.0.0.1", port: byteByByte.port };
-  const { socket } = await dialNode(handshakeOf(directory), { to: node.id, address, purpose: "stream", signal: never });
+  const { socket } = await dialNode(handshakeOf(directory), {
+    to: node.id,
+    address,
+    purpose: "stream",
+    signal: neverAborted,
+  });
   atEnd(() => socket.destroy());
   socket.write(Buffer.concat([...encodeFrame("ping", 0), ...encodeStreamFrame(heartbeat(1))]));
   await node.events.until("frame");

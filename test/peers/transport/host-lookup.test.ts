@@ -5,8 +5,8 @@ import { mock, test } from "node:test";
 import { Encryption } from "../../../node/peers/transport/encryption.ts";
 import { dial as dialNode } from "../../../node/peers/transport/handshake.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
-import { Group, ok, secret } from "../support/nodes.ts";
-import { atEnd, handshakeOf, never, rawServer, start } from "../support/pair.ts";
+import { ok, PeerCluster, secret } from "../support/nodes.ts";
+import { atEnd, handshakeOf, neverAborted, rawServer, start } from "../support/pair.ts";
 
 type Answer = (error: Error | null, addresses: readonly dns.LookupAddress[]) => void;
 
@@ -35,16 +35,16 @@ test("Host names: one that is answered slowly is asked for once, however often i
 });
 
 test("Host names: a node is reached, too, while the first name server is down, and each answer takes five seconds", async () => {
-  const group = new Group();
-  const n1 = group.add("n1");
-  const { id: to } = await start(group, "n2");
-  const { port } = ok(group.members.get(to)).address;
+  const cluster = new PeerCluster();
+  const n1 = cluster.add("n1");
+  const { id: to } = await start(cluster, "n2");
+  const { port } = ok(cluster.members.get(to)).address;
   const asked = Promise.withResolvers<Answer>();
   mock.method(dns, "lookup", (_host: string, _: unknown, answer: Answer) => asked.resolve(answer));
   atEnd(() => mock.restoreAll());
   const clock = new ManualClock();
-  const own = { ...handshakeOf(group.directory(n1), { secret }, clock), handshakeMs: 10_000 };
-  const dialed = dialNode(own, { to, address: { host: "far.test", port }, purpose: "calls", signal: never });
+  const own = { ...handshakeOf(cluster.directory(n1), { secret }, clock), handshakeMs: 10_000 };
+  const dialed = dialNode(own, { to, address: { host: "far.test", port }, purpose: "calls", signal: neverAborted });
   const answer = await asked.promise;
   clock.advance(5_000);
   answer(null, [{ address: "127.0.0.1", family: 4 }]);

@@ -21,9 +21,9 @@ function over(bytesPerMs: number, roundTripMs: number, seconds = 20) {
   };
   const ping = () => {
     window.onPing();
-    const beganMs = clock.monotonicMs();
-    clock.after(Math.max(isFreeAtMs - beganMs, 0) + roundTripMs, () => {
-      delays.push(clock.monotonicMs() - beganMs);
+    const startMs = clock.monotonicMs();
+    clock.after(Math.max(isFreeAtMs - startMs, 0) + roundTripMs, () => {
+      delays.push(clock.monotonicMs() - startMs);
       window.onPong();
       if (window.isPingDue) ping();
       send();

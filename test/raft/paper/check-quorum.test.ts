@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
 import { Cluster } from "../support/cluster.ts";
-import { ledCluster } from "../support/cluster-with-leader.ts";
+import { clusterWithLeader } from "../support/cluster-with-leader.ts";
 import { configurationOf, electionTimeoutMs, n1, n2, n3, n4, n5 } from "../support/fixtures.ts";
 
 // Ongaro's dissertation, §6.2: a leader that hears no majority steps down.
@@ -26,7 +26,7 @@ test("CheckQuorum §6.2: a leader that hears no majority for an election timeout
 });
 
 test("CheckQuorum §6.2: it steps down in the same term, and may be elected again when it is heard", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.cut(n1);
   cluster.cut(n2);
   cluster.run(3 * electionTimeoutMs);
@@ -40,7 +40,7 @@ test("CheckQuorum §6.2: it steps down in the same term, and may be elected agai
 });
 
 test("CheckQuorum §6.2: any answer of a majority keeps it, also where appends are all it hears", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.filter = ({ message }) => message.type !== "heartbeat-response";
   cluster.cut(n3);
   for (let beat = 0; beat < 20; beat += 1) {
@@ -52,7 +52,7 @@ test("CheckQuorum §6.2: any answer of a majority keeps it, also where appends a
 
 test("CheckQuorum §6.2: learners are no quorum, and one follower of two is enough", () => {
   const configuration = configurationOf({ voters: [n1, n2, n3], learners: [n4, n5] });
-  const cluster = ledCluster({ configuration });
+  const cluster = clusterWithLeader({ configuration });
   cluster.cut(n3);
   cluster.run(5 * electionTimeoutMs);
   assert.equal(cluster.leader?.id, n1);
@@ -63,7 +63,7 @@ test("CheckQuorum §6.2: learners are no quorum, and one follower of two is enou
 });
 
 test("CheckQuorum §6.2: the majority elects another leader meanwhile, and the old one follows it on its return", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.cut(n1);
   cluster.propose(n1, "overwritten");
   cluster.runUntil(() => cluster.leader !== undefined && cluster.leader.id !== n1, 5 * electionTimeoutMs);
@@ -76,7 +76,7 @@ test("CheckQuorum §6.2: the majority elects another leader meanwhile, and the o
 });
 
 test("CheckQuorum §6.2: a follower that a one-way cut keeps from answering does not stop the group", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   // n1 hears no other, but all others hear n1: without the check they would follow a leader that can commit nothing.
   for (const id of [n2, n3]) cluster.cutOneWay(id, n1);
   cluster.runUntil(() => cluster.leader !== undefined && cluster.leader.id !== n1, 6 * electionTimeoutMs);

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ledCluster } from "../support/cluster-with-leader.ts";
-import { at, electionTimeoutMs, heartbeat, messagesOf, n1, n2, n3, only, Solo } from "../support/fixtures.ts";
+import { clusterWithLeader } from "../support/cluster-with-leader.ts";
+import { at, electionTimeoutMs, heartbeat, messagesOf, n1, n2, n3, only, SingleCore } from "../support/fixtures.ts";
 
 // Raft §8: what clients may rely on. That a retry takes effect once is the catalog's part: test/catalog/.
 
 test("Raft §8: a new leader appends an entry without effect, and sends it to all nodes", () => {
-  const solo = new Solo({ terms: [1, 1] });
+  const solo = new SingleCore({ terms: [1, 1] });
   const led = solo.lead(n2);
   const noop = only(led.append);
   assert.deepEqual([noop.index, noop.term, noop.kind, noop.data.byteLength], [3, 2, "noop", 0]);
@@ -17,7 +17,7 @@ test("Raft §8: a new leader appends an entry without effect, and sends it to al
 });
 
 test("Raft §8: so what earlier leaders committed is committed again without any proposal", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.propose(n1, "a");
   cluster.settle();
   for (const id of [n1, n2, n3]) {
@@ -30,7 +30,7 @@ test("Raft §8: so what earlier leaders committed is committed again without any
 });
 
 test("Raft §8: a node that does not lead refuses proposals, and knows which one does", () => {
-  const solo = new Solo({ terms: [1] });
+  const solo = new SingleCore({ terms: [1] });
   assert.equal(solo.propose("a").refusedProposals, "not-leader");
   const heard = solo.receive(n2, heartbeat({ term: 1 }));
   assert.deepEqual(heard.leadership, { role: "follower", term: 1, leader: n2 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
 import { Cluster } from "../support/cluster.ts";
-import { ledCluster } from "../support/cluster-with-leader.ts";
+import { clusterWithLeader } from "../support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -17,30 +17,30 @@ import {
   n5,
   node,
   only,
-  Solo,
+  SingleCore,
   seeded,
   voteRequest,
 } from "../support/fixtures.ts";
 
 // Raft §5.2: leader election. Pre-votes come first everywhere (see pre-vote.test.ts), and change nothing here.
 
-function candidateOf(voters: number): Solo {
+function candidateOf(voters: number): SingleCore {
   const ids = Array.from({ length: voters }, (_, place) => node(place + 1));
-  const solo = new Solo({ configuration: configurationOf({ voters: ids }) });
+  const solo = new SingleCore({ configuration: configurationOf({ voters: ids }) });
   solo.campaign();
   for (const id of ids.slice(1)) solo.receive(id, { type: "pre-vote-response", term: term(1), granted: true });
   return solo;
 }
 
 test("Raft §5.2: a node starts as a follower that knows no leader", () => {
-  const { role, leader, term: ofTerm } = new Solo({ term: 3 }).core.status();
+  const { role, leader, term: ofTerm } = new SingleCore({ term: 3 }).core.status();
   assert.deepEqual({ role, leader, ofTerm }, { role: "follower", leader: undefined, ofTerm: 3 });
 });
 
 test("Raft §5.2: a follower remains one as long as it hears from a leader", () => {
-  const solo = new Solo({ terms: [1] });
+  const solo = new SingleCore({ terms: [1] });
   for (let beat = 0; beat < 30; beat += 1) {
-    solo.passMs(solo.core.deadlineMs - solo.nowMs - 1);
+    solo.advance(solo.core.deadlineMs - solo.nowMs - 1);
     solo.step({ type: "tick" });
     solo.receive(n2, beat % 2 === 0 ? heartbeat({ term: 1 }) : appendRequest({ term: 1, previous: at(1, 1) }));
     assert.ok(solo.core.deadlineMs >= solo.nowMs + electionTimeoutMs);
@@ -49,8 +49,8 @@ test("Raft §5.2: a follower remains one as long as it hears from a leader", () 
 });
 
 test("Raft §5.2: granting a vote puts the own election off, refusing one does not", () => {
-  const solo = new Solo({ terms: [1] });
-  solo.passMs(electionTimeoutMs - 1);
+  const solo = new SingleCore({ terms: [1] });
+  solo.advance(electionTimeoutMs - 1);
   const deadlineMs = solo.core.deadlineMs;
   solo.receive(n2, voteRequest({ term: 1, last: at(0, 0) }));
   assert.equal(solo.core.deadlineMs, deadlineMs);
@@ -59,7 +59,7 @@ test("Raft §5.2: granting a vote puts the own election off, refusing one does n
 });
 
 test("Raft §5.2: a node that begins an election takes the next term, votes for itself and asks all others", () => {
-  const solo = new Solo({ terms: [1, 4] });
+  const solo = new SingleCore({ terms: [1, 4] });
   solo.campaign();
   const stood = solo.receive(n2, { type: "pre-vote-response", term: term(5), granted: true });
   assert.deepEqual(stood.hardState, { term: 5, votedFor: n1 });
@@ -71,12 +71,12 @@ test("Raft §5.2: a node that begins an election takes the next term, votes for 
 });
 
 test("Raft §5.2: a node begins no term before that of its start, which nodes on older copies may have forgotten", () => {
-  const solo = new Solo({ terms: [1, 4], termFloor: term(50) });
+  const solo = new SingleCore({ terms: [1, 4], termFloor: term(50) });
   const { term: asked } = only(messagesOf(solo.campaign(), "pre-vote-request", n2));
   assert.deepEqual([asked, solo.term], [50, 4]);
   const stood = solo.receive(n2, { type: "pre-vote-response", term: asked, granted: true });
   assert.deepEqual(stood.hardState, { term: 50, votedFor: n1 });
-  const later = new Solo({ terms: [1, 60], termFloor: term(50) });
+  const later = new SingleCore({ terms: [1, 60], termFloor: term(50) });
   assert.equal(only(messagesOf(later.campaign(), "pre-vote-request", n2)).term, 61);
 });
 
@@ -98,7 +98,7 @@ test("Raft §5.2: a candidate wins with the votes of a majority of the full grou
 });
 
 test("Raft §5.2: a node votes for one candidate a term, first come first served, and for the same one again", () => {
-  const solo = new Solo({ terms: [1] });
+  const solo = new SingleCore({ terms: [1] });
   const first = solo.receive(n2, voteRequest({ term: 2, last: at(1, 1) }));
   assert.equal(only(messagesOf(first, "vote-response")).granted, true);
   assert.deepEqual(first.hardState, { term: 2, votedFor: n2 });
@@ -130,10 +130,10 @@ test("Raft §5.2: a vote holds across a restart", () => {
 });
 
 test("Raft §5.2: a winner tells all nodes at once, and with each heartbeat, so that no other stands", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   const led = solo.lead(n2);
   for (const to of [n2, n3]) assert.equal(messagesOf(led, "append-request", to).length, 1);
-  const cluster = ledCluster({ voters: 5 });
+  const cluster = clusterWithLeader({ voters: 5 });
   cluster.run(20 * electionTimeoutMs);
   assert.deepEqual(
     cluster.running.map(({ alive }) => [alive.status().leader, alive.status().term]),
@@ -152,7 +152,7 @@ test("Raft §5.2: a candidate that hears the leader of its term, or of a later o
 });
 
 test("Raft §5.2: a candidate rejects a leader of an older term, and goes on as candidate", () => {
-  const solo = new Solo({ term: 4 });
+  const solo = new SingleCore({ term: 4 });
   solo.campaign();
   solo.receive(n2, { type: "pre-vote-response", term: term(5), granted: true });
   const answer = only(messagesOf(solo.receive(n3, appendRequest({ term: 4 })), "append-response"));
@@ -183,7 +183,7 @@ test("Raft §5.2: when votes are split no node wins, and the next election is in
 
 test("Raft §5.2: election timeouts are drawn from [T, 2T), anew for each election", () => {
   const drawn: number[] = [];
-  const solo = new Solo({ random: seeded(7) });
+  const solo = new SingleCore({ random: seeded(7) });
   for (let election = 0; election < 200; election += 1) {
     const delayMs = solo.core.deadlineMs - solo.nowMs;
     assert.ok(delayMs >= electionTimeoutMs && delayMs < 2 * electionTimeoutMs, `${delayMs} ms`);
@@ -217,8 +217,8 @@ test("Raft §5.2: at most one leader is elected in a term (Election Safety)", ()
         cluster.nowMs = Math.max(cluster.nowMs, cluster.at(impatient).alive.deadlineMs);
         cluster.step(impatient, { type: "tick" });
       }
-      const place = Math.floor(random() * cluster.bus.length);
-      const [flying] = random() < 0.2 ? cluster.bus.slice(place, place + 1) : cluster.bus.splice(place, 1);
+      const place = Math.floor(random() * cluster.inFlight.length);
+      const [flying] = random() < 0.2 ? cluster.inFlight.slice(place, place + 1) : cluster.inFlight.splice(place, 1);
       if (flying !== undefined && random() < 0.9) cluster.deliver(flying);
       if (random() < 0.5) cluster.at(impatient).sync();
       for (const { id, alive } of cluster.running) {

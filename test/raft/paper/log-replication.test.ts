@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { type LogIndex, logIndex, term } from "../../../node/base/ids.ts";
 import type { Entry } from "../../../node/raft/types.ts";
 import { Cluster } from "../support/cluster.ts";
-import { ledCluster } from "../support/cluster-with-leader.ts";
+import { clusterWithLeader } from "../support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -17,15 +17,15 @@ import {
   n2,
   n3,
   only,
-  Solo,
+  SingleCore,
   seeded,
 } from "../support/fixtures.ts";
 
 // Raft §5.3: log replication.
 
 /** n1 leads the term after its log's last, and has synced the first entry of it. */
-function leaderOf(terms: readonly number[], setup: ConstructorParameters<typeof Solo>[0] = {}): Solo {
-  const solo = new Solo({ terms, ...setup });
+function leaderOf(terms: readonly number[], setup: ConstructorParameters<typeof SingleCore>[0] = {}): SingleCore {
+  const solo = new SingleCore({ terms, ...setup });
   solo.lead(n2);
   return solo;
 }
@@ -88,7 +88,7 @@ test("Raft §5.3: the leader tells the highest committed index with what it send
   const solo = leaderOf([]);
   solo.match(n2, 1);
   assert.equal(only(messagesOf(solo.propose("a"), "append-request", n2)).commitIndex, 1);
-  const follower = new Solo({ id: n2 });
+  const follower = new SingleCore({ id: n2 });
   const request = appendRequest({ term: 1, entries: entriesOf([1, 1, 1]), commit: 2 });
   assert.deepEqual(
     follower.receive(n1, request).committed.map(({ index }) => index),
@@ -101,17 +101,17 @@ test("Raft §5.3: the leader tells the highest committed index with what it send
 });
 
 test("Raft §5.3: a follower commits no further than the leader did, and than it is known to agree", () => {
-  const behind = new Solo();
+  const behind = new SingleCore();
   behind.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1, 1]), commit: 2 }));
   assert.equal(behind.core.status().commitIndex, 2);
-  const ahead = new Solo({ terms: [1, 1, 1] });
+  const ahead = new SingleCore({ terms: [1, 1, 1] });
   // The rest of its log may not be the leader's.
   ahead.receive(n2, appendRequest({ term: 2, previous: at(1, 1), commit: 3 }));
   assert.equal(ahead.core.status().commitIndex, 1);
 });
 
 test("Raft §5.3: the leader tries again, for ever, until a follower that was away stores everything", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.crash(n3);
   cluster.propose(n1, "a", "b");
   cluster.run(20 * electionTimeoutMs);
@@ -132,7 +132,7 @@ test("Raft §5.3: an append whose predecessor is missing or differs is refused (
     [at(3, 1), false],
     [at(2, 2), false],
   ] as const) {
-    const solo = new Solo({ terms: [1, 1, 2], term: 2 });
+    const solo = new SingleCore({ terms: [1, 1, 2], term: 2 });
     const answer = solo.receive(n2, appendRequest({ term: 2, previous, entries: [] }));
     const { result } = only(messagesOf(answer, "append-response"));
     assert.equal(result.type, isHeld ? "matched" : "rejected", `${previous.index}@${previous.term}`);
@@ -141,7 +141,7 @@ test("Raft §5.3: an append whose predecessor is missing or differs is refused (
 });
 
 test("Raft §5.3: an entry that conflicts with the leader's is replaced, with all that follow it", () => {
-  const solo = new Solo({ terms: [1, 1, 2, 2] });
+  const solo = new SingleCore({ terms: [1, 1, 2, 2] });
   const entries = [entry(2, 1), entry(3, 3)];
   const effects = solo.receive(n2, appendRequest({ term: 3, previous: at(1, 1), entries }));
   assert.deepEqual(effects.append, [entry(3, 3)]);
@@ -149,7 +149,7 @@ test("Raft §5.3: an entry that conflicts with the leader's is replaced, with al
 });
 
 test("Raft §5.3: what is there already is not touched by a late or repeated append", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   const first = appendRequest({ term: 1, entries: entriesOf([1, 1]) });
   solo.receive(n2, first);
   solo.receive(n2, appendRequest({ term: 1, previous: at(2, 1), entries: entriesOf([1, 1, 1], 3) }));
@@ -160,7 +160,7 @@ test("Raft §5.3: what is there already is not touched by a late or repeated app
 });
 
 test("Raft §5.3: a new leader begins at the end of its own log, and goes back until a follower agrees", () => {
-  const solo = new Solo({ terms: [1, 1, 2] });
+  const solo = new SingleCore({ terms: [1, 1, 2] });
   const led = solo.lead(n2);
   assert.deepEqual(only(messagesOf(led, "append-request", n3)).previous, at(3, 2));
   const rejected = (previousIndex: LogIndex, hint: ReturnType<typeof at>) =>
@@ -258,7 +258,7 @@ test("Raft §5.3: where two logs have an entry of one index and term, they are t
   for (let seed = 1; seed <= 300; seed += 1) {
     const random = seeded(seed);
     const logs = leaderLogs(random);
-    const solo = new Solo();
+    const solo = new SingleCore();
     const held: Entry[] = [];
     for (let step = 0; step < 40; step += 1) {
       // Any part of any leader's log, at any time, as far as the term still allows.
@@ -285,8 +285,8 @@ test("Raft §5.3: where two logs have an entry of one index and term, they are t
 });
 
 test("Raft §5.3: a slow follower holds up no other: the majority commits without it", () => {
-  const cluster = ledCluster({ voters: 5 });
-  for (const slow of [n2, n3]) cluster.heldDisks.add(slow);
+  const cluster = clusterWithLeader({ voters: 5 });
+  for (const slow of [n2, n3]) cluster.stalledDisks.add(slow);
   cluster.propose(n1, "a");
   cluster.settle();
   assert.equal(cluster.at(n1).alive.status().commitIndex, 2);

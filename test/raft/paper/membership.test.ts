@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
 import type { Effects, Entry } from "../../../node/raft/types.ts";
-import { ledCluster } from "../support/cluster-with-leader.ts";
+import { clusterWithLeader } from "../support/cluster-with-leader.ts";
 import {
   appendRequest,
   at,
@@ -19,7 +19,7 @@ import {
   n4,
   n5,
   only,
-  Solo,
+  SingleCore,
   voteRequest,
 } from "../support/fixtures.ts";
 
@@ -32,19 +32,19 @@ const joint = configurationOf({ voters: [n1, n4, n5], outgoing: [n1, n2, n3] });
 const allNodes = [n2, n3, n4, n5];
 
 /** A core whose log holds one configuration, not committed. */
-function holding(configuration: Partial<typeof joint>, id = n1): Solo {
-  return new Solo({ id, configuration: three, entries: [configurationEntry(1, 1, configuration)], term: 1 });
+function holding(configuration: Partial<typeof joint>, id = n1): SingleCore {
+  return new SingleCore({ id, configuration: three, entries: [configurationEntry(1, 1, configuration)], term: 1 });
 }
 
 /** n1 leads n1, n2, n3, with learners that hold everything, and has committed an entry of its term. */
-function leading(...learners: (typeof n4)[]): Solo {
-  const solo = new Solo({ configuration: { ...three, learners } });
+function leading(...learners: (typeof n4)[]): SingleCore {
+  const solo = new SingleCore({ configuration: { ...three, learners } });
   solo.lead(n2);
   for (const follower of [n2, n3, ...learners]) solo.match(follower, 1);
   return solo;
 }
 
-function change(solo: Solo, voters: (typeof n1)[], learners: (typeof n1)[] = []): Effects {
+function change(solo: SingleCore, voters: (typeof n1)[], learners: (typeof n1)[] = []): Effects {
   return solo.step({ type: "change-membership", voters, learners });
 }
 
@@ -55,7 +55,7 @@ function configurationsIn(entries: readonly Entry[]): unknown[] {
 }
 
 test("Raft §6: a server uses the latest configuration in its log, committed or not, and loses it with its entry", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.receive(n2, appendRequest({ term: 1, entries: [configurationEntry(1, 1, joint)] }));
   assert.deepEqual([solo.core.status().configuration, solo.core.status().commitIndex], [joint, 0]);
   solo.receive(n3, appendRequest({ term: 2, entries: [entry(1, 2)] }));
@@ -150,7 +150,7 @@ test("Raft §6: the new configuration is committed under its own rules: the old 
 });
 
 test("Raft §6: a joint configuration that no majority of the old servers holds may be lost with its leader", () => {
-  const cluster = ledCluster({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4, n5] }) });
+  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4, n5] }) });
   cluster.cut(n1, n2, n3);
   cluster.change(n1, [n1, n4, n5]);
   cluster.run(heartbeatMs);
@@ -167,7 +167,7 @@ test("Raft §6: a joint configuration that no majority of the old servers holds 
 });
 
 test("Raft §6: new servers join as non-voting members first, and vote once they have caught up", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.lead(n2);
   solo.match(n2, 1);
   assert.equal(change(solo, [n1, n2, n3, n4]).refusedMembership, "learner-behind");
@@ -205,7 +205,7 @@ test("Raft §6: one change at a time: none begins before the last configuration 
 });
 
 test("Raft §6: nor does one begin before an entry of the own term is committed (dissertation §4.1)", () => {
-  const solo = new Solo({ terms: [1] });
+  const solo = new SingleCore({ terms: [1] });
   solo.lead(n2);
   assert.equal(change(solo, [n1, n2, n3], [n4]).refusedMembership, "too-early");
   solo.match(n2, 2);
@@ -213,12 +213,12 @@ test("Raft §6: nor does one begin before an entry of the own term is committed 
 });
 
 test("Raft §6: within an election timeout of hearing a leader a vote is not granted, nor the term taken over", () => {
-  const solo = new Solo({ terms: [1] });
+  const solo = new SingleCore({ terms: [1] });
   solo.receive(n2, heartbeat({ term: 1 }));
-  solo.passMs(electionTimeoutMs - 1);
+  solo.advance(electionTimeoutMs - 1);
   const ignored = solo.receive(n3, voteRequest({ term: 2, last: at(1, 1) }));
   assert.deepEqual([messagesOf(ignored, "vote-response"), ignored.hardState, solo.term], [[], undefined, 1]);
-  solo.passMs(1);
+  solo.advance(1);
   const later = solo.receive(n3, voteRequest({ term: 2, last: at(1, 1) }));
   assert.equal(only(messagesOf(later, "vote-response")).granted, true);
 });
@@ -230,14 +230,14 @@ test("Raft §6: a leader that a quorum hears takes over no term from a request f
 });
 
 test("Raft §6: a removed server that does not know it disrupts no other, whatever it asks for", () => {
-  const cluster = ledCluster({ voters: 4 });
+  const cluster = clusterWithLeader({ voters: 4 });
   cluster.cut(n4);
   assert.equal(cluster.change(n1, [n1, n2, n3]), undefined);
   cluster.run(2 * heartbeatMs);
   cluster.heal();
   cluster.run(10 * electionTimeoutMs);
   // Even without a pre-vote, as a server of another make would.
-  for (const to of [n1, n2, n3]) cluster.post({ from: n4, to, message: voteRequest({ term: 50, last: at(99, 99) }) });
+  for (const to of [n1, n2, n3]) cluster.send({ from: n4, to, message: voteRequest({ term: 50, last: at(99, 99) }) });
   cluster.run(electionTimeoutMs);
   assert.deepEqual(
     [n1, n2, n3].map((id) => [cluster.at(id).alive.status().term, cluster.at(id).alive.status().leader]),

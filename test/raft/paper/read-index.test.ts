@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId, term } from "../../../node/base/ids.ts";
-import { ledCluster } from "../support/cluster-with-leader.ts";
+import { clusterWithLeader } from "../support/cluster-with-leader.ts";
 import {
   at,
   configurationOf,
@@ -15,25 +15,25 @@ import {
   n4,
   n5,
   only,
-  Solo,
+  SingleCore,
 } from "../support/fixtures.ts";
 
-function readyLeader(): Solo {
-  const solo = new Solo();
+function readyLeader(): SingleCore {
+  const solo = new SingleCore();
   solo.lead(n2);
   solo.match(n2, 1);
   return solo;
 }
 
 /** A leader of five voters, whom the question of one makes no majority. */
-function readyLeaderOfFive(): Solo {
-  const solo = new Solo({ configuration: configurationOf({ voters: [n1, n2, n3, n4, n5] }) });
+function readyLeaderOfFive(): SingleCore {
+  const solo = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3, n4, n5] }) });
   solo.lead(n2, n4);
   for (const follower of [n2, n4]) solo.match(follower, 1);
   return solo;
 }
 
-function confirm(solo: Solo, from: typeof n2, round: number) {
+function confirm(solo: SingleCore, from: typeof n2, round: number) {
   return solo.receive(from, { type: "heartbeat-response", term: solo.term, round });
 }
 
@@ -48,7 +48,7 @@ test("ReadIndex §6.4: a read is confirmed at the commit index by a quorum's ans
 });
 
 test("ReadIndex §6.4: a read that comes before an entry of the own term is committed waits for it", () => {
-  const solo = new Solo({ terms: [1] });
+  const solo = new SingleCore({ terms: [1] });
   solo.lead(n2);
   assert.equal(messagesOf(solo.step({ type: "read", position: 1 }), "heartbeat-request").length, 0);
   confirm(solo, n2, 0);
@@ -85,7 +85,7 @@ test("ReadIndex §6.4: an answer to an older round, late or doubled, confirms no
 });
 
 test("ReadIndex §6.4: an answer of an older term confirms nothing", () => {
-  const solo = new Solo({ terms: [4], term: 4 });
+  const solo = new SingleCore({ terms: [4], term: 4 });
   solo.lead(n2);
   solo.match(n2, 2);
   solo.step({ type: "read", position: 1 });
@@ -94,7 +94,7 @@ test("ReadIndex §6.4: an answer of an older term confirms nothing", () => {
 
 test("ReadIndex §6.4: learners do not confirm, and a joint configuration needs both majorities", () => {
   const configuration = configurationOf({ voters: [n1, n3], learners: [n2, n4, n5] });
-  const solo = new Solo({ configuration });
+  const solo = new SingleCore({ configuration });
   solo.lead(n3);
   for (const follower of [n2, n3]) solo.match(follower, 1);
   confirm(solo, n2, 0);
@@ -105,12 +105,12 @@ test("ReadIndex §6.4: learners do not confirm, and a joint configuration needs 
 });
 
 test("ReadIndex §6.4: a single voter confirms at once", () => {
-  const solo = new Solo({ configuration: configurationOf({ voters: [n1] }) });
+  const solo = new SingleCore({ configuration: configurationOf({ voters: [n1] }) });
   assert.deepEqual(solo.step({ type: "read", position: 1 }).confirmedReads, [{ position: 1, readIndex: 1 }]);
 });
 
 test("ReadIndex §6.4: followers and learners read through the leader", () => {
-  const cluster = ledCluster({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
+  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
   cluster.propose(n1, "a");
   cluster.settle();
   for (const reader of [n2, n4]) {
@@ -121,7 +121,7 @@ test("ReadIndex §6.4: followers and learners read through the leader", () => {
 });
 
 test("ReadIndex §6.4: an answer from before what is committed here shows that voters have lost that, and confirms nothing", () => {
-  const solo = new Solo({ terms: [1, 1, 1], commitIndex: logIndex(3) });
+  const solo = new SingleCore({ terms: [1, 1, 1], commitIndex: logIndex(3) });
   solo.receive(n2, heartbeat({ term: 2 }));
   solo.step({ type: "read", position: 1 });
   const answer = { type: "read-index-response", term: term(2), position: 1, lastIndex: logIndex(2) } as const;
@@ -143,7 +143,7 @@ test("ReadIndex §6.4: a voter that asks confirms by asking: leader and door are
 
 test("ReadIndex §6.4: a question confirms nothing where it completes no quorum, nor before an entry of the own term", () => {
   const led = (voters: NodeId[], learners: NodeId[]) => {
-    const solo = new Solo({ configuration: configurationOf({ voters, learners }) });
+    const solo = new SingleCore({ configuration: configurationOf({ voters, learners }) });
     solo.lead(...voters.slice(1));
     for (const follower of [...voters.slice(1), ...learners]) solo.match(follower, 1);
     return solo;
@@ -151,7 +151,7 @@ test("ReadIndex §6.4: a question confirms nothing where it completes no quorum,
   const joint = led([n1, n3], [n2]);
   confirm(joint, n2, 0);
   joint.step({ type: "change-membership", voters: [n1, n2], learners: [] });
-  const newest = new Solo();
+  const newest = new SingleCore();
   newest.lead(n2);
   for (const solo of [led([n1, n2, n3, n4, n5], []), led([n1, n2, n4], [n3]), joint, newest]) {
     const request = { type: "read-index-request", term: solo.term, position: 5 } as const;
@@ -160,19 +160,19 @@ test("ReadIndex §6.4: a question confirms nothing where it completes no quorum,
 });
 
 test("ReadIndex §6.4: a read without a known leader is refused at once", () => {
-  assert.deepEqual(new Solo().step({ type: "read", position: 5 }).refusedReads, [5]);
+  assert.deepEqual(new SingleCore().step({ type: "read", position: 5 }).refusedReads, [5]);
 });
 
 test("ReadIndex §6.4: a read sent to a node that leads no more is refused there, and surfaces as refused", () => {
-  const former = new Solo({ term: 1 });
+  const former = new SingleCore({ term: 1 });
   const answer = only(
     messagesOf(former.receive(n2, { type: "read-index-request", term: term(1), position: 3 }), "read-index-response"),
   );
   assert.equal(answer.readIndex, undefined);
-  const door = new Solo({ id: n2, term: 1 });
-  door.receive(n1, heartbeat({ term: 1 }));
-  door.step({ type: "read", position: 3 });
-  assert.deepEqual(door.receive(n1, answer).refusedReads, [3]);
+  const coordinator = new SingleCore({ id: n2, term: 1 });
+  coordinator.receive(n1, heartbeat({ term: 1 }));
+  coordinator.step({ type: "read", position: 3 });
+  assert.deepEqual(coordinator.receive(n1, answer).refusedReads, [3]);
 });
 
 test("ReadIndex §6.4: reads that wait when leadership is lost are refused, those of other doors too", () => {
@@ -185,38 +185,39 @@ test("ReadIndex §6.4: reads that wait when leadership is lost are refused, thos
 });
 
 test("ReadIndex §6.4: a door's reads are refused when the leader changes or its process is gone", () => {
-  const door = new Solo();
-  door.receive(n2, heartbeat({ term: 1 }));
-  door.step({ type: "read", position: 1 });
-  assert.deepEqual(door.receive(n3, heartbeat({ term: 2 })).refusedReads, [1]);
-  door.step({ type: "read", position: 2 });
-  assert.deepEqual(door.step({ type: "peer-refused", peer: n3 }).refusedReads, [2]);
+  const coordinator = new SingleCore();
+  coordinator.receive(n2, heartbeat({ term: 1 }));
+  coordinator.step({ type: "read", position: 1 });
+  assert.deepEqual(coordinator.receive(n3, heartbeat({ term: 2 })).refusedReads, [1]);
+  coordinator.step({ type: "read", position: 2 });
+  assert.deepEqual(coordinator.step({ type: "peer-refused", peer: n3 }).refusedReads, [2]);
 });
 
 test("ReadIndex §6.4: a lost response is asked for again, and the read refused after three election timeouts", () => {
-  const door = new Solo();
-  door.receive(n2, heartbeat({ term: 1 }));
-  door.step({ type: "read", position: 1 });
+  const coordinator = new SingleCore();
+  coordinator.receive(n2, heartbeat({ term: 1 }));
+  coordinator.step({ type: "read", position: 1 });
   const refused: number[] = [];
   let asked = 0;
   for (let beats = 0; beats < 40 && refused.length === 0; beats += 1) {
-    door.receive(n2, heartbeat({ term: 1 }));
-    const effects = door.tick();
+    coordinator.receive(n2, heartbeat({ term: 1 }));
+    const effects = coordinator.tick();
     asked += messagesOf(effects, "read-index-request", n2).length;
     refused.push(...effects.refusedReads);
   }
   assert.ok(asked >= 25, `asked again ${asked} times`);
   assert.deepEqual(refused, [1]);
-  assert.ok(door.core.deadlineMs - door.nowMs > heartbeatMs, "nothing is left to resend");
+  assert.ok(coordinator.core.deadlineMs - coordinator.nowMs > heartbeatMs, "nothing is left to resend");
 });
 
 test("ReadIndex §6.4: an answer counts that takes three round trips of 400 ms", () => {
-  const door = new Solo();
-  door.receive(n2, heartbeat({ term: 1 }));
-  door.step({ type: "read", position: 1 });
-  for (const askedMs = door.nowMs; door.nowMs - askedMs < 1200; door.tick()) door.receive(n2, heartbeat({ term: 1 }));
+  const coordinator = new SingleCore();
+  coordinator.receive(n2, heartbeat({ term: 1 }));
+  coordinator.step({ type: "read", position: 1 });
+  for (const askedMs = coordinator.nowMs; coordinator.nowMs - askedMs < 1200; coordinator.tick())
+    coordinator.receive(n2, heartbeat({ term: 1 }));
   const answer = { term: term(1), position: 1, readIndex: logIndex(0), lastIndex: logIndex(0) };
-  const { confirmedReads } = door.receive(n2, { type: "read-index-response", ...answer });
+  const { confirmedReads } = coordinator.receive(n2, { type: "read-index-response", ...answer });
   assert.deepEqual(confirmedReads, [{ position: 1, readIndex: 0 }]);
 });
 
@@ -229,15 +230,15 @@ test("ReadIndex §6.4: a request that comes twice is answered once a round, and 
   const confirmed = confirm(solo, n4, 1);
   const answer = only(messagesOf(confirmed, "read-index-response", n3));
   assert.deepEqual([answer.position, answer.readIndex], [4, 1]);
-  const door = new Solo({ id: n3, term: 1 });
-  door.receive(n1, heartbeat({ term: 1 }));
-  door.step({ type: "read", position: 4 });
-  assert.equal(door.receive(n1, answer).confirmedReads.length, 1);
-  assert.equal(door.receive(n1, answer).confirmedReads.length, 0);
+  const coordinator = new SingleCore({ id: n3, term: 1 });
+  coordinator.receive(n1, heartbeat({ term: 1 }));
+  coordinator.step({ type: "read", position: 4 });
+  assert.equal(coordinator.receive(n1, answer).confirmedReads.length, 1);
+  assert.equal(coordinator.receive(n1, answer).confirmedReads.length, 0);
 });
 
 test("ReadIndex §6.4: a leader that was paused while another was elected confirms no read", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.cut(n1);
   for (const other of [n2, n3]) cluster.step(other, { type: "peer-refused", peer: n1 });
   cluster.runUntil(() => cluster.leader !== undefined && cluster.leader.id !== n1, electionTimeoutMs);
@@ -250,7 +251,7 @@ test("ReadIndex §6.4: a leader that was paused while another was elected confir
 });
 
 test("ReadIndex §6.4: reads go on while leadership is handed over, and none is lost without an answer", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   const positions = [cluster.read(n1), cluster.read(n2), cluster.read(n3)];
   cluster.step(n1, { type: "transfer-leadership", to: n2 });
   cluster.run(2 * electionTimeoutMs);
@@ -272,13 +273,13 @@ test("ReadIndex §6.4: a position that does not grow ends the process", () => {
 });
 
 test("ReadIndex §6.4: the commit index of a heartbeat is adopted", () => {
-  const solo = new Solo({ terms: [1, 1] });
+  const solo = new SingleCore({ terms: [1, 1] });
   solo.receive(n2, heartbeat({ term: 1, commit: 2 }));
   assert.equal(solo.core.status().commitIndex, logIndex(2));
 });
 
 test("ReadIndex §6.4: more reads than a leader can keep are refused, and so asked again", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.lead(n2);
   for (let position = 1; position <= 65_536; position += 1) solo.step({ type: "read", position });
   assert.deepEqual(solo.step({ type: "read", position: 65_537 }).refusedReads, [65_537]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type NodeId, term } from "../../../node/base/ids.ts";
 import { Cluster } from "../support/cluster.ts";
-import { ledCluster } from "../support/cluster-with-leader.ts";
+import { clusterWithLeader } from "../support/cluster-with-leader.ts";
 import {
   at,
   electionTimeoutMs,
@@ -15,7 +15,7 @@ import {
   n4,
   n5,
   only,
-  Solo,
+  SingleCore,
   voteRequest,
 } from "../support/fixtures.ts";
 
@@ -30,15 +30,15 @@ test("Raft §5.4.1: a candidate whose log is less up to date gets no vote and no
     { last: at(1, 3), granted: true },
   ];
   for (const { last, granted } of cases) {
-    const vote = new Solo({ terms: [1, 1, 2] }).receive(n2, voteRequest({ term: 5, last }));
+    const vote = new SingleCore({ terms: [1, 1, 2] }).receive(n2, voteRequest({ term: 5, last }));
     assert.equal(only(messagesOf(vote, "vote-response")).granted, granted, `vote for ${last.index}@${last.term}`);
-    const preVote = new Solo({ terms: [1, 1, 2] }).receive(n2, { type: "pre-vote-request", term: term(5), last });
+    const preVote = new SingleCore({ terms: [1, 1, 2] }).receive(n2, { type: "pre-vote-request", term: term(5), last });
     assert.equal(only(messagesOf(preVote, "pre-vote-response")).granted, granted);
   }
 });
 
 test("Raft §5.4.1: a node that lacks a committed entry is not elected, however long it tries", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.cut(n3);
   cluster.propose(n1, "committed");
   cluster.settle();
@@ -82,7 +82,7 @@ test("Raft §5.4.1: a new leader holds every entry that was committed (Leader Co
 });
 
 test("Raft §5.4.2: an entry of an older term is not committed by counting, but by one of the own term after it", () => {
-  const solo = new Solo({ terms: [1, 2], term: 3 });
+  const solo = new SingleCore({ terms: [1, 2], term: 3 });
   solo.lead(n2);
   for (const follower of [n2, n3]) solo.match(follower, 2);
   assert.equal(solo.core.status().commitIndex, 0, "index 2 is everywhere, and of term 2");
@@ -176,7 +176,7 @@ test("Raft §5.4.3: two nodes never apply different entries at one index (State 
 });
 
 test("Raft §5.4.3: an entry that contradicts a committed one changes nothing, and is told", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   const entries = entriesOf([1, 1]);
   solo.receive(n2, { type: "append-request", term: term(1), previous: at(0, 0), entries, commitIndex: at(2, 1).index });
   const other = { ...at(1, 2), kind: "command", data: new Uint8Array() } as const;

@@ -2,7 +2,18 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../../../node/base/ids.ts";
 import type { RaftMessage } from "../../../node/raft/types.ts";
-import { appendRequest, at, heartbeat, messagesOf, n1, n2, n3, only, Solo, voteRequest } from "../support/fixtures.ts";
+import {
+  appendRequest,
+  at,
+  heartbeat,
+  messagesOf,
+  n1,
+  n2,
+  n3,
+  only,
+  SingleCore,
+  voteRequest,
+} from "../support/fixtures.ts";
 
 // Raft §5.1: terms are a logical clock that every message carries.
 
@@ -24,7 +35,7 @@ function messagesOfTerm(ofTerm: number): RaftMessage[] {
 
 test("Raft §5.1: a larger term is adopted from whatever message it comes in, and written down with no vote", () => {
   for (const message of messagesOfTerm(7)) {
-    const solo = new Solo({ hardState: { term: term(3), votedFor: n3 } });
+    const solo = new SingleCore({ hardState: { term: term(3), votedFor: n3 } });
     const { hardState } = solo.receive(n2, message);
     const vote = message.type === "vote-request" ? n2 : undefined;
     assert.deepEqual(hardState, { term: 7, votedFor: vote }, message.type);
@@ -34,12 +45,12 @@ test("Raft §5.1: a larger term is adopted from whatever message it comes in, an
 
 test("Raft §5.1: a candidate or a leader that finds its term out of date becomes a follower at once", () => {
   for (const message of messagesOfTerm(7)) {
-    const candidate = new Solo();
+    const candidate = new SingleCore();
     candidate.campaign();
     candidate.receive(n2, { type: "pre-vote-response", term: term(1), granted: true });
     candidate.receive(n2, message);
     assert.deepEqual([candidate.core.status().role, candidate.term], ["follower", 7], message.type);
-    const leader = new Solo();
+    const leader = new SingleCore();
     leader.lead(n2);
     // A leader hears itself, so it refuses votes without a look at their term (§6).
     if (message.type === "vote-request") continue;
@@ -48,7 +59,7 @@ test("Raft §5.1: a candidate or a leader that finds its term out of date become
 });
 
 test("Raft §5.1: a request with a stale term is rejected, and told the current one", () => {
-  const solo = new Solo({ terms: [1, 5] });
+  const solo = new SingleCore({ terms: [1, 5] });
   for (const request of [
     appendRequest({ term: 3 }),
     heartbeat({ term: 3 }),
@@ -66,12 +77,12 @@ test("Raft §5.1: a request with a stale term is rejected, and told the current 
 });
 
 test("Raft §5.1: an answer with a stale term counts for nothing", () => {
-  const candidate = new Solo({ term: 4 });
+  const candidate = new SingleCore({ term: 4 });
   candidate.campaign();
   candidate.receive(n2, { type: "pre-vote-response", term: term(5), granted: true });
   candidate.receive(n2, { type: "vote-response", term: term(4), granted: true });
   assert.equal(candidate.core.status().role, "candidate");
-  const leader = new Solo({ terms: [1], term: 1 });
+  const leader = new SingleCore({ terms: [1], term: 1 });
   leader.lead(n2);
   const result = { type: "matched", matchIndex: logIndex(2) } as const;
   leader.receive(n2, { type: "append-response", term: term(1), result });
@@ -83,7 +94,7 @@ test("Raft §5.1: an answer with a stale term counts for nothing", () => {
 });
 
 test("Raft §5.1: the term outlives a restart, and nothing moves it back", () => {
-  const solo = new Solo({ hardState: { term: term(7), votedFor: n1 } });
+  const solo = new SingleCore({ hardState: { term: term(7), votedFor: n1 } });
   for (const message of messagesOfTerm(6)) solo.receive(n2, message);
   assert.equal(solo.term, 7);
   solo.campaign();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
-import { ledCluster } from "../support/cluster-with-leader.ts";
+import { clusterWithLeader } from "../support/cluster-with-leader.ts";
 import {
   at,
   configurationOf,
@@ -14,12 +14,12 @@ import {
   n3,
   n4,
   only,
-  Solo,
+  SingleCore,
   voteRequest,
 } from "../support/fixtures.ts";
 
 test("Transfer §3.10: to an up-to-date voter takes no time, in spite of the lease", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.step(n1, { type: "transfer-leadership", to: n3 });
   cluster.settle();
   assert.equal(cluster.leader?.id, n3);
@@ -30,7 +30,7 @@ test("Transfer §3.10: to an up-to-date voter takes no time, in spite of the lea
 });
 
 test("Transfer §3.10: the target stands at once, without a pre-vote, and says on whose behalf", () => {
-  const solo = new Solo({ terms: [1] });
+  const solo = new SingleCore({ terms: [1] });
   solo.receive(n2, heartbeat({ term: 1 }));
   const stood = solo.receive(n2, { type: "timeout-now", term: term(1) });
   assert.deepEqual(stood.hardState, { term: 2, votedFor: n1 });
@@ -49,7 +49,7 @@ test("Transfer §3.10: a vote that it asks for is granted in spite of the live l
     [n3, true],
     [n4, false],
   ] as const) {
-    const solo = new Solo({ terms: [1] });
+    const solo = new SingleCore({ terms: [1] });
     solo.receive(n2, heartbeat({ term: 1 }));
     const answer = solo.receive(from, voteRequest({ term: 2, last: at(1, 1), transfer: true }));
     assert.deepEqual(
@@ -61,7 +61,7 @@ test("Transfer §3.10: a vote that it asks for is granted in spite of the live l
 });
 
 test("Transfer §3.10: without a name it goes to the voter that is furthest", () => {
-  const solo = new Solo({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
+  const solo = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
   solo.lead(n2);
   solo.propose("a");
   for (const [follower, index] of [
@@ -76,16 +76,16 @@ test("Transfer §3.10: without a name it goes to the voter that is furthest", ()
 });
 
 test("Transfer §3.10: where no voter was heard of late, it goes to the one that was furthest", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.lead(n2);
   solo.match(n3, 1);
-  solo.passMs(2 * electionTimeoutMs);
+  solo.advance(2 * electionTimeoutMs);
   const effects = solo.step({ type: "transfer-leadership", to: undefined });
   assert.equal(messagesOf(effects, "timeout-now", n3).length, 1);
 });
 
 test("Transfer §3.10: the target is told to stand only once it is known to hold the whole log", () => {
-  const solo = new Solo();
+  const solo = new SingleCore();
   solo.lead(n2);
   solo.propose("a");
   solo.match(n2, 1);
@@ -95,21 +95,21 @@ test("Transfer §3.10: the target is told to stand only once it is known to hold
 });
 
 test("Transfer §3.10: a slow target is brought up to date first, with proposals under way", () => {
-  const cluster = ledCluster();
-  cluster.heldDisks.add(n2);
+  const cluster = clusterWithLeader();
+  cluster.stalledDisks.add(n2);
   cluster.propose(n1, "a", "b");
   cluster.settle();
   cluster.step(n1, { type: "transfer-leadership", to: n2 });
   cluster.settle();
   assert.equal(cluster.leader?.id, n1);
-  cluster.heldDisks.clear();
+  cluster.stalledDisks.clear();
   cluster.run(heartbeatMs);
   assert.equal(cluster.leader?.id, n2);
   assert.deepEqual(cluster.logOf(n2).slice(0, 3), ["1@1:", "2@1:a", "3@1:b"]);
 });
 
 test("Transfer §3.10: meanwhile proposals are refused, and no entry is lost", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.cut(n2);
   cluster.propose(n1, "before");
   cluster.settle();
@@ -118,7 +118,7 @@ test("Transfer §3.10: meanwhile proposals are refused, and no entry is lost", (
 });
 
 test("Transfer §3.10: to a lost node is given up after an election timeout, and the leader goes on", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.crash(n2);
   cluster.propose(n1, "a");
   cluster.step(n1, { type: "transfer-leadership", to: n2 });
@@ -128,7 +128,7 @@ test("Transfer §3.10: to a lost node is given up after an election timeout, and
 });
 
 test("Transfer §3.10: a lost timeout-now is sent again", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   let lost = 0;
   cluster.filter = ({ message }) => message.type !== "timeout-now" || lost++ > 0;
   cluster.step(n1, { type: "transfer-leadership", to: n2 });
@@ -138,7 +138,7 @@ test("Transfer §3.10: a lost timeout-now is sent again", () => {
 
 test("Transfer §3.10: to a learner, a outsider or itself changes nothing", () => {
   for (const to of [n4, "n9" as typeof n4, n1]) {
-    const cluster = ledCluster({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
+    const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
     cluster.step(n1, { type: "transfer-leadership", to });
     assert.equal(cluster.propose(n1, "a").refusedProposals, undefined, to);
     cluster.run(2 * electionTimeoutMs);
@@ -147,7 +147,7 @@ test("Transfer §3.10: to a learner, a outsider or itself changes nothing", () =
 });
 
 test("Transfer §3.10: another target takes the place of the first", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.cut(n2);
   cluster.propose(n1, "a");
   cluster.step(n1, { type: "transfer-leadership", to: n2 });
@@ -157,19 +157,19 @@ test("Transfer §3.10: another target takes the place of the first", () => {
 });
 
 test("Transfer §3.10: a follower asked to hand over passes it on to its leader", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.step(n2, { type: "transfer-leadership", to: n3 });
   cluster.settle();
   assert.equal(cluster.leader?.id, n3);
 });
 
 test("Transfer §3.10: a follower that knows no leader does nothing", () => {
-  const effects = new Solo().step({ type: "transfer-leadership", to: n3 });
+  const effects = new SingleCore().step({ type: "transfer-leadership", to: n3 });
   assert.equal(effects.messages.length + effects.messagesAfterSync.length, 0);
 });
 
 test("Transfer §3.10: a request that is lost changes nothing, and the next one counts", () => {
-  const cluster = ledCluster();
+  const cluster = clusterWithLeader();
   cluster.filter = ({ message }) => message.type !== "transfer-request";
   cluster.step(n2, { type: "transfer-leadership", to: n2 });
   cluster.run(2 * electionTimeoutMs);
@@ -183,8 +183,8 @@ test("Transfer §3.10: a request that is lost changes nothing, and the next one 
 
 test("Transfer §3.10: a request that finds no leader, is old, or comes from a outsider is ignored", () => {
   const request = { type: "transfer-request", term: term(1), to: n2 } as const;
-  assert.equal(new Solo({ term: 1 }).receive(n2, request).messages.length, 0);
-  const solo = new Solo({ term: 1 });
+  assert.equal(new SingleCore({ term: 1 }).receive(n2, request).messages.length, 0);
+  const solo = new SingleCore({ term: 1 });
   solo.lead(n2);
   solo.match(n2, 1);
   for (const [from, of] of [
@@ -197,7 +197,7 @@ test("Transfer §3.10: a request that finds no leader, is old, or comes from a o
 });
 
 test("Transfer §3.10: a learner that is told to stand does not", () => {
-  const cluster = ledCluster({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
+  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
   cluster.step(n4, {
     type: "message",
     from: n1,

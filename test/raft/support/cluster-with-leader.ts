@@ -1,9 +1,9 @@
 import { Cluster, type ClusterSetup } from "./cluster.ts";
 import { heartbeatMs, n1 } from "./fixtures.ts";
-import { Checker } from "./safety-checker.ts";
+import { SafetyChecker } from "./safety-checker.ts";
 
 /** A cluster whose every step is checked, that n1 leads, with an entry of its term committed and known to all. */
-export function ledCluster(setup: Omit<ClusterSetup, "left" | "stepped"> = {}): Cluster {
+export function clusterWithLeader(setup: Omit<ClusterSetup, "onSent" | "stepped"> = {}): Cluster {
   const cluster = checkedCluster(setup);
   cluster.elect(n1);
   cluster.run(3 * heartbeatMs);
@@ -11,11 +11,11 @@ export function ledCluster(setup: Omit<ClusterSetup, "left" | "stepped"> = {}): 
 }
 
 /** A cluster whose every step is checked against the safety properties of Raft. */
-export function checkedCluster(setup: Omit<ClusterSetup, "left" | "stepped"> = {}): Cluster {
-  const checker = new Checker();
+export function checkedCluster(setup: Omit<ClusterSetup, "onSent" | "stepped"> = {}): Cluster {
+  const checker = new SafetyChecker();
   const cluster = new Cluster({
     ...setup,
-    left: (flying) => checker.sent(flying),
+    onSent: (envelope) => checker.sent(envelope),
     stepped: (node, input, effects) => checker.stepped(node, input, effects),
   });
   checker.nodes = cluster.nodes;

@@ -11,10 +11,10 @@ import type {
   RaftOptions,
 } from "../../../node/raft/types.ts";
 import { bytes, configurationOf, node, seeded } from "./fixtures.ts";
-import { PlainWrites } from "./ideal-disk.ts";
+import { IdealDiskWrites } from "./ideal-disk.ts";
 import { blankDisk, type Disk, type DiskWrites, type PendingWrite, SimNode } from "./sim-node.ts";
 
-export interface Flying {
+export interface InFlightMessage {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly message: RaftMessage;
@@ -24,7 +24,7 @@ export interface ClusterSetup {
   readonly voters?: number;
   readonly configuration?: Configuration;
   /** Nodes that run, and are in no configuration yet. */
-  readonly outsiders?: readonly NodeId[];
+  readonly nonMembers?: readonly NodeId[];
   readonly seed?: number;
   readonly settings?: Partial<RaftOptions>;
   /** How each node's writes reach its disk; whole and at once if left out. */
@@ -33,7 +33,7 @@ export interface ClusterSetup {
   readonly logs?: readonly (readonly Entry[])[];
   readonly stepped?: (node: SimNode, input: Input, effects: Effects) => void;
   readonly synced?: (node: SimNode, write: PendingWrite) => void;
-  readonly left?: (flying: Flying) => void;
+  readonly onSent?: (envelope: InFlightMessage) => void;
 }
 
 /**
@@ -42,45 +42,45 @@ export interface ClusterSetup {
  */
 export class Cluster {
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
-  readonly bus: Flying[] = [];
+  readonly inFlight: InFlightMessage[] = [];
   /** Everything that was ever sent, lost or not. */
-  readonly sent: Flying[] = [];
+  readonly sent: InFlightMessage[] = [];
   nowMs = 0;
   /** Messages it refuses are lost. */
-  filter: (flying: Flying) => boolean = () => true;
+  filter: (envelope: InFlightMessage) => boolean = () => true;
   /** Disks of these nodes do not sync. */
-  readonly heldDisks = new Set<NodeId>();
+  readonly stalledDisks = new Set<NodeId>();
   readonly #cuts = new Set<string>();
-  readonly #left: (flying: Flying) => void;
+  readonly #onSent: (envelope: InFlightMessage) => void;
   #position = 0;
 
   constructor(setup: ClusterSetup = {}) {
-    this.#left = setup.left ?? (() => undefined);
+    this.#onSent = setup.onSent ?? (() => undefined);
     const count = setup.voters ?? 3;
-    const voters = Array.from({ length: count }, (_, place) => node(place + 1));
+    const voters = Array.from({ length: count }, (_, index) => node(index + 1));
     const configuration = setup.configuration ?? configurationOf({ voters });
-    const members = [...new Set([...membersOf(configuration), ...(setup.outsiders ?? [])])].sort();
+    const members = [...new Set([...membersOf(configuration), ...(setup.nonMembers ?? [])])].sort();
     const random = seeded(setup.seed ?? 1);
     const hooks = {
-      send: (from: NodeId, { to, message }: Envelope) => this.post({ from, to, message }),
+      send: (from: NodeId, { to, message }: Envelope) => this.send({ from, to, message }),
       stepped: (stepped: SimNode, input: Input, effects: Effects) => setup.stepped?.(stepped, input, effects),
       synced: (synced: SimNode, write: PendingWrite) => setup.synced?.(synced, write),
     };
     this.nodes = new Map(
-      members.map((id, place) => {
-        const disk = blankDisk(configuration, setup.logs?.[place]);
-        const writes = setup.writesOf?.(id, disk) ?? new PlainWrites(disk);
+      members.map((id, index) => {
+        const disk = blankDisk(configuration, setup.logs?.[index]);
+        const writes = setup.writesOf?.(id, disk) ?? new IdealDiskWrites(disk);
         return [id, new SimNode({ id, disk, hooks, random, writes, settings: setup.settings ?? {} })];
       }),
     );
     for (const each of this.nodes.values()) each.start(this.nowMs);
   }
 
-  post(flying: Flying): void {
-    this.sent.push(flying);
-    this.#left(flying);
-    if (this.#cuts.has(`${flying.from} ${flying.to}`) || !this.filter(flying)) return;
-    this.bus.push(flying);
+  send(envelope: InFlightMessage): void {
+    this.sent.push(envelope);
+    this.#onSent(envelope);
+    if (this.#cuts.has(`${envelope.from} ${envelope.to}`) || !this.filter(envelope)) return;
+    this.inFlight.push(envelope);
   }
 
   at(id: NodeId): SimNode {
@@ -97,22 +97,22 @@ export class Cluster {
     return this.at(id).step(this.nowMs, input);
   }
 
-  deliver(flying: Flying): void {
-    const target = this.nodes.get(flying.to);
+  deliver(envelope: InFlightMessage): void {
+    const target = this.nodes.get(envelope.to);
     if (target?.core === undefined) return;
-    target.step(this.nowMs, { type: "message", from: flying.from, message: flying.message });
+    target.step(this.nowMs, { type: "message", from: envelope.from, message: envelope.message });
   }
 
   /** Delivers and syncs until nothing is left to do at this moment. */
   settle(): void {
     for (let round = 0; ; round += 1) {
       assert.ok(round < 10_000, "the cluster never comes to rest");
-      const next = this.bus.shift();
+      const next = this.inFlight.shift();
       if (next !== undefined) {
         this.deliver(next);
         continue;
       }
-      const synced = this.running.filter((each) => !this.heldDisks.has(each.id) && each.sync());
+      const synced = this.running.filter((each) => !this.stalledDisks.has(each.id) && each.sync());
       if (synced.length === 0) return;
     }
   }

@@ -24,16 +24,21 @@ export function node(number: number): NodeId {
 }
 export const [n1, n2, n3, n4, n5] = [node(1), node(2), node(3), node(4), node(5)];
 
-export function at(index: number, ofTerm: number): LogPosition {
-  return { index: logIndex(index), term: term(ofTerm) };
+export function at(index: number, entryTerm: number): LogPosition {
+  return { index: logIndex(index), term: term(entryTerm) };
 }
 
 export function bytes(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
-export function entry(index: number, ofTerm: number, text = `${index}@${ofTerm}`, kind: EntryKind = "command"): Entry {
-  return { ...at(index, ofTerm), kind, data: bytes(text) };
+export function entry(
+  index: number,
+  entryTerm: number,
+  text = `${index}@${entryTerm}`,
+  kind: EntryKind = "command",
+): Entry {
+  return { ...at(index, entryTerm), kind, data: bytes(text) };
 }
 
 /** A log from `first` on, one entry for each of `terms`. */
@@ -43,7 +48,7 @@ export function entriesOf(terms: readonly number[], first = 1): Entry[] {
 
 export function runsOf(entries: readonly Entry[]): LogPosition[] {
   return entries
-    .filter((each, place) => each.term !== entries[place - 1]?.term)
+    .filter((each, index) => each.term !== entries[index - 1]?.term)
     .map(({ index, term }) => ({ index, term }));
 }
 
@@ -52,8 +57,8 @@ export function configurationOf(parts: Partial<Configuration>): Configuration {
 }
 
 /** The log entry of a configuration. */
-export function configurationEntry(index: number, ofTerm: number, parts: Partial<Configuration>): Entry {
-  return { ...at(index, ofTerm), kind: "configuration", data: encodeConfiguration(configurationOf(parts)) };
+export function configurationEntry(index: number, entryTerm: number, parts: Partial<Configuration>): Entry {
+  return { ...at(index, entryTerm), kind: "configuration", data: encodeConfiguration(configurationOf(parts)) };
 }
 
 /** Deterministic chance (mulberry32). */
@@ -70,11 +75,11 @@ export function seeded(seed: number): () => number {
 export type Setup = Partial<RaftOptions> & { readonly terms?: readonly number[]; readonly term?: number };
 
 /** Options for one node of n1, n2, n3 with a log of `terms` from index 1 on; nothing of it is applied. */
-export function optionsOf({ terms = [], term: ofTerm, ...rest }: Setup = {}): RaftOptions {
+export function optionsOf({ terms = [], term: entryTerm, ...rest }: Setup = {}): RaftOptions {
   const entries = rest.entries ?? entriesOf(terms);
   return {
     id: n1,
-    hardState: { term: term(ofTerm ?? terms.at(-1) ?? 0), votedFor: undefined },
+    hardState: { term: term(entryTerm ?? terms.at(-1) ?? 0), votedFor: undefined },
     configuration: configurationOf({ voters: [n1, n2, n3] }),
     logBase: at(0, 0),
     termRuns: runsOf(entries),
@@ -97,7 +102,7 @@ export function optionsOf({ terms = [], term: ofTerm, ...rest }: Setup = {}): Ra
 }
 
 /** One core alone, on a clock of its own; every append is reported as synced at once unless `sync` is false. */
-export class Solo {
+export class SingleCore {
   readonly core: Raft;
   readonly id: NodeId;
   nowMs = 1000;
@@ -141,7 +146,7 @@ export class Solo {
     return this.step({ type: "tick" });
   }
 
-  passMs(ms: number): void {
+  advance(ms: number): void {
     this.nowMs += ms;
   }
 
@@ -157,8 +162,8 @@ export class Solo {
     for (const voter of voters) this.receive(voter, { type: "pre-vote-response", term: next, granted: true });
     let effects: Effects | undefined;
     for (const voter of voters) {
-      const answered = this.receive(voter, { type: "vote-response", term: next, granted: true });
-      if (answered.leadership?.role === "leader") effects = answered;
+      const voteEffects = this.receive(voter, { type: "vote-response", term: next, granted: true });
+      if (voteEffects.leadership?.role === "leader") effects = voteEffects;
     }
     assert.equal(this.core.status().role, "leader");
     assert.ok(effects !== undefined);

@@ -4,9 +4,9 @@ import type { Entry, LogPosition } from "../../../node/raft/types.ts";
 import type { Disk, DiskWrites, PendingWrite } from "./sim-node.ts";
 
 /** A disk on which each write of the core happens at once and whole, in the order in which they were asked for. */
-export class PlainWrites implements DiskWrites {
+export class IdealDiskWrites implements DiskWrites {
   readonly #disk: Disk;
-  #waiting: PendingWrite[] = [];
+  #queue: PendingWrite[] = [];
   /** The synced log as it was before entries from `from` on were last written over others. */
   #replaced: { readonly from: number; readonly entries: readonly Entry[] } | undefined;
 
@@ -15,36 +15,36 @@ export class PlainWrites implements DiskWrites {
   }
 
   get from(): number {
-    const firsts = this.#waiting.map(({ append }) => append[0]?.index ?? Infinity);
+    const firsts = this.#queue.map(({ append }) => append[0]?.index ?? Infinity);
     return Math.min(Infinity, ...firsts);
   }
 
   get isIdle(): boolean {
-    return this.#waiting.length === 0;
+    return this.#queue.length === 0;
   }
 
   push(write: PendingWrite): void {
-    this.#waiting.push(write);
+    this.#queue.push(write);
   }
 
   next(): PendingWrite | undefined {
-    const write = this.#waiting.shift();
+    const write = this.#queue.shift();
     if (write === undefined) return undefined;
     const disk = this.#disk;
-    const hadPromised = isUpToDateWith(this.#last, disk.promised);
+    const hadAcknowledgedLog = isUpToDateWith(this.#last, disk.acknowledged);
     if (write.hardState !== undefined) disk.hardState = write.hardState;
     const first = write.append[0];
     if (first !== undefined) {
       if (first.index <= this.#last.index) this.#replaced = { from: first.index, entries: disk.entries };
       disk.entries = [...disk.entries.filter(({ index }) => index < first.index), ...write.append];
     }
-    if (hadPromised || isUpToDateWith(this.#last, disk.promised)) disk.promised = this.#last;
+    if (hadAcknowledgedLog || isUpToDateWith(this.#last, disk.acknowledged)) disk.acknowledged = this.#last;
     disk.commitIndex = write.commitIndex ?? disk.commitIndex;
     return write;
   }
 
   drop(): void {
-    this.#waiting = [];
+    this.#queue = [];
   }
 
   raiseTerm(term: Term): void {

@@ -14,27 +14,27 @@ export interface Loss {
   readonly catalogWrites: number;
 }
 
-type Slot = Pick<Disk, "hardState" | "promised" | "commitIndex">;
+type Slot = Pick<Disk, "hardState" | "acknowledged" | "commitIndex">;
 type Catalog = { readonly applied: LogPosition; readonly configuration: Configuration };
 
 /** So many former states can come back. */
-const maxFormer = 6;
+const maxPrevious = 6;
 
 /**
  * The disk as the real stores write it: what waits is merged by the driver's own queue, and each write reaches the disk in the
  * steps of `node/storage/log/log-store.ts`, between any two of which the process may die.
  */
-export class StoredWrites implements DiskWrites {
+export class LogStoreDiskWrites implements DiskWrites {
   readonly #disk: Disk;
   #queue = new WriteQueue();
   #inFlight: { readonly batch: WriteBatch; readonly steps: Iterator<void> } | undefined;
   /** Of each write that waits: the first index that it touches, and how many entries it has. */
   #touched: { readonly from: number; readonly count: number }[] = [];
   #otherSlot: Slot;
-  #formerLogs: (readonly Entry[])[] = [];
-  #formerCatalogs: Catalog[] = [];
+  #previousLogs: (readonly Entry[])[] = [];
+  #previousCatalogs: Catalog[] = [];
   /** False while the catalog takes no more entries: votes go ahead of them then. */
-  hasRoom = true;
+  hasCapacity = true;
 
   constructor(disk: Disk) {
     this.#disk = disk;
@@ -55,14 +55,14 @@ export class StoredWrites implements DiskWrites {
     this.#queue.push({ hardState, append, commitIndex, messagesAfterSync: messages });
   }
 
-  next(): PendingWrite | "under way" | undefined {
+  next(): PendingWrite | "in flight" | undefined {
     if (this.#inFlight === undefined) {
-      const batch = this.#queue.take(this.hasRoom);
+      const batch = this.#queue.take(this.hasCapacity);
       if (batch === undefined) return undefined;
       this.#inFlight = { batch, steps: this.#stepsOf(batch) };
     }
     const { batch, steps } = this.#inFlight;
-    if (steps.next().done !== true) return "under way";
+    if (steps.next().done !== true) return "in flight";
     this.#inFlight = undefined;
     this.#queue.written(batch.append);
     this.#forgetTouched(batch);
@@ -76,7 +76,7 @@ export class StoredWrites implements DiskWrites {
   }
 
   applying({ applied, configuration }: Catalog): void {
-    this.#formerCatalogs = [...this.#formerCatalogs.slice(1 - maxFormer), { applied, configuration }];
+    this.#previousCatalogs = [...this.#previousCatalogs.slice(1 - maxPrevious), { applied, configuration }];
   }
 
   raiseTerm(term: Term): void {
@@ -84,47 +84,48 @@ export class StoredWrites implements DiskWrites {
   }
 
   logReset(): void {
-    this.#formerLogs = [];
+    this.#previousLogs = [];
     this.#otherSlot = slotOf(this.#disk);
   }
 
   catalogSynced(): void {
-    this.#formerCatalogs = [];
+    this.#previousCatalogs = [];
   }
 
   /** After `drop`: takes away what `loss` says, as far as there is something older to come back. */
   lose({ logWrites, slot, catalogWrites }: Loss): void {
     const disk = this.#disk;
-    const log = logWrites > 0 ? (this.#formerLogs.at(-logWrites) ?? this.#formerLogs[0]) : undefined;
+    const log = logWrites > 0 ? (this.#previousLogs.at(-logWrites) ?? this.#previousLogs[0]) : undefined;
     if (log !== undefined) disk.entries = log.filter(({ index }) => index > disk.base.index);
-    if (slot) Object.assign(disk, this.#otherSlot, { isClaimLost: true });
-    const catalog = catalogWrites > 0 ? this.#formerCatalogs.at(-catalogWrites) : undefined;
+    if (slot) Object.assign(disk, this.#otherSlot, { isAckRecordLost: true });
+    const catalog = catalogWrites > 0 ? this.#previousCatalogs.at(-catalogWrites) : undefined;
     if (catalog !== undefined && catalog.applied.index >= disk.base.index) Object.assign(disk, catalog);
-    this.#formerLogs = [];
-    this.#formerCatalogs = [];
+    this.#previousLogs = [];
+    this.#previousCatalogs = [];
     this.#otherSlot = slotOf(disk);
   }
 
   revert(): boolean {
-    const hasFormer = this.#formerLogs.length > 0;
+    const hasPrevious = this.#previousLogs.length > 0;
     this.lose({ logWrites: 1, slot: false, catalogWrites: 0 });
-    return hasFormer;
+    return hasPrevious;
   }
 
   *#stepsOf({ hardState, append, commitIndex = this.#disk.commitIndex }: WriteBatch): Generator<void, void> {
     const disk = this.#disk;
     const first = append[0];
     const before = first !== undefined && first.index <= this.#last.index ? this.#positionBefore(first) : undefined;
-    const lowered = before !== undefined && isUpToDateWith(this.#last, disk.promised) ? { promised: before } : {};
+    const lowered =
+      before !== undefined && isUpToDateWith(this.#last, disk.acknowledged) ? { acknowledged: before } : {};
     if (hardState !== undefined && first === undefined) this.#writeBothSlots({ hardState, commitIndex });
     else if (hardState !== undefined) this.#writeBothSlots({ hardState, ...lowered });
-    else if (lowered.promised !== undefined) this.#writeSlot(lowered);
+    else if (lowered.acknowledged !== undefined) this.#writeSlot(lowered);
     if (first === undefined) return;
     yield;
-    this.#formerLogs = [...this.#formerLogs.slice(1 - maxFormer), disk.entries];
+    this.#previousLogs = [...this.#previousLogs.slice(1 - maxPrevious), disk.entries];
     disk.entries = [...disk.entries.filter(({ index }) => index < first.index), ...append];
     yield;
-    if (isUpToDateWith(this.#last, disk.promised)) this.#writeSlot({ promised: this.#last, commitIndex });
+    if (isUpToDateWith(this.#last, disk.acknowledged)) this.#writeSlot({ acknowledged: this.#last, commitIndex });
   }
 
   get #last(): LogPosition {
@@ -149,10 +150,10 @@ export class StoredWrites implements DiskWrites {
   }
 
   #forgetTouched({ append }: WriteBatch): void {
-    for (let left = append.length; left > 0; ) left -= this.#touched.shift()?.count ?? left;
+    for (let remaining = append.length; remaining > 0; ) remaining -= this.#touched.shift()?.count ?? remaining;
   }
 }
 
-function slotOf({ hardState, promised, commitIndex }: Slot): Slot {
-  return { hardState, promised, commitIndex };
+function slotOf({ hardState, acknowledged, commitIndex }: Slot): Slot {
+  return { hardState, acknowledged, commitIndex };
 }

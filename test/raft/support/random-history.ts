@@ -4,8 +4,8 @@ import { isJoint, membersOf } from "../../../node/raft/configuration.ts";
 import type { Configuration, DesiredMembers } from "../../../node/raft/types.ts";
 import { Cluster } from "./cluster.ts";
 import { configurationOf, n1, node, seeded } from "./fixtures.ts";
-import { StoredWrites } from "./log-store-disk.ts";
-import { Checker } from "./safety-checker.ts";
+import { LogStoreDiskWrites } from "./log-store-disk.ts";
+import { SafetyChecker } from "./safety-checker.ts";
 import type { Disk, SimNode } from "./sim-node.ts";
 
 /** What one seed plays with; drawn anew for each, so that some do without a kind of fault altogether (swarm). */
@@ -18,7 +18,7 @@ interface Faults {
   /** How often a change of members is asked for. */
   readonly change: number;
   /** This node may lose the end of its synced log when it crashes. */
-  readonly forgetful: NodeId | undefined;
+  readonly lossyNode: NodeId | undefined;
 }
 
 export interface HistorySetup {
@@ -30,22 +30,22 @@ export interface HistorySetup {
    * Disks write in the steps of the real stores, and any may lose synced writes of the log, a slot of the hard state, and the end
    * of the catalog: `one` after the other, so that the group always recovers, or `many` at a time, so that it must only stay safe.
    */
-  readonly losers?: "one" | "many";
+  readonly diskLoss?: "one" | "many";
 }
 
 /** One random history: a group, its faults, and what can be done to it. The seed decides everything. */
-export class History {
-  readonly checker = new Checker();
+export class RandomHistory {
+  readonly checker = new SafetyChecker();
   readonly cluster: Cluster;
   readonly faults: Faults;
   readonly random: () => number;
   losses = 0;
   readonly #isChanging: boolean;
-  readonly #losers: HistorySetup["losers"];
-  readonly #stored = new Map<NodeId, StoredWrites>();
+  readonly #diskLoss: HistorySetup["diskLoss"];
+  readonly #logStoreDisks = new Map<NodeId, LogStoreDiskWrites>();
   #proposed = 0;
 
-  constructor({ seed, voters, spares, losers }: HistorySetup) {
+  constructor({ seed, voters, spares, diskLoss }: HistorySetup) {
     const random = seeded(seed * 7919 + voters);
     const draw = (limit: number) => (random() < 0.5 ? 0 : random() * limit);
     this.random = random;
@@ -55,25 +55,25 @@ export class History {
       crash: draw(0.04),
       rare: 0.01 + draw(0.09),
       change: 0.01 + draw(0.04),
-      forgetful: random() < 0.4 ? n1 : undefined,
+      lossyNode: random() < 0.4 ? n1 : undefined,
     };
     const isLazy = random() < 0.6;
-    const nodes = Array.from({ length: voters + spares }, (_, place) => node(place + 1));
+    const nodes = Array.from({ length: voters + spares }, (_, index) => node(index + 1));
     const others = nodes.slice(voters);
     const areLearners = random() < 0.5;
     this.cluster = new Cluster({
       configuration: configurationOf({ voters: nodes.slice(0, voters), learners: areLearners ? others : [] }),
-      outsiders: areLearners ? [] : others,
+      nonMembers: areLearners ? [] : others,
       seed,
       settings: { maxAppendBytes: random() < 0.5 ? 1 : 256 },
-      ...(losers === undefined ? {} : { writesOf: (node, disk) => this.#store(node, disk) }),
-      left: (flying) => this.checker.sent(flying),
+      ...(diskLoss === undefined ? {} : { writesOf: (node, disk) => this.#createDisk(node, disk) }),
+      onSent: (envelope) => this.checker.sent(envelope),
       stepped: (each, input, effects) => this.checker.stepped(each, input, effects),
     });
     this.checker.nodes = this.cluster.nodes;
     this.#isChanging = spares > 0;
-    this.#losers = losers;
-    for (const each of this.cluster.nodes.values()) each.appliesAtOnce = !isLazy;
+    this.#diskLoss = diskLoss;
+    for (const each of this.cluster.nodes.values()) each.appliesImmediately = !isLazy;
     // A node that never was a member may know of no other at all.
     if (!areLearners && random() < 0.5)
       for (const other of others) {
@@ -87,12 +87,12 @@ export class History {
   }
 
   /** A whole number from 0, below `limit`. */
-  below(limit: number): number {
+  randomInt(limit: number): number {
     return Math.floor(this.random() * limit);
   }
 
   pick<T>(from: readonly T[]): T | undefined {
-    return from[this.below(from.length)];
+    return from[this.randomInt(from.length)];
   }
 
   get ids(): NodeId[] {
@@ -109,43 +109,43 @@ export class History {
   }
 
   propose(target: SimNode): void {
-    const texts = Array.from({ length: 1 + this.below(4) }, () => `p${this.#proposed++}`);
+    const texts = Array.from({ length: 1 + this.randomInt(4) }, () => `p${this.#proposed++}`);
     this.cluster.propose(target.id, ...texts);
   }
 
-  #store(node: NodeId, disk: Disk): StoredWrites {
-    const writes = new StoredWrites(disk);
-    this.#stored.set(node, writes);
+  #createDisk(node: NodeId, disk: Disk): LogStoreDiskWrites {
+    const writes = new LogStoreDiskWrites(disk);
+    this.#logStoreDisks.set(node, writes);
     return writes;
   }
 
   /** Crashes a node whose disk writes as the real stores do, and perhaps loses something. */
-  #crashStored(victim: SimNode, writes: StoredWrites): void {
-    const areOthersWhole = [...this.cluster.nodes.values()].every(
-      (each) => each === victim || (each.hasPromised && !each.disk.isClaimLost),
+  #crashWithLoss(victim: SimNode, writes: LogStoreDiskWrites): void {
+    const areOthersIntact = [...this.cluster.nodes.values()].every(
+      (each) => each === victim || (each.hasAcknowledgedLog && !each.disk.isAckRecordLost),
     );
-    const mayLose = this.#losers === "many" || areOthersWhole;
-    const logWrites = mayLose && this.happens(0.4) ? 1 + this.below(4) : 0;
+    const mayLose = this.#diskLoss === "many" || areOthersIntact;
+    const logWrites = mayLose && this.happens(0.4) ? 1 + this.randomInt(4) : 0;
     const slot = mayLose && this.happens(0.15);
-    victim.crashAnd(() => writes.lose({ logWrites, slot, catalogWrites: this.below(5) }));
+    victim.crashAnd(() => writes.lose({ logWrites, slot, catalogWrites: this.randomInt(5) }));
     if (logWrites > 0 || slot) this.losses += 1;
   }
 
   /** Catalogs take no more entries for a while, or do again. */
-  changeRoom(): void {
-    for (const writes of this.#stored.values()) writes.hasRoom = this.happens(0.7);
+  toggleBackpressure(): void {
+    for (const writes of this.#logStoreDisks.values()) writes.hasCapacity = this.happens(0.7);
   }
 
   crash(victim: SimNode): void {
-    const stored = this.#stored.get(victim.id);
-    if (stored !== undefined) return this.#crashStored(victim, stored);
-    const forgets = victim.id === this.faults.forgetful && victim.hasPromised && this.happens(0.5);
-    if (!forgets) victim.crash();
-    else if (this.happens(0.5) || !victim.crashAndRevert()) victim.crashAndLose(this.below(1 + this.below(8)));
+    const stored = this.#logStoreDisks.get(victim.id);
+    if (stored !== undefined) return this.#crashWithLoss(victim, stored);
+    const losesLog = victim.id === this.faults.lossyNode && victim.hasAcknowledgedLog && this.happens(0.5);
+    if (!losesLog) victim.crash();
+    else if (this.happens(0.5) || !victim.crashAndRevert()) victim.crashAndLose(this.randomInt(1 + this.randomInt(8)));
   }
 
   trim(target: SimNode): void {
-    target.trim(logIndex(Math.max(0, target.disk.applied.index - this.below(5))));
+    target.trim(logIndex(Math.max(0, target.disk.applied.index - this.randomInt(5))));
   }
 
   /** From any node that has applied enough: the leader only says that one is needed. */
@@ -166,7 +166,7 @@ export class History {
       const { configuration, last } = target.alive.status();
       const { voters, learners } = this.#drawMembers(configuration);
       // With a node whose disk forgets, fewer than three voters may never have a leader again.
-      if (voters.length < (this.faults.forgetful === undefined ? 1 : 3)) continue;
+      if (voters.length < (this.faults.lossyNode === undefined ? 1 : 3)) continue;
       this.cluster.change(target.id, voters, learners);
       if (target.alive.status().last.index > last.index) return;
     }
@@ -193,24 +193,24 @@ export class History {
   #heal(): void {
     const { cluster } = this;
     cluster.heal();
-    for (const writes of this.#stored.values()) writes.hasRoom = true;
+    for (const writes of this.#logStoreDisks.values()) writes.hasCapacity = true;
     for (const each of this.dead) cluster.restart(each.id);
     for (const each of cluster.running) {
-      each.appliesAtOnce = true;
+      each.appliesImmediately = true;
       each.apply(Number.POSITIVE_INFINITY);
     }
   }
 
   /** When all faults end and no client wants anything, one leads, and every voter may lead after it. */
-  endQuietly(): void {
+  assertRecoversIdle(): void {
     const { cluster } = this;
     this.#heal();
-    const isWhole = ({ alive }: SimNode) => {
+    const isRecovered = ({ alive }: SimNode) => {
       const { lostAcks, leader } = alive.status();
       return !lostAcks && leader !== undefined && leader === cluster.leader?.id;
     };
-    for (let turn = 0; !cluster.running.every(isWhole); turn += 1) {
-      assert.ok(turn < 1000, `the quiet group does not recover: ${this.#sayNodes()}`);
+    for (let iteration = 0; !cluster.running.every(isRecovered); iteration += 1) {
+      assert.ok(iteration < 1000, `the quiet group does not recover: ${this.#describeNodes()}`);
       // Every node reads until it is answered, before it calls itself ready.
       for (const { id, alive } of cluster.running) if (alive.status().lostAcks) cluster.read(id);
       cluster.run(20);
@@ -220,9 +220,9 @@ export class History {
   }
 
   /** When all faults end, but disks may have lost what no other has: nothing is asked for but safety. */
-  endSafely(): void {
+  assertStaysSafe(): void {
     this.#heal();
-    for (let turn = 0; turn < 100; turn += 1) {
+    for (let iteration = 0; iteration < 100; iteration += 1) {
       for (const each of this.leaders) this.propose(each);
       for (const { id } of this.cluster.running) this.cluster.read(id);
       this.cluster.run(50);
@@ -231,22 +231,22 @@ export class History {
     this.checker.checkLogs(this.cluster.running);
   }
 
-  #sayNodes(): string {
+  #describeNodes(): string {
     return this.cluster.running
       .map(({ id, alive, disk }) => {
         const { role, term, last, lostAcks } = alive.status();
-        const lost = lostAcks ? `, promised ${disk.promised.index}@${disk.promised.term}` : "";
+        const lost = lostAcks ? `, promised ${disk.acknowledged.index}@${disk.acknowledged.term}` : "";
         return `${id} ${role} in ${term}, log to ${last.index}@${last.term}${lost}`;
       })
       .join("; ");
   }
 
   /** When all faults end, the group elects a leader, ends a change under way, commits, and answers a read everywhere. */
-  end(): void {
+  assertRecovers(): void {
     const { cluster } = this;
     this.#heal();
-    for (let turn = 0; !this.#isHealthy(); turn += 1) {
-      assert.ok(turn < 1000, "the group does not recover");
+    for (let iteration = 0; !this.#isHealthy(); iteration += 1) {
+      assert.ok(iteration < 1000, "the group does not recover");
       cluster.run(20);
       if (cluster.leader !== undefined) cluster.propose(cluster.leader.id, goal);
       this.installSnapshots();

@@ -1,25 +1,25 @@
 import type { NodeId } from "../../../node/base/ids.ts";
 import { n1 } from "./fixtures.ts";
-import type { History } from "./random-history.ts";
+import type { RandomHistory } from "./random-history.ts";
 
 /**
  * Anything may happen next: messages lost, doubled, late and out of order; disks that sync late and forget what was not
  * synced; crashes, restarts, cuts, pauses, trims, snapshots, transfers, changes of members, refused connections.
  */
-export function wander(history: History, steps: number): void {
-  const wanderer = new Wanderer(history);
+export function randomWalk(history: RandomHistory, steps: number): void {
+  const walker = new RandomWalker(history);
   for (let step = 0; step < steps; step += 1) {
-    wanderer.act();
+    walker.act();
     if (step % 64 === 0) history.checker.checkLogs(history.cluster.running);
   }
 }
 
-class Wanderer {
-  readonly #history: History;
+class RandomWalker {
+  readonly #history: RandomHistory;
   /** These do nothing and hear nothing, and do not know that time passes. */
   readonly #paused = new Set<NodeId>();
 
-  constructor(history: History) {
+  constructor(history: RandomHistory) {
     this.#history = history;
   }
 
@@ -28,12 +28,12 @@ class Wanderer {
     const kind = random();
     const { crash, rare, change } = faults;
     if (kind < crash) this.#crash();
-    else if (kind < crash + rare) this.#rare();
+    else if (kind < crash + rare) this.#injectRareFault();
     else if (kind < crash + rare + change) this.#change();
     else if (kind < 0.15) this.#restart();
     else if (kind < 0.2) this.#propose();
     else if (kind < 0.26) this.#read();
-    else if (kind < 0.4) this.#pass();
+    else if (kind < 0.4) this.#advanceTime();
     else if (kind < 0.45) this.#history.pick(cluster.running)?.apply(random() * 8);
     else if (kind < 0.6) this.#history.pick(cluster.running)?.sync();
     else for (let count = random() * 8; count > 0; count -= 1) this.#deliver();
@@ -41,17 +41,17 @@ class Wanderer {
 
   #deliver(): void {
     const history = this.#history;
-    const { bus } = history.cluster;
-    if (bus.length === 0) return;
+    const { inFlight } = history.cluster;
+    if (inFlight.length === 0) return;
     // Mostly in order, sometimes anything that ever waited.
-    const place = history.happens(0.7) ? 0 : history.below(bus.length);
-    const [flying] = history.happens(history.faults.duplicate) ? [bus[place]] : bus.splice(place, 1);
-    if (flying === undefined || history.happens(history.faults.drop)) return;
-    if (this.#paused.has(flying.to)) bus.push(flying);
-    else history.cluster.deliver(flying);
+    const index = history.happens(0.7) ? 0 : history.randomInt(inFlight.length);
+    const [envelope] = history.happens(history.faults.duplicate) ? [inFlight[index]] : inFlight.splice(index, 1);
+    if (envelope === undefined || history.happens(history.faults.drop)) return;
+    if (this.#paused.has(envelope.to)) inFlight.push(envelope);
+    else history.cluster.deliver(envelope);
   }
 
-  #pass(): void {
+  #advanceTime(): void {
     const { cluster, random } = this.#history;
     cluster.nowMs += Math.floor(random() ** 3 * 200);
     for (const each of cluster.running)
@@ -89,23 +89,23 @@ class Wanderer {
     if (dead !== undefined) this.#history.cluster.restart(dead.id);
   }
 
-  #rare(): void {
+  #injectRareFault(): void {
     const history = this.#history;
     const { cluster, random } = history;
     const target = history.pick(cluster.running);
     if (target === undefined) return;
-    const anybody = history.pick(history.ids) ?? n1;
+    const peer = history.pick(history.ids) ?? n1;
     const kind = random();
     if (kind < 0.12) cluster.heal();
     else if (kind < 0.2) cluster.cut(target.id);
     else if (kind < 0.28) cluster.cut(cluster.leader?.id ?? target.id);
     else if (kind < 0.32) this.#paused.add(cluster.leader?.id ?? target.id);
     else if (kind < 0.35) this.#paused.clear();
-    else if (kind < 0.38) cluster.cutOneWay(target.id, anybody);
-    else if (kind < 0.45) cluster.step(target.id, { type: "transfer-leadership", to: anybody });
-    else if (kind < 0.6) cluster.step(target.id, { type: "peer-refused", peer: anybody });
+    else if (kind < 0.38) cluster.cutOneWay(target.id, peer);
+    else if (kind < 0.45) cluster.step(target.id, { type: "transfer-leadership", to: peer });
+    else if (kind < 0.6) cluster.step(target.id, { type: "peer-refused", peer });
     else if (kind < 0.75) history.installSnapshots();
-    else if (kind < 0.8) history.changeRoom();
+    else if (kind < 0.8) history.toggleBackpressure();
     else history.trim(target);
   }
 }

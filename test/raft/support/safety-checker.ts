@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import type { LogIndex, NodeId, Term } from "../../../node/base/ids.ts";
 import type { ConsensusCore, Effects, Entry, Input } from "../../../node/raft/types.ts";
-import type { Flying } from "./cluster.ts";
+import type { InFlightMessage } from "./cluster.ts";
 import { assertQuorum, configurationBefore } from "./quorum-checks.ts";
 import type { SimNode } from "./sim-node.ts";
 
 /** What one core has shown since its start. */
-interface Life {
+interface CoreHistory {
   term: Term | undefined;
   commitIndex: LogIndex | undefined;
   /** What it had when it last led: within one term that only grows. */
@@ -14,13 +14,13 @@ interface Life {
 }
 
 /** What must hold after every step, whatever happens to the group (Raft figure 3, and this core's promises). */
-export class Checker {
+export class SafetyChecker {
   readonly #leaders = new Map<Term, NodeId>();
   readonly #votes = new Map<string, NodeId>();
   /** Every entry that any node ever took for committed, and the first term in which one did. */
   readonly #committed = new Map<number, { readonly entry: Entry; readonly term: Term }>();
   #highestCommitted = 0;
-  readonly #lives = new WeakMap<ConsensusCore, Life>();
+  readonly #histories = new WeakMap<ConsensusCore, CoreHistory>();
   readonly #reads = new Map<string, number>();
   /** All nodes, where quorums are to be checked against their disks. */
   nodes: ReadonlyMap<NodeId, SimNode> | undefined;
@@ -34,14 +34,14 @@ export class Checker {
 
   stepped(node: SimNode, input: Input, effects: Effects): void {
     const { role } = node.alive.status();
-    const life = this.#lifeOf(node.alive);
+    const history = this.#historyOf(node.alive);
     assert.equal(effects.committedConflict, undefined, `${node.id} has committed what its leader lacks`);
     if (input.type === "read") this.#reads.set(`${node.id} ${input.position}`, this.#highestCommitted);
-    this.#checkTerm(node, life);
-    this.#checkCommit(node, life, effects);
-    this.#checkHandedOut(node, effects);
-    if (role === "leader") this.#checkLeader(node, life, effects);
-    else life.led = undefined;
+    this.#checkTerm(node, history);
+    this.#checkCommit(node, history, effects);
+    this.#checkDelivered(node, effects);
+    if (role === "leader") this.#checkLeader(node, history, effects);
+    else history.led = undefined;
     for (const { position, readIndex } of effects.confirmedReads) {
       const floor = this.#reads.get(`${node.id} ${position}`);
       assert.ok(floor !== undefined, `read ${position} of ${node.id} was never asked`);
@@ -51,7 +51,7 @@ export class Checker {
   }
 
   /** A message left its node: whatever it promises is promised now. */
-  sent({ from, to, message }: Flying): void {
+  sent({ from, to, message }: InFlightMessage): void {
     if (message.type !== "vote-response" || !message.granted) return;
     const key = `${from} ${message.term}`;
     const before = this.#votes.get(key) ?? to;
@@ -59,31 +59,31 @@ export class Checker {
     this.#votes.set(key, to);
   }
 
-  #lifeOf(core: ConsensusCore): Life {
-    const known = this.#lives.get(core);
+  #historyOf(core: ConsensusCore): CoreHistory {
+    const known = this.#histories.get(core);
     if (known !== undefined) return known;
-    const life: Life = { term: undefined, commitIndex: undefined, led: undefined };
-    this.#lives.set(core, life);
-    return life;
+    const history: CoreHistory = { term: undefined, commitIndex: undefined, led: undefined };
+    this.#histories.set(core, history);
+    return history;
   }
 
-  #checkTerm(node: SimNode, life: Life): void {
+  #checkTerm(node: SimNode, history: CoreHistory): void {
     const { term } = node.alive.status();
-    const before = Math.max(life.term ?? 0, node.disk.hardState.term);
+    const before = Math.max(history.term ?? 0, node.disk.hardState.term);
     assert.ok(term >= before, `the term of ${node.id} went back from ${before} to ${term}`);
-    life.term = term;
+    history.term = term;
   }
 
   /** What is committed never changes and never goes back; a leader commits only what a quorum has on disk. */
-  #checkCommit(node: SimNode, life: Life, effects: Effects): void {
+  #checkCommit(node: SimNode, history: CoreHistory, effects: Effects): void {
     const { commitIndex, role } = node.alive.status();
-    const before = life.commitIndex ?? 0;
+    const before = history.commitIndex ?? 0;
     assert.ok(commitIndex >= before, `the commit index of ${node.id} went back from ${before} to ${commitIndex}`);
     if (commitIndex === before) return;
-    life.commitIndex = commitIndex;
+    history.commitIndex = commitIndex;
     for (let index = before + 1; index <= commitIndex; index += 1) {
       const entry = node.memoryAt(index);
-      if (entry !== undefined) this.#noteCommitted(node, entry);
+      if (entry !== undefined) this.#recordCommitted(node, entry);
     }
     this.#highestCommitted = Math.max(this.#highestCommitted, commitIndex);
     const last = node.memoryAt(commitIndex);
@@ -92,7 +92,7 @@ export class Checker {
     assertQuorum(configurationBefore(node, effects), holders, `${node.id} commits ${commitIndex}`);
   }
 
-  #noteCommitted(node: SimNode, entry: Entry): void {
+  #recordCommitted(node: SimNode, entry: Entry): void {
     const { term } = node.alive.status();
     const known = this.#committed.get(entry.index);
     assert.ok(known === undefined || isSame(known.entry, entry), `StateMachineSafety: two entries at ${entry.index}`);
@@ -100,7 +100,7 @@ export class Checker {
   }
 
   /** What is handed out is synced here, and no write that is still under way takes it back. */
-  #checkHandedOut(node: SimNode, effects: Effects): void {
+  #checkDelivered(node: SimNode, effects: Effects): void {
     let expected = node.alive.status().applied + 1;
     for (const each of effects.committed) {
       assert.ok(each.index >= expected, `${node.id} is handed ${each.index}, ${expected} expected`);
@@ -110,22 +110,22 @@ export class Checker {
         each.index < node.writesFrom,
         `${node.id} applies ${each.index}, and writes from ${node.writesFrom} on`,
       );
-      this.#noteCommitted(node, each);
+      this.#recordCommitted(node, each);
     }
   }
 
-  #checkLeader(node: SimNode, life: Life, effects: Effects): void {
+  #checkLeader(node: SimNode, history: CoreHistory, effects: Effects): void {
     const { term } = node.alive.status();
     const leader = this.#leaders.get(term) ?? node.id;
     assert.equal(leader, node.id, `ElectionSafety: ${leader} and ${node.id} lead term ${term}`);
     if (!this.#leaders.has(term)) this.#checkElected(node, term, effects);
-    if (life.led?.term === term) {
-      const last = life.led.entries.at(-1);
+    if (history.led?.term === term) {
+      const last = history.led.entries.at(-1);
       const held = last && node.memoryAt(last.index);
       const isKept = last === undefined || last.index <= node.memoryBase.index || (held && isSame(held, last));
       assert.ok(isKept, `LeaderAppendOnly: ${node.id} rewrote its log`);
     }
-    life.led = { term, entries: node.memory };
+    history.led = { term, entries: node.memory };
     for (const { kind, index } of effects.append) if (kind === "configuration") this.#checkChange(node, index);
   }
 
@@ -157,8 +157,8 @@ export class Checker {
 
   /** LogMatching: where two logs have an entry of one term, they are equal up to there. */
   checkLogs(nodes: readonly SimNode[]): void {
-    for (const [place, one] of nodes.entries())
-      for (const other of nodes.slice(place + 1)) {
+    for (const [index, one] of nodes.entries())
+      for (const other of nodes.slice(index + 1)) {
         let mustMatch = false;
         const last = Math.min(one.memory.at(-1)?.index ?? 0, other.memory.at(-1)?.index ?? 0);
         for (let index = last; index > Math.max(one.memoryBase.index, other.memoryBase.index); index -= 1) {

@@ -23,9 +23,9 @@ export interface Disk {
   applied: LogPosition;
   configuration: Configuration;
   /** The last position that may have been acknowledged; stays where it is while the log ends before it. */
-  promised: LogPosition;
+  acknowledged: LogPosition;
   /** The record of that was damaged: it may have been later. */
-  isClaimLost: boolean;
+  isAckRecordLost: boolean;
   /** What was known to be committed when the promise was written. */
   commitIndex: LogIndex;
 }
@@ -42,7 +42,7 @@ export interface PendingWrite {
 export interface DiskWrites {
   push(write: PendingWrite): void;
   /** Goes on with the oldest write: the write once it is done, undefined when none waits. */
-  next(): PendingWrite | "under way" | undefined;
+  next(): PendingWrite | "in flight" | undefined;
   /** The process died: what waits is gone. */
   drop(): void;
   /** After `drop`: older entries are back in the place of those last written over them; false when there are none. */
@@ -83,7 +83,7 @@ export class SimNode {
   readonly confirmedReads: { readonly position: number; readonly readIndex: LogIndex }[] = [];
   readonly refusedReads: number[] = [];
   /** False: the state machine applies nothing until `apply`. */
-  appliesAtOnce = true;
+  appliesImmediately = true;
   readonly #hooks: SimHooks;
   readonly #settings: Partial<RaftOptions>;
   readonly #random: () => number;
@@ -118,21 +118,21 @@ export class SimNode {
 
   start(nowMs: number): void {
     const { disk } = this;
-    const promisedTerm = this.diskTermAt(disk.promised.index);
-    if (promisedTerm !== disk.promised.term) disk.commitIndex = logIndex(0);
+    const acknowledgedTerm = this.diskTermAt(disk.acknowledged.index);
+    if (acknowledgedTerm !== disk.acknowledged.term) disk.commitIndex = logIndex(0);
     // Other entries than the promised ones are there: what can be believed ends before them.
-    if (promisedTerm !== undefined && promisedTerm !== disk.promised.term)
-      disk.entries = disk.entries.filter(({ index }) => index < disk.promised.index);
+    if (acknowledgedTerm !== undefined && acknowledgedTerm !== disk.acknowledged.term)
+      disk.entries = disk.entries.filter(({ index }) => index < disk.acknowledged.index);
     const isHeld = disk.applied.index >= disk.base.index && this.diskTermAt(disk.applied.index) === disk.applied.term;
     if (!isHeld) {
-      const hadPromised = this.hasPromised;
+      const hadAcknowledgedLog = this.hasAcknowledgedLog;
       disk.base = disk.applied;
       disk.entries = [];
       disk.commitIndex = disk.applied.index;
-      if (hadPromised) disk.promised = disk.applied;
+      if (hadAcknowledgedLog) disk.acknowledged = disk.applied;
       this.#writes.logReset();
     }
-    if (this.hasPromised) disk.promised = this.diskLast;
+    if (this.hasAcknowledgedLog) disk.acknowledged = this.diskLast;
     this.memory = [...disk.entries];
     this.memoryBase = disk.base;
     this.#nowMs = nowMs;
@@ -154,8 +154,8 @@ export class SimNode {
       lastIndex: this.diskLast.index,
       applied: disk.applied.index,
       commitIndex: logIndex(Math.max(disk.applied.index, disk.commitIndex)),
-      lostAcks: disk.isClaimLost || !this.hasPromised,
-      acknowledged: disk.isClaimLost ? at(Number.MAX_SAFE_INTEGER, disk.hardState.term) : disk.promised,
+      lostAcks: disk.isAckRecordLost || !this.hasAcknowledgedLog,
+      acknowledged: disk.isAckRecordLost ? at(Number.MAX_SAFE_INTEGER, disk.hardState.term) : disk.acknowledged,
       random: this.#random,
     });
   }
@@ -189,8 +189,8 @@ export class SimNode {
   step(nowMs: number, input: Input): Effects {
     this.#nowMs = Math.max(this.#nowMs, nowMs);
     const effects = this.alive.step(this.#nowMs, input);
-    this.#remember(effects);
-    if (!this.alive.status().lostAcks) this.disk.isClaimLost = false;
+    this.#appendToMemory(effects);
+    if (!this.alive.status().lostAcks) this.disk.isAckRecordLost = false;
     this.#hooks.stepped(this, input, effects);
     const { hardState, append, commitIndex, messagesAfterSync: messages } = effects;
     if (hardState !== undefined || append.length > 0 || messages.length > 0)
@@ -200,7 +200,7 @@ export class SimNode {
     this.refusedReads.push(...effects.refusedReads);
     if (effects.snapshotNeeded !== undefined) this.snapshotNeeded = effects.snapshotNeeded;
     this.#unapplied.push(...effects.committed);
-    if (this.appliesAtOnce) this.apply(Number.POSITIVE_INFINITY);
+    if (this.appliesImmediately) this.apply(Number.POSITIVE_INFINITY);
     for (const { to, from, maxBytes } of effects.loads) {
       const entries = this.#read(from, maxBytes);
       this.step(nowMs, { type: "entries-loaded", to, entries });
@@ -225,7 +225,7 @@ export class SimNode {
     if (this.core === undefined) return false;
     const write = this.#writes.next();
     if (write === undefined) return false;
-    if (write === "under way") return true;
+    if (write === "in flight") return true;
     const last = write.append.at(-1);
     this.#hooks.synced(this, write);
     for (const envelope of write.messages) this.#hooks.send(this.id, envelope);
@@ -237,10 +237,10 @@ export class SimNode {
   trim(through: LogIndex): void {
     const { disk } = this;
     if (!this.#writes.isIdle) return;
-    const ofTerm = this.diskTermAt(through);
-    if (ofTerm === undefined || through <= disk.base.index || through > disk.applied.index) return;
+    const entryTerm = this.diskTermAt(through);
+    if (entryTerm === undefined || through <= disk.base.index || through > disk.applied.index) return;
     this.#writes.catalogSynced?.();
-    disk.base = at(through, ofTerm);
+    disk.base = at(through, entryTerm);
     disk.entries = disk.entries.filter(({ index }) => index > through);
     this.memory = this.memory.filter(({ index }) => index > through);
     this.memoryBase = disk.base;
@@ -275,14 +275,14 @@ export class SimNode {
   }
 
   /** Whether the log reaches what was promised of it. */
-  get hasPromised(): boolean {
-    return isUpToDateWith(this.diskLast, this.disk.promised);
+  get hasAcknowledgedLog(): boolean {
+    return isUpToDateWith(this.diskLast, this.disk.acknowledged);
   }
 
   /** Whether the entry is synced here, or was, and the node is bound by that. */
   hasOnDisk(position: LogPosition): boolean {
-    const { base, promised, isClaimLost } = this.disk;
-    if (isClaimLost || (!this.hasPromised && isUpToDateWith(promised, position))) return true;
+    const { base, acknowledged, isAckRecordLost } = this.disk;
+    if (isAckRecordLost || (!this.hasAcknowledgedLog && isUpToDateWith(acknowledged, position))) return true;
     return position.index <= base.index || this.diskTermAt(position.index) === position.term;
   }
 
@@ -302,7 +302,7 @@ export class SimNode {
     return found.slice(0, count);
   }
 
-  #remember({ append }: Effects): void {
+  #appendToMemory({ append }: Effects): void {
     const first = append[0];
     if (first !== undefined)
       this.memory = [...this.memory.slice(0, first.index - this.memoryBase.index - 1), ...append];
@@ -318,8 +318,8 @@ export function blankDisk(configuration: Configuration, terms: readonly Entry[] 
     entries: [...terms],
     applied: at(0, 0),
     configuration,
-    promised: at(last?.index ?? 0, last?.term ?? 0),
-    isClaimLost: false,
+    acknowledged: at(last?.index ?? 0, last?.term ?? 0),
+    isAckRecordLost: false,
     commitIndex: logIndex(0),
   };
 }

@@ -7,10 +7,10 @@ import { deriveKeyCredentials, deriveResetSecret } from "../../../node/service/a
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
 import { commandIdFor } from "../../../node/service/request/propose-once.ts";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
 
-const cluster = await DepotCluster.start({ nodes: 3 });
+const cluster = await InProcessCluster.start({ nodes: 3 });
 
 test("Clients: a new client is known on every node by its secret, and its counters begin at nothing", async () => {
   const { client, secret } = await cluster.node(0).service.registerClient("camera");
@@ -113,11 +113,11 @@ test("Clients: one with a quota deposits no more than that, and one that is disa
 });
 
 test("Clients: a node that cannot reach a majority authenticates no one, for the secret may be revoked", async () => {
-  cluster.node(2).replication.isCut = true;
+  cluster.node(2).replication.isPartitioned = true;
   await assert.rejects(cluster.node(2).service.authenticate({ clientId: cluster.client, secret: cluster.secret }), {
     code: "no-quorum",
   });
-  cluster.node(2).replication.isCut = false;
+  cluster.node(2).replication.isPartitioned = false;
 });
 
 test("Clients: one request passes one barrier, in authenticate", async () => {
@@ -139,11 +139,11 @@ test("Clients: whom a node knows need not wait for the barrier, and is told when
   const wrong = service.authenticateOptimistically({ ...credentials, secret: `${secret}x` });
   await assert.rejects(wrong, { code: "unauthenticated" });
 
-  replication.isCut = true;
+  replication.isPartitioned = true;
   const ahead = await service.authenticateOptimistically(credentials);
   await assert.rejects(ahead.confirm(), { code: "no-quorum" });
   await cluster.node(0).service.resetSecret(client.clientId);
-  replication.isCut = false;
+  replication.isPartitioned = false;
   const rotated = service.authenticateOptimistically(credentials);
   replication.catchUp(); // while the barrier is being passed
   await assert.rejects((await rotated).confirm(), { code: "unauthenticated" });
@@ -155,7 +155,7 @@ test("Clients: a node that is cut off lists none, rather than say what each was 
   await cluster.node(0).service.editClient(clientId, { label: undefined, quotaBytes: undefined, isDisabled: true });
   const list = () => cluster.node(2).service.clients({ after: undefined, limit: 1000 });
   await assert.rejects(list(), { code: "no-quorum" });
-  cluster.bringBack(2);
+  cluster.bringUp(2);
   const { clients } = await list();
   assert.equal(clients.find((client) => client.clientId === clientId)?.isDisabled, true);
 });
@@ -164,9 +164,9 @@ test("Clients: an operator's repeated request is answered by what holds now, als
   const { clientId } = (await cluster.node(0).service.registerClient(undefined)).client;
   const [now, lagging] = [cluster.node(0).service, cluster.node(1)];
   const unheard = async (change: () => Promise<unknown>) => {
-    lagging.replication.isCut = true;
+    lagging.replication.isPartitioned = true;
     await change();
-    lagging.replication.isCut = false;
+    lagging.replication.isPartitioned = false;
   };
   const asker = { id: commandIdFor(randomUUID()) };
   await now.editClient(clientId, { isDisabled: true }, asker);
@@ -203,7 +203,7 @@ test("Clients: the removal of a key that the log has refused is carried out when
 });
 
 test("Clients: a repeated registration leaves the rules that were set since", async (t) => {
-  const { service } = (await DepotCluster.start({ nodes: 1, keepFormerMs: 1000 }, t)).node(0);
+  const { service } = (await InProcessCluster.start({ nodes: 1, keepFormerMs: 1000 }, t)).node(0);
   const { client, secret } = await service.registerClient(undefined);
   const grant = grantTo(client);
   await service.rules.set(grant, "", { keepFormerMs: 9000 });

@@ -3,12 +3,12 @@ import { test } from "node:test";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
-import { DepotCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/depot-cluster.ts";
 
 const [minuteMs, hourMs] = [60_000, 3_600_000];
 
 test("Keys: their last use is known to the hour, and costs the log a command an hour at most, whatever is asked of whom", async () => {
-  const cluster = await DepotCluster.start({ nodes: 2 });
+  const cluster = await InProcessCluster.start({ nodes: 2 });
   const { service, replication } = cluster.node(0);
   const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
   const { key, secret } = await service.addKey(cluster.grant, terms);
@@ -34,7 +34,7 @@ test("Keys: their last use is known to the hour, and costs the log a command an 
 });
 
 test("Keys: uses are noted once the group knows the command", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1, level: 2 });
+  const cluster = await InProcessCluster.start({ nodes: 1, level: 2 });
   const { service, replication } = cluster.node(0);
   const use = () => {
     service.recordUse(cluster.grant);
@@ -48,7 +48,7 @@ test("Keys: uses are noted once the group knows the command", async () => {
 });
 
 test("Keys: a door that is closed notes no more uses", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const { service, replication } = cluster.node(0);
   service.recordUse(cluster.grant);
   await service.close();

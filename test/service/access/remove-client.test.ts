@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { hiddenName, parseFileName } from "../../../node/catalog/model/names.ts";
 import { accessKeyRange } from "../../../node/catalog/tables/keys.ts";
-import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 
-const cluster = await DepotCluster.start({ nodes: 2 });
+const cluster = await InProcessCluster.start({ nodes: 2 });
 
 const terms = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
 
@@ -38,7 +38,7 @@ test("Clients: a removal that takes long says what is left, and the next request
   const grant = await service.authenticate({ clientId: client.clientId, secret });
   for (let at = 0; at < 300; at += 1) await cluster.deposit(0, `file ${at}`, Buffer.from("1"), { grant });
   for (const { replication } of cluster.nodes)
-    replication.interfere = (_, order) => {
+    replication.intercept = (_, order) => {
       cluster.clock.advance(1500);
       return order();
     };
@@ -49,7 +49,7 @@ test("Clients: a removal that takes long says what is left, and the next request
 });
 
 test("Clients: none is begun to be removed while the group cannot end that", async () => {
-  const older = await DepotCluster.start({ nodes: 1, level: 2 });
+  const older = await InProcessCluster.start({ nodes: 1, level: 2 });
   await assert.rejects(older.node(0).service.removeClient(older.client), { code: "no-quorum" });
   assert.equal((await older.node(0).service.client(older.client)).isDisabled, undefined);
 });

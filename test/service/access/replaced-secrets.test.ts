@@ -5,12 +5,12 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { type SecretFingerprint, secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
-import { chunksOf, DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { chunksOf, InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { grantOf } from "../../support/grants.ts";
 
-const cluster = await DepotCluster.start({ nodes: 3 });
+const cluster = await InProcessCluster.start({ nodes: 3 });
 afterEach(() => {
-  for (const { replication } of cluster.nodes) replication.interfere = (_, order) => order();
+  for (const { replication } of cluster.nodes) replication.intercept = (_, order) => order();
 });
 
 function markNow(): SecretFingerprint {
@@ -23,8 +23,8 @@ function markNow(): SecretFingerprint {
 function replacedOnTheWay(): SecretFingerprint {
   const mark = markNow();
   const { replication } = cluster.node(0);
-  replication.interfere = async (_, order) => {
-    replication.interfere = (_command, next) => next();
+  replication.intercept = async (_, order) => {
+    replication.intercept = (_command, next) => next();
     await cluster.node(1).service.rotateSecret(cluster.grant);
     return order();
   };

@@ -4,14 +4,14 @@ import { systemRandom } from "../../../node/base/random-source.ts";
 import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import { SealedSecrets } from "../../../node/service/access/sealed-secrets.ts";
-import { DepotCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/depot-cluster.ts";
 
 const former = "the former secret of the cluster";
 const next = "the secret of the cluster to come";
 const random = systemRandom;
 
 test("Secrets: who signs requests goes on once the cluster's former secret is forgotten", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: former });
+  const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: former });
   const { replication, service } = cluster.node(0);
   const { client, secret } = await service.registerClient("signs");
   const { clientId, secretHash } = client;
@@ -30,7 +30,7 @@ test("Secrets: who signs requests goes on once the cluster's former secret is fo
 
 test("Secrets: so does a further key", async () => {
   const secrets = { clusterSecret: next, otherClusterSecret: former };
-  const cluster = await DepotCluster.start({ nodes: 1, ...secrets });
+  const cluster = await InProcessCluster.start({ nodes: 1, ...secrets });
   const { replication, service } = cluster.node(0);
   const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
   const { key, secret } = await service.addKey(cluster.grant, terms);
@@ -48,7 +48,7 @@ test("Secrets: so does a further key", async () => {
 });
 
 test("Secrets: a node without a majority stops at once, though clients' secrets are still to be sealed anew", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: former });
+  const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: former });
   const { replication, service } = cluster.node(0);
   const asked = Promise.withResolvers<void>();
   replication.barrier = () => {

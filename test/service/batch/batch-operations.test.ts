@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
-import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 
 const file = (name: string, text = name) => ({
   name: parseFileName(name),
@@ -12,7 +12,7 @@ const file = (name: string, text = name) => ({
   preconditions: noPreconditions,
 });
 
-async function entriesOf(cluster: DepotCluster, act: () => Promise<unknown>): Promise<number> {
+async function entriesOf(cluster: InProcessCluster, act: () => Promise<unknown>): Promise<number> {
   const { replication } = cluster.node(0);
   const before = replication.applied;
   await act();
@@ -24,7 +24,7 @@ test("Many files: they are one entry of the log, and in a group of an earlier le
     [3, 1],
     [2, 5],
   ] as const) {
-    const cluster = await DepotCluster.start({ nodes: 3, level });
+    const cluster = await InProcessCluster.start({ nodes: 3, level });
     const { service } = cluster.node(0);
     const { grant } = cluster;
     const files = ["a", "b", "c", "d", "e"].map((name) => file(name));
@@ -35,7 +35,7 @@ test("Many files: they are one entry of the log, and in a group of an earlier le
 });
 
 test("Many files: a request that is repeated in other parts finds what came of each file", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const { grant } = cluster;
   const asked = () => ({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) });
   const first = asked();
@@ -62,7 +62,7 @@ test("Many files: a request that is repeated in other parts finds what came of e
 });
 
 test("Many files: changes of one file among them are made one after the other", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const { service } = cluster.node(0);
   const { grant } = cluster;
   await service.depositBatch({ grant }, [file("a")]);
@@ -78,7 +78,7 @@ test("Many files: changes of one file among them are made one after the other", 
 });
 
 test("Many files: so they are in a group of an earlier level, where each is an entry", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1, level: 2 });
+  const cluster = await InProcessCluster.start({ nodes: 1, level: 2 });
   const { service } = cluster.node(0);
   const { grant } = cluster;
   await service.depositBatch({ grant }, [file("a")]);
@@ -94,7 +94,7 @@ test("Many files: so they are in a group of an earlier level, where each is an e
 });
 
 test("Many files: in a group of an earlier level a second change of one kind is not taken for the repetition of the first", async (t) => {
-  const cluster = await DepotCluster.start({ nodes: 1, level: 2 }, t);
+  const cluster = await InProcessCluster.start({ nodes: 1, level: 2 }, t);
   const { service } = cluster.node(0);
   const { grant } = cluster;
   const common = { name: parseFileName("a"), preconditions: noPreconditions };
@@ -108,7 +108,7 @@ test("Many files: in a group of an earlier level a second change of one kind is 
 });
 
 test("Many files: a slow majority holds them up and refuses none, whether their entry was decided or not", async (t) => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const { service, replication } = cluster.node(0);
   const { grant } = cluster;
   await service.depositBatch({ grant }, [file("there")]);
@@ -145,7 +145,7 @@ test("Many files: a slow majority holds them up and refuses none, whether their 
 });
 
 test("Many files: behind a batch that was given up none is proposed, so that a repeated request finds no gap", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const { grant } = cluster;
   const commands = new BatchIdempotency({ grant, key: "a key" });
   const proposed: string[] = [];
@@ -160,7 +160,7 @@ test("Many files: behind a batch that was given up none is proposed, so that a r
 });
 
 test("Many files: one that was moved before its lost answer was found keeps its replicas", async (t) => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const { grant } = cluster;
   const { service, replication } = cluster.node(0);
   const propose = replication.propose.bind(replication);
@@ -183,7 +183,7 @@ test("Many files: one that was moved before its lost answer was found keeps its 
 });
 
 test("Many files: of two changes of one file, the second is carried out by a repeated request if only the first was before", async (t) => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const { grant } = cluster;
   const { service, replication } = cluster.node(0);
   await service.depositBatch({ grant }, [file("a")]);
@@ -212,7 +212,7 @@ test("Many files: of two changes of one file, the second is carried out by a rep
 });
 
 test("Many files: a change that was refused is not made behind later ones of the file when the request is repeated", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const { grant } = cluster;
   const { service } = cluster.node(0);
   await service.depositBatch({ grant }, [file("new")]);
@@ -230,7 +230,7 @@ test("Many files: a change that was refused is not made behind later ones of the
 });
 
 test("Many files: one that a request removes twice, and another program has made since, stays when it is repeated", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const { grant } = cluster;
   const { service } = cluster.node(0);
   const removal = () => ({ type: "remove", name: parseFileName("a"), preconditions: noPreconditions }) as const;

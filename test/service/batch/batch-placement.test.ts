@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 
 test("Many files: those of one batch lie on the same nodes, those of many batches on all", async () => {
-  const cluster = await DepotCluster.start({ nodes: 5 });
+  const cluster = await InProcessCluster.start({ nodes: 5 });
   const used = new Set<string>();
   for (let batch = 0; used.size < 5; batch++) {
     const files = [0, 1, 2, 3].map((at) => ({

@@ -5,16 +5,16 @@ import { logIndex } from "../../../node/base/ids.ts";
 import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
 import { registerStatusMetrics } from "../../../node/service/cluster/status-metrics.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { metricValue } from "../../support/metric-value.ts";
-import { quietFollower } from "../../support/node-status.ts";
+import { idleFollower } from "../../support/node-status.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 
 test("Cluster status: members, who is up, and replicas wanted, present and missing; also without a majority", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   cluster.takeDown(2);
   await cluster.deposit(0, "file", someBytes(100), { replicas: 3 });
-  cluster.node(0).replication.isCut = true;
+  cluster.node(0).replication.isPartitioned = true;
   const status = await cluster.node(0).service.clusterStatus();
   assert.equal(status.cluster, "depot-tests");
   assert.deepEqual(
@@ -44,7 +44,7 @@ test("Cluster status: members, who is up, and replicas wanted, present and missi
 });
 
 test("Cluster status: replicas on nodes that are away count apart, holders and conditions say so, and gauges show it", async () => {
-  const cluster = await DepotCluster.start({ nodes: 4 });
+  const cluster = await InProcessCluster.start({ nodes: 4 });
   const { service, replication } = cluster.node(0);
   const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
   const [first, second, third] = record.holders.map(({ node }) => node) as [NodeId, NodeId, NodeId];
@@ -90,13 +90,13 @@ test("Cluster status: replicas on nodes that are away count apart, holders and c
 });
 
 test("Cluster status: every door tells what the leader told of its followers, and who takes bytes; gauges show that", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const [leader, behind, onPar] = cluster.ids as [NodeId, NodeId, NodeId];
-  for (const { replication } of cluster.nodes) replication.follow(leader);
-  cluster.told.set(leader, {
+  for (const { replication } of cluster.nodes) replication.setLeader(leader);
+  cluster.statusOverrides.set(leader, {
     match: logIndex(40),
     consensus: {
-      ...quietFollower,
+      ...idleFollower,
       role: "leader",
       followers: [
         { node: behind, matchIndex: logIndex(7), state: "snapshot", isActive: false },
@@ -125,7 +125,7 @@ test("Cluster status: every door tells what the leader told of its followers, an
 });
 
 test("Cluster status: former versions count apart from files, in all, in each account and in the gauges", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const api = await HttpClient.open(cluster, 0);
   const { service, metrics } = cluster.node(0);
   await service.rules.set(cluster.grant, "", { keepFormerMs: 86_400_000 });

@@ -9,7 +9,7 @@ import type { Gossip } from "../../../node/consensus/types.ts";
 import { sourcesOf } from "../../../node/maintenance/read-sources.ts";
 import type { Hello, Roster } from "../../../node/peers/calls/hello.ts";
 import type { ClusterEvent } from "../../../node/service/types.ts";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];
 const at = { host: "10.0.0.4", port: 4104 };
@@ -20,9 +20,9 @@ function facts(id: NodeId): MemberInfo {
 }
 const blank = (id: NodeId): Hello => blankHello(facts(id));
 
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 beforeEach(async (t) => {
-  cluster = await DepotCluster.start({ nodes: 3 }, t);
+  cluster = await InProcessCluster.start({ nodes: 3 }, t);
 });
 
 function refused(promise: Promise<unknown>, code: string, says: RegExp): Promise<void> {
@@ -219,8 +219,8 @@ describe("handing leadership over", () => {
     cluster.clock.advance(2500);
     await new Promise((resolve) => setImmediate(resolve));
     assert.deepEqual(replication.transfers, [n2, n2]);
-    replication.follow(undefined);
-    replication.follow(n2);
+    replication.setLeader(undefined);
+    replication.setLeader(n2);
     assert.deepEqual(await moving, { term: 1 });
     assert.deepEqual(await service.moveLeadership(n2), { term: 1 }, "it leads already");
     assert.equal(replication.transfers.length, 2);
@@ -257,19 +257,19 @@ describe("events", () => {
         { type: "member", node, membership: "voter" },
       ]),
     ]);
-    replication.follow(n3);
+    replication.setLeader(n3);
     assert.deepEqual(told.splice(0), [{ type: "leader", leader: n3, term: 1 }]);
     cluster.takeDown(1);
     cluster.clock.advance(500);
     assert.deepEqual(told.splice(0), [{ type: "node", node: n2, state: "down" }]);
     await service.removeMember(n3, { acceptLoss: false }).catch(() => undefined);
-    cluster.bringBack(1);
+    cluster.bringUp(1);
     await service.removeMember(n3, { acceptLoss: false });
     assert.ok(told.some((event) => event.type === "member" && event.node === n3 && event.membership === "leaving"));
     end();
     end();
     told.splice(0);
-    replication.follow(n1);
+    replication.setLeader(n1);
     cluster.clock.advance(5000);
     assert.deepEqual(told, []);
   });

@@ -4,13 +4,16 @@ import type { NodeId } from "../../../node/base/ids.ts";
 import { currentLevel, firstLevel } from "../../../node/catalog/model/level.ts";
 import { raiseLevel } from "../../../node/service/cluster/members.ts";
 import type { ServiceOptions } from "../../../node/service/options.ts";
-import { groupOf } from "../../consensus/support/node-disk.ts";
+import { foundingOf } from "../../consensus/support/node-disk.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
 import { nodeStatus } from "../../support/node-status.ts";
-import { releasedFounding } from "../../support/released-founding.ts";
+import { firstReleaseFounding } from "../../support/released-founding.ts";
 
 test("An operator raises the level as soon as every node can follow, and is told which cannot", async () => {
-  const replication = new InProcessReplication("n1" as NodeId, new InProcessLog(groupOf("n1", "n2"), releasedFounding));
+  const replication = new InProcessReplication(
+    "n1" as NodeId,
+    new InProcessLog(foundingOf("n1", "n2"), firstReleaseFounding),
+  );
   let last = firstLevel;
   const of = (node: NodeId) => {
     const build = { version: "1.0.0", level: node === "n2" ? last : currentLevel };

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { systemClock } from "../../../node/base/clock.ts";
 import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
-import { chunksOf, DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { chunksOf, InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
 
 const sizeBytes = 512 * 1024;
-const cluster = await DepotCluster.start({ nodes: 1 });
+const cluster = await InProcessCluster.start({ nodes: 1 });
 
 function deposit(name: string, body: AsyncIterable<Uint8Array>) {
   return cluster.deposit(0, name, someBytes(0), { body, declaredBytes: sizeBytes, replicas: 1 });
@@ -72,7 +72,7 @@ test("Deposit: however many clients say nothing for a while, others are not held
     yield bytes.subarray(40_000);
   }
   const slowOnes = Array.from({ length: 100 }, (_, at) => deposit(`slow/${at}`, slow()));
-  const { outcome } = await cluster.during(deposit("quick", chunksOf(bytes)));
+  const { outcome } = await cluster.advanceUntilSettled(deposit("quick", chunksOf(bytes)));
   assert.equal(outcome, "created");
   more.resolve();
   await Promise.all(slowOnes);
@@ -97,7 +97,7 @@ for (const { kind, type, count, calls, bytesOfEach } of [
       cluster.deposit(0, `${kind}/${at}`, bytes, { replicas: 1 }),
     );
     await full.promise;
-    const { outcome } = await cluster.during(cluster.deposit(0, `${kind}/beside`, bytes, { replicas: 1 }));
+    const { outcome } = await cluster.advanceUntilSettled(cluster.deposit(0, `${kind}/beside`, bytes, { replicas: 1 }));
     assert.equal(outcome, "created");
     disk.resolve();
     await Promise.all(hanging);

@@ -3,13 +3,13 @@ import { afterEach, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { DepositResult } from "../../../node/service/types.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 
 const megabyte = 1024 * 1024;
-const cluster = await DepotCluster.start({ nodes: 4 });
+const cluster = await InProcessCluster.start({ nodes: 4 });
 afterEach(() => {
   cluster.onCall = () => undefined;
-  for (const at of [0, 1, 2, 3]) cluster.bringBack(at);
+  for (const at of [0, 1, 2, 3]) cluster.bringUp(at);
 });
 
 /** Deposits the bytes of `from` under another name, at the second node. */

@@ -7,17 +7,17 @@ import { encodeMessage } from "../../../node/peers/rpc/exchange.ts";
 import type { SocketConnection } from "../../../node/peers/transport/connection.ts";
 import { encodeFrame, frameTypes } from "../../../node/peers/transport/frames.ts";
 import { CopyFanOut } from "../../../node/service/deposit/stream-copies.ts";
-import { answerInPlaceOf, pair } from "../../peers/support/pair.ts";
+import { pair, startFakePeer } from "../../peers/support/pair.ts";
 
 /** One frame, and more than the system keeps of what one side of a connection has sent and the other has not read. */
 const longBytes = 15 * 1024 * 1024;
 
 test("Copies: what is on its way to a node that refuses in the middle is sent as it was", async () => {
-  const { group, door, holder } = await pair();
+  const { cluster, coordinator, holder } = await pair();
   const began = Promise.withResolvers<{ readonly line: SocketConnection; readonly number: number }>();
   const arrived = Promise.withResolvers<Buffer>();
-  await answerInPlaceOf(
-    group,
+  await startFakePeer(
+    cluster,
     holder.id,
     ({ type, number, payload }, line) => {
       if (type === frameTypes.call) return line.send(encodeFrame("piece", number), "bulk");
@@ -27,7 +27,7 @@ test("Copies: what is on its way to a node that refuses in the middle is sent as
     },
     (socket) => socket.on("close", () => arrived.reject(new Error("the connection broke"))),
   );
-  const client = door.client();
+  const client = coordinator.client();
   const fanOut = new CopyFanOut();
   await fanOut.open([holder.id], 1, (node) => client.openSink(node, newBlobId()));
   await fanOut.write([Buffer.alloc(1)]);

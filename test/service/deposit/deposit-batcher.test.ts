@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
 
 const onlyNew = { ifMatch: undefined, ifNoneMatch: { type: "any" } } as const;
 
 async function start(t: { after(end: () => Promise<void>): void }, nodes: number) {
-  const cluster = await DepotCluster.start({ nodes });
+  const cluster = await InProcessCluster.start({ nodes });
   t.after(() => cluster.stop());
   const stores: string[] = [];
   cluster.onCall = ({ type, to }) => void (type === "store" && stores.push(to));
@@ -97,7 +97,7 @@ test("Batches: what comes while copies are made shares the next call, and is not
     later.push(deposit(name));
     for (let ticks = 0; ticks < 20; ticks++) await setImmediate();
   }
-  assert.deepEqual(await cluster.during(resultsOf(later)), ["created", "created", "created"]);
+  assert.deepEqual(await cluster.advanceUntilSettled(resultsOf(later)), ["created", "created", "created"]);
   assert.equal(calls, 2);
   disk.resolve();
   await hanging;

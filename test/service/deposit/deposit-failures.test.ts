@@ -2,18 +2,18 @@ import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
-import { chunksOf, DepotCluster, minFreeBytes, someBytes } from "../../support/depot-cluster.ts";
-import { heldBytes } from "../../support/held-bytes.ts";
+import { chunksOf, InProcessCluster, minFreeBytes, someBytes } from "../../support/depot-cluster.ts";
+import { retainedBytes } from "../../support/held-bytes.ts";
 import { type HolderCall, unreachable } from "../../support/in-process-peers.ts";
 import { examples } from "../../support/long-form.ts";
 
 const megabyte = 1024 * 1024;
-const cluster = await DepotCluster.start({ nodes: 5 });
+const cluster = await InProcessCluster.start({ nodes: 5 });
 afterEach(() => {
   cluster.onCall = () => undefined;
   cluster.freeBytes.clear();
-  for (const at of [0, 1, 2, 3, 4]) cluster.bringBack(at);
-  for (const { replication } of cluster.nodes) replication.interfere = (_, order) => order();
+  for (const at of [0, 1, 2, 3, 4]) cluster.bringUp(at);
+  for (const { replication } of cluster.nodes) replication.intercept = (_, order) => order();
 });
 
 /** Fails every call from `first` on to the node that `first` chooses. */
@@ -92,7 +92,7 @@ for (const sizeBytes of [1000, megabyte]) {
 
   test(`Deposit: ${sizeBytes} bytes whose command gets no answer keep their copies, for it may still happen`, async () => {
     const blobsBefore = await cluster.blobCount();
-    cluster.node(0).replication.interfere = (_, order) => {
+    cluster.node(0).replication.intercept = (_, order) => {
       order();
       throw new DepositoError("no-quorum", "the answer was lost");
     };
@@ -189,7 +189,7 @@ test("Deposit: the slowest holder governs how far the body is read", async () =>
 });
 
 test("Deposit: 3 replicas on two live nodes of three are deposited, and the silent one is named as missing", async () => {
-  const three = await DepotCluster.start({ nodes: 3 });
+  const three = await InProcessCluster.start({ nodes: 3 });
   three.takeDown(2);
   const { record } = await three.deposit(0, "two-of-three", someBytes(100), { replicas: 3 });
   assert.deepEqual(
@@ -218,7 +218,7 @@ test("Deposit: full nodes take no new bytes, and too few others are answered not
 
 test("Deposit: an entry behind the collection fence is not a deposit, and its copies are left to the garbage collection", async () => {
   const blobsBefore = await cluster.blobCount();
-  cluster.node(0).replication.interfere = async (command, order) => {
+  cluster.node(0).replication.intercept = async (command, order) => {
     if (command.type !== "deposit") return order();
     for (const { node, life, staged } of command.copies) {
       await cluster.node(1).replication.propose({ type: "collection-fence", node, life, upTo: staged });
@@ -236,11 +236,11 @@ test("Deposit: a large file passes through in flat memory", async () => {
   let largest = 0;
   async function* stream() {
     for (let sent = 0; sent < sizeBytes; sent += chunk.length) {
-      if (sent % (16 * megabyte) === 0) largest = Math.max(largest, heldBytes());
+      if (sent % (16 * megabyte) === 0) largest = Math.max(largest, retainedBytes());
       yield Buffer.from(chunk);
     }
   }
-  const before = heldBytes();
+  const before = retainedBytes();
   await cluster.deposit(0, "flat", someBytes(0), { body: stream(), declaredBytes: sizeBytes, replicas: 2 });
   assert.ok(largest - before < 48 * megabyte, `${Math.round((largest - before) / megabyte)} MiB more at the peak`);
 });

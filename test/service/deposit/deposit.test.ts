@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { markTransient } from "../../../node/base/transient-buffers.ts";
-import { chunksOf, DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { chunksOf, InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
 import { sha256Of } from "../../support/sha256.ts";
 
-const cluster = await DepotCluster.start({ nodes: 3, limits: { maxFileBytes: 10_000_000 } });
+const cluster = await InProcessCluster.start({ nodes: 3, limits: { maxFileBytes: 10_000_000 } });
 
 const sizes = [0, 1, 65_535, 65_536, 65_537, 262_144, 3_000_001];
 
@@ -120,7 +120,7 @@ test("Deposit: a wrong digest or size keeps nothing, small or large", async () =
   for (const sizeBytes of [1000, 300_000]) {
     const bytes = someBytes(sizeBytes);
     const before = await cluster.blobCount();
-    const refused = (more: Parameters<DepotCluster["deposit"]>[3]) => cluster.deposit(0, "wrong", bytes, more);
+    const refused = (more: Parameters<InProcessCluster["deposit"]>[3]) => cluster.deposit(0, "wrong", bytes, more);
     await assert.rejects(refused({ declaredSha256: sha256Of(someBytes(1)) }), { code: "digest-mismatch" });
     await assert.rejects(refused({ declaredBytes: sizeBytes + 1 }), { code: "size-mismatch" });
     await assert.rejects(refused({ declaredBytes: sizeBytes - 1 }), { code: "size-mismatch" });
@@ -202,9 +202,9 @@ for (const sizeBytes of [1000, 200_000]) {
     await cluster.deposit(0, name, someBytes(10), { replicas: 1 });
     const blobsBefore = await cluster.blobCount();
     const { replication } = cluster.node(1);
-    replication.interfere = async (_, order) => {
-      replication.interfere = (_command, next) => next();
-      await cluster.recount(name, 3);
+    replication.intercept = async (_, order) => {
+      replication.intercept = (_command, next) => next();
+      await cluster.setReplicas(name, 3);
       return order();
     };
     const { outcome, record } = await cluster.deposit(1, name, bytes);

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 
 test("Deposit: a type that was not given comes from the name and the bytes; one that was chosen stays", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const typeOf = async (name: string, bytes: Buffer, more = {}) =>
     (await cluster.deposit(0, name, bytes, { replicas: 1, ...more })).record.contentType;
   const text = Buffer.from("São João\n".repeat(10_000)); // more than is held in memory, with characters that are cut

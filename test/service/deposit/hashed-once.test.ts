@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import crypto, { Hash, hash } from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
 import { test } from "node:test";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { countHashedBytes } from "../../support/hashed-bytes.ts";
 
 test("Deposit: each byte of a large file is hashed once, however many nodes store it", async (t) => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const bytes = someBytes(900_000);
   const hashedBytes = countHashedBytes(t);
   const { record } = await cluster.deposit(0, "large", bytes, { replicas: 3 });
@@ -17,7 +17,7 @@ test("Deposit: each byte of a large file is hashed once, however many nodes stor
 
 for (const sizeBytes of [10_000, 100_000])
   test(`Deposit: a small file of ${sizeBytes} bytes is hashed once, however many nodes store it`, async (t) => {
-    const cluster = await DepotCluster.start({ nodes: 3 });
+    const cluster = await InProcessCluster.start({ nodes: 3 });
     const bytes = someBytes(sizeBytes);
     const sha256 = hash("sha256", bytes);
     const whole = t.mock.method(crypto, "hash");
@@ -41,7 +41,7 @@ for (const sizeBytes of [10_000, 100_000])
 
 for (const declaredBytes of [3_000_000, undefined])
   test(`Deposit: a large body of ${declaredBytes ?? "unknown"} bytes is not hashed on the event loop`, async (t) => {
-    const cluster = await DepotCluster.start({ nodes: 3 });
+    const cluster = await InProcessCluster.start({ nodes: 3 });
     const bytes = someBytes(3_000_000);
     const update = t.mock.method(Hash.prototype, "update");
     const { record } = await cluster.deposit(0, "large", bytes, { replicas: 3, declaredBytes });

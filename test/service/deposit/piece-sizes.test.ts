@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
-import { chunksOf, DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { chunksOf, InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 
 const mebibyte = 1024 * 1024;
-const cluster = await DepotCluster.start({ nodes: 1 });
+const cluster = await InProcessCluster.start({ nodes: 1 });
 afterEach(() => {
   cluster.onCall = () => undefined;
 });

@@ -3,29 +3,33 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { sha256Of } from "../../support/sha256.ts";
 
 for (const sizeBytes of [1000, 400_000])
   for (const replicas of [1, 2])
     for (const expectsContinue of [false, true])
       test(`Deposit: ${sizeBytes} B sent again after all ${replicas} holders died are kept before the answer${expectsContinue ? ", though only their digest came first" : ""}`, async () => {
-        const cluster = await DepotCluster.start({ nodes: 5 });
+        const cluster = await InProcessCluster.start({ nodes: 5 });
         const bytes = someBytes(sizeBytes);
         const { record } = await cluster.deposit(0, "again", bytes, { replicas });
         const dead = record.holders.map(({ node }) => cluster.ids.indexOf(node));
         for (const at of dead) cluster.takeDown(at);
-        const door = [0, 1, 2, 3, 4].find((at) => !dead.includes(at)) ?? assert.fail("no door");
-        await assert.rejects(cluster.retrieve(door, "again"), { code: "not-enough-nodes" });
+        const coordinator = [0, 1, 2, 3, 4].find((at) => !dead.includes(at)) ?? assert.fail("no door");
+        await assert.rejects(cluster.retrieve(coordinator, "again"), { code: "not-enough-nodes" });
         const declaredSha256 = sha256Of(bytes);
-        const answer = await cluster.deposit(door, "again", bytes, { replicas, expectsContinue, declaredSha256 });
+        const answer = await cluster.deposit(coordinator, "again", bytes, {
+          replicas,
+          expectsContinue,
+          declaredSha256,
+        });
         assert.equal(answer.outcome, "unchanged");
         assert.equal(answer.record.version, record.version);
-        assert.ok((await cluster.retrieve(door, "again")).equals(bytes));
+        assert.ok((await cluster.retrieve(coordinator, "again")).equals(bytes));
       });
 
 test("Deposit: bytes that came whole are kept where another request has deposited them meanwhile, and its holder died", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const bytes = someBytes(400_000);
   const [begun, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   async function* slowly() {
@@ -48,10 +52,10 @@ for (const replicas of [1, 3])
   test(`Deposit: bytes that came whole stay readable where another request deposited them ${replicas} times at the last moment, and a holder died`, async () => {
     const bytes = someBytes(1000);
     for (const dead of [1, 2]) {
-      const cluster = await DepotCluster.start({ nodes: 3 });
+      const cluster = await InProcessCluster.start({ nodes: 3 });
       const { replication } = cluster.node(0);
-      replication.interfere = async (_, order) => {
-        replication.interfere = (__, again) => again();
+      replication.intercept = async (_, order) => {
+        replication.intercept = (__, again) => again();
         const { record } = await cluster.deposit(dead, "twice", bytes, { replicas });
         assert.ok(record.holders.some(({ node }) => node === cluster.ids[dead]));
         cluster.takeDown(dead);
@@ -64,7 +68,7 @@ for (const replicas of [1, 3])
   });
 
 test("Deposit: identical bytes that a holder has are neither asked for nor stored again", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   for (const sizeBytes of [1000, 400_000]) {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, `f${sizeBytes}`, bytes, { replicas: 1 });
@@ -80,13 +84,13 @@ test("Deposit: identical bytes that a holder has are neither asked for nor store
 });
 
 test("Deposit: what is said of a file is asked for once, also where the deposit is ordered twice", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const bytes = someBytes(1000);
   await cluster.deposit(0, "summed", bytes);
   const { replication } = cluster.node(0);
   let orders = 0;
   // The first order is refused as if the stored bytes had just been lost.
-  replication.interfere = (_, order) => (++orders === 1 ? { type: "bytes-needed" } : order());
+  replication.intercept = (_, order) => (++orders === 1 ? { type: "bytes-needed" } : order());
   const sum = createHash("md5").update(bytes);
   const computedAttributes = () => ({ s3Tag: sum.digest("hex") });
   const { record } = await cluster.deposit(0, "summed", bytes, { computedAttributes });

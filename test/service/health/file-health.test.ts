@@ -3,10 +3,10 @@ import { test } from "node:test";
 import { logIndex, type NodeId, newBlobId, parseBlobId, staged } from "../../../node/base/ids.ts";
 import type { Holder } from "../../../node/catalog/model/types.ts";
 import { healthOf } from "../../../node/service/health/file-health.ts";
-import { DepotCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/depot-cluster.ts";
 
 test("Placement: a holder was verified as far back as its own scrub tells, and a missing one never", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const { replication, service } = cluster.node(0);
   assert.equal(replication.epoch, logIndex(1));
   const status = (await service.clusterStatus()).nodes[1]?.status ?? assert.fail();

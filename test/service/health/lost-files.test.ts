@@ -3,40 +3,40 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ClientId, logIndex, type NodeId, newClientId } from "../../../node/base/ids.ts";
 import type { FileCursor } from "../../../node/service/types.ts";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
 import { sha256Of } from "../../support/sha256.ts";
 
 for (const sizeBytes of [1000, 400_000])
   test(`Lost: a file of ${sizeBytes} B is out of reach with its node, lost once that is given up, and safe when deposited again`, async () => {
-    const cluster = await DepotCluster.start({ nodes: 3 });
+    const cluster = await InProcessCluster.start({ nodes: 3 });
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "only", bytes, { replicas: 1 });
     const holder = cluster.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
-    const door = holder === 0 ? 1 : 0;
-    const { service } = cluster.node(door);
+    const coordinator = holder === 0 ? 1 : 0;
+    const { service } = cluster.node(coordinator);
     const standing = async () => {
-      const { state, remedy } = service.health(await cluster.record(door, "only"));
+      const { state, remedy } = service.health(await cluster.record(coordinator, "only"));
       return [state, remedy];
     };
     assert.deepEqual(await standing(), ["safe", undefined]);
     cluster.takeDown(holder);
     assert.deepEqual(await standing(), ["unreachable", "return-node"]);
-    await assert.rejects(cluster.retrieve(door, "only"), { code: "not-enough-nodes" });
+    await assert.rejects(cluster.retrieve(coordinator, "only"), { code: "not-enough-nodes" });
     await service.removeMember(cluster.node(holder).id, { acceptLoss: true });
     assert.deepEqual(await standing(), ["lost", "deposit"]);
-    await assert.rejects(cluster.retrieve(door, "only"), { code: "file-lost" });
+    await assert.rejects(cluster.retrieve(coordinator, "only"), { code: "file-lost" });
     while (!(await service.clusterStatus()).risk.isExact);
     const { short, atRisk, unreadable, lost } = (await service.clusterStatus()).risk;
     assert.deepEqual([short, atRisk, unreadable, lost], [1, 0, 1, 1]);
     const declaredSha256 = sha256Of(bytes);
-    await cluster.deposit(door, "only", bytes, { expectsContinue: true, declaredSha256 });
+    await cluster.deposit(coordinator, "only", bytes, { expectsContinue: true, declaredSha256 });
     assert.deepEqual(await standing(), ["safe", undefined]);
-    assert.ok((await cluster.retrieve(door, "only")).equals(bytes));
+    assert.ok((await cluster.retrieve(coordinator, "only")).equals(bytes));
   });
 
 test("Unsafe files: each client's own, or all in pages that go on where the last one ended, and none of the safe ones", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const { service } = cluster.node(0);
   const names = Array.from({ length: 210 }, (_, at) => `f${String(at).padStart(3, "0")}`);
   for (const [at, name] of names.entries())
@@ -77,7 +77,7 @@ test("Unsafe files: each client's own, or all in pages that go on where the last
 });
 
 test("Drain: with three replicas on three nodes it is told which files hold it up, and that a node is needed", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const { service } = cluster.node(0);
   const { id: node } = cluster.node(2);
   await cluster.deposit(0, "everywhere", someBytes(100), { replicas: 3 });
@@ -90,14 +90,14 @@ test("Drain: with three replicas on three nodes it is told which files hold it u
     [["everywhere", "add-node"]],
   );
   assert.equal(next, undefined);
-  await cluster.recount("everywhere", 2);
+  await cluster.setReplicas("everywhere", 2);
   assert.deepEqual((await held()).files, []);
   const nowhere = service.heldFiles({ node: "n9" as NodeId, after: undefined, limit: 10, isAborted: () => false });
   await assert.rejects(nowhere, { code: "node-not-found" });
 });
 
 test("Unsafe files: while a node is away, no record is read for a state that no file is in, nor behind the last one that is", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const { service, replication } = cluster.node(0);
   for (let at = 0; at < 250; at += 1)
     await cluster.deposit(0, `f${1000 + at}`, Buffer.from("x"), { replicas: at === 3 ? 3 : 2 });

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 
 test("Reconcile: that a replica is lost is told at once, however much waits to be made: others' may not be given up for it", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3, reconciling: true, repair: { maxMiBPerSecond: 1 } });
+  const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true, repair: { maxMiBPerSecond: 1 } });
   const bytes = someBytes(1000);
   const { record } = await cluster.deposit(0, "small", bytes, { replicas: 2 });
   const large = await cluster.deposit(0, "large", someBytes(20_000_000), { replicas: 3 });
@@ -13,14 +13,14 @@ test("Reconcile: that a replica is lost is told at once, however much waits to b
     node.service.reportLost({ blobId, how: "gone" });
   };
   await lose(large.record.blob.blobId);
-  await cluster.untilWhole("large", 3);
+  await cluster.untilReplicated("large", 3);
   await lose(record.blob.blobId);
   // Twenty seconds pass before the next replica may be made.
   for (let turn = 0; turn < 10; turn++) {
     cluster.clock.advance(100);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
-  await cluster.recount("small", 1);
-  await cluster.untilWhole("small", 1);
+  await cluster.setReplicas("small", 1);
+  await cluster.untilReplicated("small", 1);
   assert.ok((await cluster.retrieve(0, "small")).equals(bytes));
 });

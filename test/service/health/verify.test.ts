@@ -1,22 +1,22 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { headerBytes } from "../../support/encoded-replica.ts";
-import { flipIn, whereLies } from "../../support/replicas-on-disk.ts";
+import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
 test("Verify: a replica that has rotted counts no more, and one whose node does not answer is out of reach", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const { record } = await cluster.deposit(0, "rot", someBytes(1000), { replicas: 3 });
   const { service } = cluster.node(0);
   const [first = "", second = "", third = ""] = cluster.ids;
   const look = async () => {
-    const { health } = await cluster.during(service.verify(record, new AbortController().signal));
+    const { health } = await cluster.advanceUntilSettled(service.verify(record, new AbortController().signal));
     const { state, placement } = health;
     return { state, ...Object.fromEntries(placement.map((each) => [each.node, each.state])) };
   };
   assert.deepEqual(await look(), { state: "safe", [first]: "present", [second]: "present", [third]: "present" });
-  flipIn(await whereLies(cluster.node(1).dataDir, record.blob.blobId), headerBytes + 500);
+  flipReplicaByte(await locateBlob(cluster.node(1).dataDir, record.blob.blobId), headerBytes + 500);
   assert.equal(service.health(record).state, "safe", "it was not read yet");
   assert.deepEqual(await look(), { state: "short", [first]: "present", [second]: "damaged", [third]: "present" });
   cluster.takeDown(2);
@@ -24,13 +24,13 @@ test("Verify: a replica that has rotted counts no more, and one whose node does 
 });
 
 test("Verify: of a file that is replaced or moved meanwhile it is told how it stands now", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const { record } = await cluster.deposit(0, "changing", someBytes(1000), { replicas: 3 });
   const { prove } = cluster;
   const changes = [
     () => cluster.deposit(0, "changing", someBytes(2000), { replicas: 3 }),
     async () => {
-      const { holders, blob } = await cluster.recount("changing", 2);
+      const { holders, blob } = await cluster.setReplicas("changing", 2);
       for (const { id, holder } of cluster.nodes)
         if (holders.every(({ node }) => node !== id)) await holder.discard([blob.blobId]);
     },
@@ -40,25 +40,29 @@ test("Verify: of a file that is replaced or moved meanwhile it is told how it st
     for (const { holder } of cluster.nodes) await holder.discard([record.blob.blobId]);
     return prove(...asked);
   };
-  const verified = await cluster.during(cluster.node(0).service.verify(record, new AbortController().signal));
+  const verified = await cluster.advanceUntilSettled(
+    cluster.node(0).service.verify(record, new AbortController().signal),
+  );
   assert.equal(verified.record.blob.sizeBytes, 2000);
   assert.equal(verified.health.state, "safe");
   assert.deepEqual(new Set(verified.health.placement.map(({ state }) => state)), new Set(["present"]));
 });
 
 test("Verify: a replica that cannot be read now is not called damaged", async () => {
-  const cluster = await DepotCluster.start({ nodes: 2 });
+  const cluster = await InProcessCluster.start({ nodes: 2 });
   const { record } = await cluster.deposit(0, "unreadable", someBytes(1000), { replicas: 2 });
   const [, second = ""] = cluster.ids;
   cluster.onCall = ({ type, to }) => {
     if (type === "read" && to === second) throw new DepositoError("storage-unreadable", "the disk does not answer");
   };
-  const { health } = await cluster.during(cluster.node(0).service.verify(record, new AbortController().signal));
+  const { health } = await cluster.advanceUntilSettled(
+    cluster.node(0).service.verify(record, new AbortController().signal),
+  );
   assert.equal(health.placement.find(({ node }) => node === second)?.state, "away");
 });
 
 test("Verify: a file is called lost only where every member has said that it has nothing of it", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const { record } = await cluster.deposit(0, "moved", someBytes(1000), { replicas: 1 });
   const { blob, holders } = record;
   const namedAt = cluster.ids.findIndex((id) => id === holders[0]?.node);
@@ -67,13 +71,13 @@ test("Verify: a file is called lost only where every member has said that it has
   await has.holder.pull(named.id, blob);
   await named.holder.discard([blob.blobId]);
   const state = async () => {
-    const { health } = await cluster.during(asked.service.verify(record, new AbortController().signal));
+    const { health } = await cluster.advanceUntilSettled(asked.service.verify(record, new AbortController().signal));
     return [health.state, health.remedy];
   };
   assert.deepEqual(await state(), ["at-risk", "wait"], "as after a restore, a node that no record names has it");
   cluster.takeDown(hasAt);
   assert.deepEqual(await state(), ["unreachable", "return-node"]);
-  cluster.bringBack(hasAt);
+  cluster.bringUp(hasAt);
   await has.holder.discard([blob.blobId]);
   assert.deepEqual(await state(), ["lost", "deposit"]);
 });

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
-import { DepotCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
 
-const cluster = await DepotCluster.start({ nodes: 3 });
+const cluster = await InProcessCluster.start({ nodes: 3 });
 
 const foresee = (nodes: readonly NodeId[], grant?: Grant) =>
   cluster.node(0).service.whatIf({ grant, nodes, isAborted: () => false });

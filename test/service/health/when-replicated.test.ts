@@ -3,13 +3,13 @@ import { beforeEach, describe, test } from "node:test";
 import { logIndex, type NodeId, newClientId } from "../../../node/base/ids.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import type { FileEvent } from "../../../node/service/types.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 beforeEach(async (t) => {
-  cluster = await DepotCluster.start({ nodes: 3 }, t);
+  cluster = await InProcessCluster.start({ nodes: 3 }, t);
 });
 
 async function raised(replicas: number): Promise<FileRecord> {

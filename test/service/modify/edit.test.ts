@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type FileMetadata, pickMetadata } from "../../../node/catalog/model/file-metadata.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 
-const cluster = await DepotCluster.start({ nodes: 4 });
+const cluster = await InProcessCluster.start({ nodes: 4 });
 
-function edit(name: string, terms: FileMetadata, door = 1) {
-  return cluster.node(door).service.edit({
+function edit(name: string, terms: FileMetadata, coordinator = 1) {
+  return cluster.node(coordinator).service.edit({
     grant: cluster.grant,
     name: parseFileName(name),
     metadata: pickMetadata(terms),
@@ -20,9 +20,9 @@ test("Edit: a raised count names live nodes with room before silent ones", async
   const others = cluster.ids.filter((id) => id !== record.holders[0]?.node);
   const silent = others[0] ?? assert.fail("no other node");
   cluster.takeDown(cluster.ids.indexOf(silent));
-  const door = cluster.ids.findIndex((id) => !cluster.isDown(id));
-  const edited = await edit("raised", { replicas: 3 }, door);
-  cluster.bringBack(cluster.ids.indexOf(silent));
+  const coordinator = cluster.ids.findIndex((id) => !cluster.isDown(id));
+  const edited = await edit("raised", { replicas: 3 }, coordinator);
+  cluster.bringUp(cluster.ids.indexOf(silent));
   const missing = edited.holders.filter(({ state }) => state === "missing").map(({ node }) => node);
   assert.deepEqual(missing.sort(), others.filter((id) => id !== silent).sort());
   assert.ok(edited.version > record.version);
@@ -51,9 +51,9 @@ test("Edit: a count out of range and a name without a file are refused", async (
 
 test("Edit: without a majority nothing is edited", async () => {
   await cluster.deposit(0, "cut", someBytes(100), { replicas: 1 });
-  cluster.node(1).replication.isCut = true;
+  cluster.node(1).replication.isPartitioned = true;
   await assert.rejects(edit("cut", { replicas: 2 }), { code: "no-quorum" });
-  cluster.node(1).replication.isCut = false;
+  cluster.node(1).replication.isPartitioned = false;
   cluster.node(1).replication.catchUp();
   assert.equal((await cluster.record(0, "cut")).replicas, 1);
 });

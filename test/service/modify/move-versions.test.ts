@@ -7,7 +7,7 @@ import { recordTag } from "../../../node/catalog/model/preconditions.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
 import type { EditRequest } from "../../../node/service/request/file-requests.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 
 const names = (from: string, to: string) => ({
   name: parseFileName(from),
@@ -17,7 +17,7 @@ const names = (from: string, to: string) => ({
 });
 
 async function start(t: TestContext) {
-  const cluster = await DepotCluster.start({ nodes: 3 }, t);
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
   const { grant } = cluster;
   const { service } = cluster.node(0);
   await service.rules.set(grant, "b/", { s3Versions: "enabled" });

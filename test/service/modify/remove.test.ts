@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
 
-const cluster = await DepotCluster.start({ nodes: 3 });
+const cluster = await InProcessCluster.start({ nodes: 3 });
 
 test("Remove: a removed file is gone on every node", async () => {
   await cluster.deposit(0, "gone", someBytes(100));
@@ -23,7 +23,7 @@ test("Remove: another client's file of that name stays", async () => {
 });
 
 test("Remove: a name that the group cannot have yet is not there", async () => {
-  const old = await DepotCluster.start({ nodes: 1, level: 2 });
+  const old = await InProcessCluster.start({ nodes: 1, level: 2 });
   const name = parseFileName("Icon\r");
   const removal = old.node(0).service.remove(name, { ...noPreconditions, grant: old.grant });
   await assert.rejects(removal, { code: "file-not-found" });

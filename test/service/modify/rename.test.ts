@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 
-const cluster = await DepotCluster.start({ nodes: 4, reconciling: true });
+const cluster = await InProcessCluster.start({ nodes: 4, reconciling: true });
 
 function rename(
   name: string,
   newName: string,
   more: { readonly key?: string; readonly replicas?: number } = {},
-  door = 1,
+  coordinator = 1,
 ) {
   const { key, ...metadata } = more;
   const request = { grant: cluster.grant, name: parseFileName(name) };
@@ -18,7 +18,7 @@ function rename(
     key === undefined
       ? undefined
       : new RequestIdempotency({ ...request, operation: "edit", key, fingerprint: newName });
-  return cluster.node(door).service.edit({
+  return cluster.node(coordinator).service.edit({
     ...request,
     metadata,
     newName: parseFileName(newName),
@@ -33,7 +33,7 @@ test("Rename: the same replicas are read under the new name, and those under way
   await cluster.deposit(0, "final", others, { replicas: 2 });
   const renamed = await rename("draft", "final", { replicas: 4 });
   assert.deepEqual([renamed.name, renamed.blob], ["final", record.blob]);
-  await cluster.untilWhole("final", 4);
+  await cluster.untilReplicated("final", 4);
   for (const at of [0, 1, 2, 3]) assert.ok((await cluster.retrieve(at, "final")).equals(bytes));
   await assert.rejects(cluster.record(0, "draft"), { code: "file-not-found" });
   await cluster.until(async () => (await cluster.blobCount()) === 4, "what stood there is deleted");
@@ -42,8 +42,10 @@ test("Rename: the same replicas are read under the new name, and those under way
 test("Rename: replicas that are to go from a renamed file go, and the others stay", async () => {
   const bytes = someBytes(1000);
   await cluster.deposit(0, "wide", bytes, { replicas: 4 });
-  await Promise.all([cluster.recount("wide", 2), rename("wide", "narrow")]).catch(() => cluster.recount("narrow", 2));
-  await cluster.untilWhole("narrow", 2);
+  await Promise.all([cluster.setReplicas("wide", 2), rename("wide", "narrow")]).catch(() =>
+    cluster.setReplicas("narrow", 2),
+  );
+  await cluster.untilReplicated("narrow", 2);
   assert.ok((await cluster.retrieve(3, "narrow")).equals(bytes));
 });
 

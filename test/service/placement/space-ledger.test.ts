@@ -5,12 +5,12 @@ import type { FileMetadata } from "../../../node/catalog/model/file-metadata.ts"
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { recordTag } from "../../../node/catalog/model/preconditions.ts";
 import type { EditRequest } from "../../../node/service/request/file-requests.ts";
-import { DepotCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 
 const sizeBytes = 1000;
-let cluster: DepotCluster;
+let cluster: InProcessCluster;
 beforeEach(async (t) => {
-  cluster = await DepotCluster.start({ nodes: 4 }, t);
+  cluster = await InProcessCluster.start({ nodes: 4 }, t);
 });
 
 function request(name: string, metadata: FileMetadata): EditRequest {
@@ -51,7 +51,7 @@ test("Admission: what a node is to make already has its room, in the catalog or 
   const { service, replication } = cluster.node(0);
   const { holders } = await cluster.record(0, "g");
   const ordered = Promise.withResolvers<void>();
-  replication.interfere = async (_, order) => {
+  replication.intercept = async (_, order) => {
     await ordered.promise;
     return order();
   };
@@ -163,5 +163,5 @@ test("Edit: a later edit takes the place of one that is not finished, with nothi
   assert.equal(raised.holders.length, 4);
   assert.equal((await service.edit(request("f", { replicas: 2 }))).holders.length, 2);
   for (const { service: each } of cluster.nodes) each.start();
-  await cluster.untilWhole("f", 2);
+  await cluster.untilReplicated("f", 2);
 });

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import { DepotCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { grantOf } from "../../support/grants.ts";
 
 const refusal = { code: "not-enough-space", message: /limited key may not push out the undo history/ };
 
 /** The disks of `short` have 100,000 bytes left for a limited key. */
 async function start(short: readonly number[]) {
-  const cluster = await DepotCluster.start({ nodes: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 3 });
   const { service, replication } = cluster.node(0);
   await service.rules.set(cluster.grant, "", { keepFormerMs: 1e9 });
   const { key } = await service.addKey(cluster.grant, {
@@ -20,7 +20,7 @@ async function start(short: readonly number[]) {
   const freeBytes = minFreeBytes + 6_100_000;
   for (const at of short) {
     cluster.freeBytes.set(cluster.node(at).id, freeBytes);
-    cluster.told.set(cluster.node(at).id, { bytes: 100_000_000 - freeBytes });
+    cluster.statusOverrides.set(cluster.node(at).id, { bytes: 100_000_000 - freeBytes });
   }
   const addUndo = async () => {
     for (const text of ["1", "2"]) await cluster.deposit(0, "notes", Buffer.from(text));

@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import { newBlobId, type Sha256 } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { BlobCache, withBlobCache } from "../../../node/service/read/blob-cache.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { sha256Of } from "../../support/sha256.ts";
 
 describe("Recent blobs", () => {
@@ -52,9 +52,9 @@ describe("Recent blobs", () => {
 });
 
 describe("A door with memory", () => {
-  let cluster: DepotCluster;
+  let cluster: InProcessCluster;
   const start = async () => {
-    cluster = await DepotCluster.start({ nodes: 3, recentBytes: 1 << 20 });
+    cluster = await InProcessCluster.start({ nodes: 3, blobCacheBytes: 1 << 20 });
   };
   const readsOf = async (act: () => Promise<unknown>) => {
     const before = cluster.calls.filter(({ type }) => type === "read").length;

@@ -1,24 +1,24 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import { collect, DepotCluster, someBytes } from "../../support/depot-cluster.ts";
+import { collect, InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { headerBytes } from "../../support/encoded-replica.ts";
 import { grantTo } from "../../support/grants.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
-import { flipIn, whereLies } from "../../support/replicas-on-disk.ts";
+import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
 const sizeBytes = 2_500_000;
 const bytes = someBytes(sizeBytes);
 /** Where the file's holders stand in `cluster.nodes`, and one node that holds nothing of it. */
 
-const cluster = await DepotCluster.start({ nodes: 4 });
+const cluster = await InProcessCluster.start({ nodes: 4 });
 const record = (await cluster.deposit(0, "file", bytes, { replicas: 3 })).record;
 const holders = record.holders.map(({ node }) => cluster.ids.indexOf(node));
 const outsider = [0, 1, 2, 3].find((at) => !holders.includes(at)) ?? assert.fail("every node is a holder");
 afterEach(() => {
   cluster.onCall = () => undefined;
-  cluster.breaksReadsAt.clear();
-  for (const at of [0, 1, 2, 3]) cluster.bringBack(at);
+  cluster.readFailureOffsets.clear();
+  for (const at of [0, 1, 2, 3]) cluster.bringUp(at);
 });
 
 const ranges = [
@@ -54,7 +54,8 @@ for (const breakAt of [0, 1, 65_536, 777_777, sizeBytes - 1]) {
       if (type !== "read") return;
       tried.push(to);
       // The first two break off, each where the other did or later.
-      if (tried.length <= 2) cluster.breaksReadsAt.set(to, Math.min(breakAt + (tried.length - 1) * 100_000, sizeBytes));
+      if (tried.length <= 2)
+        cluster.readFailureOffsets.set(to, Math.min(breakAt + (tried.length - 1) * 100_000, sizeBytes));
     };
     const got = await cluster.retrieve(outsider, "file");
     assert.ok(got.equals(bytes));
@@ -65,7 +66,7 @@ for (const breakAt of [0, 1, 65_536, 777_777, sizeBytes - 1]) {
 test("Retrieve: a long download outlives more interruptions than it has sources", async () => {
   let reads = 0;
   cluster.onCall = ({ type, to }) => {
-    if (type === "read") cluster.breaksReadsAt.set(to, ++reads * 200_000);
+    if (type === "read") cluster.readFailureOffsets.set(to, ++reads * 200_000);
   };
   assert.ok((await cluster.retrieve(outsider, "file")).equals(bytes));
   assert.ok(reads > 10, `${reads} reads`);
@@ -75,7 +76,7 @@ test("Retrieve: a range whose source breaks off goes on from the exact offset", 
   const range = { start: 300_001, end: 2_400_000 };
   let first = true;
   cluster.onCall = ({ type, to }) => {
-    if (type === "read" && first) cluster.breaksReadsAt.set(to, 1_234_567);
+    if (type === "read" && first) cluster.readFailureOffsets.set(to, 1_234_567);
     first = false;
   };
   assert.ok((await cluster.retrieve(outsider, "file", range)).equals(bytes.subarray(range.start, range.end)));
@@ -104,7 +105,7 @@ test("Retrieve: with every holder out of reach there is not one byte but not-eno
 });
 
 test("Retrieve: with every holder breaking off the iteration fails after the bytes that were good", async () => {
-  for (const at of holders) cluster.breaksReadsAt.set(cluster.node(at).id, 1_000_000);
+  for (const at of holders) cluster.readFailureOffsets.set(cluster.node(at).id, 1_000_000);
   const retrieval = await cluster.node(outsider).service.retrieve(cluster.grant, parseFileName("file"));
   const got: Uint8Array[] = [];
   const reading = (async () => {
@@ -130,7 +131,7 @@ test("Retrieve: a reader who goes away ends the read, and no further source is t
 test("Retrieve: damaged bytes are never handed out: another replica's take their place", async () => {
   const { record: damaged } = await cluster.deposit(0, "damaged", bytes, { replicas: 3 });
   const at = cluster.ids.indexOf(damaged.holders[0]?.node ?? assert.fail("no holder"));
-  flipIn(await whereLies(cluster.node(at).dataDir, damaged.blob.blobId), headerBytes + 1_200_000);
+  flipReplicaByte(await locateBlob(cluster.node(at).dataDir, damaged.blob.blobId), headerBytes + 1_200_000);
   assert.ok((await cluster.retrieve(at, "damaged")).equals(bytes));
 });
 
@@ -158,13 +159,13 @@ test("Retrieve: with one holder silent and the others' replicas gone, the reader
 test("Retrieve: a file is not called lost while a member that no record names cannot be asked", async () => {
   const { record } = await cluster.deposit(0, "moved", someBytes(1000), { replicas: 1 });
   const [holder] = record.holders;
-  const [silent, door] = cluster.ids.filter((id) => id !== holder?.node);
-  assert.ok(holder && silent && door);
+  const [silent, coordinator] = cluster.ids.filter((id) => id !== holder?.node);
+  assert.ok(holder && silent && coordinator);
   await cluster.holder(holder.node).discard([record.blob.blobId]);
   cluster.onCall = ({ to }) => {
     if (to === silent) throw unreachable(to);
   };
-  await assert.rejects(cluster.retrieve(cluster.ids.indexOf(door), "moved"), {
+  await assert.rejects(cluster.retrieve(cluster.ids.indexOf(coordinator), "moved"), {
     code: "not-enough-nodes",
     message: new RegExp(`ask again when ${silent} can be read from$`),
   });

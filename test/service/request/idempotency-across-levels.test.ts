@@ -3,10 +3,10 @@ import { test } from "node:test";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
-import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 
 test("Repeated: a request counts once also where the group's level was raised in between", async () => {
-  const cluster = await DepotCluster.start({ nodes: 2, level: 2 });
+  const cluster = await InProcessCluster.start({ nodes: 2, level: 2 });
   const ask = (at: number, fingerprint: string) => {
     const request = { grant: cluster.grant, name: parseFileName("a"), operation: "deposit", key: "the key" } as const;
     return cluster.deposit(at, "a", Buffer.from("bytes"), {
@@ -22,7 +22,7 @@ test("Repeated: a request counts once also where the group's level was raised in
 });
 
 test("Repeated: a removal counts once also at a node that has heard neither of it nor of the raised level", async () => {
-  const cluster = await DepotCluster.start({ nodes: 3, level: 2 });
+  const cluster = await InProcessCluster.start({ nodes: 3, level: 2 });
   const { grant } = cluster;
   const name = parseFileName("a");
   const remove = (at: number) => {
@@ -31,11 +31,11 @@ test("Repeated: a removal counts once also at a node that has heard neither of i
     return service.remove(name, { ...noPreconditions, grant, idempotency, confirm: () => replication.barrier() });
   };
   await cluster.deposit(0, name, Buffer.from("bytes"));
-  cluster.node(1).replication.isCut = true;
+  cluster.node(1).replication.isPartitioned = true;
   await cluster.node(0).replication.propose({ type: "raise-level", level: currentLevel });
   await remove(0);
   const newer = await cluster.deposit(0, name, Buffer.from("newer"));
-  cluster.node(1).replication.isCut = false;
+  cluster.node(1).replication.isPartitioned = false;
   await remove(1);
   assert.equal((await cluster.record(0, name)).version, newer.record.version);
 });

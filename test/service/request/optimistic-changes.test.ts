@@ -9,7 +9,7 @@ import { encodeLevel } from "../../../node/catalog/tables/row-codec.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
 import type { DepositResult } from "../../../node/service/types.ts";
 import {
-  DepotCluster,
+  InProcessCluster,
   minFreeBytes,
   noPreconditions,
   someBytes,
@@ -20,7 +20,7 @@ import { unreachable } from "../../support/in-process-peers.ts";
 // A change begins by what its node has applied. Here that is often out of date: the node learns what happened only with the
 // answer to its own command, or behind the read barrier.
 
-const cluster = await DepotCluster.start({ nodes: 3 });
+const cluster = await InProcessCluster.start({ nodes: 3 });
 afterEach(() => {
   cluster.onCall = () => undefined;
 });
@@ -49,11 +49,11 @@ async function unaware<T>(
 ): Promise<{ readonly answer: T; readonly barriers: number }> {
   const asked = await provenAt(1);
   const { replication } = cluster.node(1);
-  replication.isCut = true;
+  replication.isPartitioned = true;
   try {
     await meanwhile();
   } finally {
-    replication.isCut = false;
+    replication.isPartitioned = false;
   }
   return { answer: await act(asked), barriers: asked.barriers };
 }
@@ -125,7 +125,7 @@ test("Ahead: the repetition of a large deposit is answered as the first time, wi
 
 test("Ahead: a repetition at a node that has not heard of the request brings back bytes whose only holder is down", async (t) => {
   const [name, key, bytes] = ["only holder", randomUUID(), someBytes(10)];
-  t.after(() => cluster.bringBack(0));
+  t.after(() => cluster.bringUp(0));
   const depositAndEnd = async () => {
     const { record } = await cluster.deposit(0, name, bytes, { idempotency: keyed(name, key), replicas: 1 });
     assert.equal(record.holders[0]?.node, cluster.ids[0]);
@@ -234,14 +234,14 @@ test("Ahead: bytes get their own type, whatever kind of bytes took the place of 
 test("Ahead: a request whose node fell silent after its wrong guess was refused is carried out when it comes again", async () => {
   const [name, key, bytes] = ["guessed", randomUUID(), someBytes(11)];
   const { replication } = cluster.node(1);
-  replication.interfere = (_, order) => {
+  replication.intercept = (_, order) => {
     order();
     throw new DepositoError("upload-aborted", "the node is gone");
   };
   const standing = () => cluster.deposit(0, name, someBytes(10));
   const lost = depositUnaware(standing, name, bytes, { idempotency: keyed(name, key) });
   await assert.rejects(lost, { code: "upload-aborted" });
-  replication.interfere = (_, order) => order();
+  replication.intercept = (_, order) => order();
   const again = await cluster.deposit(2, name, bytes, { idempotency: keyed(name, key) });
   assert.equal(again.outcome, "replaced");
 });
@@ -250,9 +250,9 @@ test("Ahead: so is one whose other attempt has that guess refused only after thi
   const [name, key, bytes] = [parseFileName("guessed late"), randomUUID(), someBytes(11)];
   await cluster.deposit(0, name, Buffer.from("text"));
   const { replication } = cluster.node(1);
-  t.after(() => (replication.interfere = (_, order) => order()));
-  replication.interfere = async (command) => {
-    replication.interfere = (_, order) => order();
+  t.after(() => (replication.intercept = (_, order) => order()));
+  replication.intercept = async (command) => {
+    replication.intercept = (_, order) => order();
     const guess = { ...command, preconditions: createOnly, requester: { id: keyed(name, key).next() } };
     return await cluster.node(0).replication.propose(guess);
   };
@@ -277,7 +277,7 @@ test("Ahead: too few copies for a count that stands there no more refuse nothing
   cluster.onCall = ({ type, to }) => {
     if (type === "store" && to !== cluster.node(1).id) throw unreachable(to);
   };
-  const { record } = await depositUnaware(() => cluster.recount("shrinks", 1), "shrinks", someBytes(11));
+  const { record } = await depositUnaware(() => cluster.setReplicas("shrinks", 1), "shrinks", someBytes(11));
   assert.deepEqual([record.replicas, record.blob.sizeBytes], [1, 11]);
 });
 
@@ -286,7 +286,7 @@ test("Ahead: a secret that was replaced unheard deposits nothing, and the door l
   const { client, secret } = await cluster.node(0).service.registerClient(undefined);
   const { service, replication } = cluster.node(1);
   const { grant, confirm } = await service.authenticateOptimistically({ clientId: client.clientId, secret });
-  replication.isCut = true;
+  replication.isPartitioned = true;
   await cluster.node(0).service.resetSecret(client.clientId);
   let confirmed = 0;
   const counted = () => {
@@ -294,7 +294,7 @@ test("Ahead: a secret that was replaced unheard deposits nothing, and the door l
     return confirm();
   };
   const asked = { grant, confirm: counted };
-  replication.isCut = false;
+  replication.isPartitioned = false;
   await assert.rejects(cluster.deposit(1, "too late", someBytes(10), asked), { code: "unauthenticated" });
   assert.equal(confirmed, 1);
   assert.equal(await cluster.blobCount(), blobsBefore);

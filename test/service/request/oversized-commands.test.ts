@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { maxLifecycleLength } from "../../../node/catalog/tables/rules.ts";
-import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 
 const removal = (name: string, tags: readonly string[] | undefined) =>
   ({
@@ -12,7 +12,7 @@ const removal = (name: string, tags: readonly string[] | undefined) =>
   }) as const;
 
 test("Oversized commands: a change that the log cannot hold is refused, and the rest of its batch is applied", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const { service } = cluster.node(0);
   const { grant } = cluster;
   const files = ["a", "b", "c"].map((name) => ({
@@ -34,7 +34,7 @@ test("Oversized commands: a change that the log cannot hold is refused, and the 
 });
 
 test("Oversized commands: large changes that fit one by one are spread over several entries", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const changes = ["a", "b", "c", "d"].map((name) => removal(name, Array(400).fill("x".repeat(1000))));
   const results = await cluster.node(0).service.changeBatch({ grant: cluster.grant }, changes);
   assert.deepEqual(
@@ -46,7 +46,7 @@ test("Oversized commands: large changes that fit one by one are spread over seve
 const lifecycle = "x".repeat(maxLifecycleLength);
 
 test("Oversized commands: the rules of one bucket have a limit, and those of all buckets have none", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const { rules } = cluster.node(0).service;
   const replace = (bucket: string, count: number) =>
     rules.replace(cluster.grant, bucket, () =>
@@ -61,7 +61,7 @@ test("Oversized commands: the rules of one bucket have a limit, and those of all
 });
 
 test("Oversized commands: at level 3, rules beyond a client's limit are refused, and fewer are accepted again", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1, level: 3 });
+  const cluster = await InProcessCluster.start({ nodes: 1, level: 3 });
   const { rules } = cluster.node(0).service;
   const add = (folder: string) => rules.replace(cluster.grant, folder, () => [{ folder, lifecycle }]);
   for (let at = 0; at < 15; at++) await add(`b${at}/`);

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DepotCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/depot-cluster.ts";
 import { grantOf } from "../../support/grants.ts";
 
 test("Keys: a limited one is refused with what it asked for, and with what may do that", async () => {
-  const cluster = await DepotCluster.start({ nodes: 1 });
+  const cluster = await InProcessCluster.start({ nodes: 1 });
   const { service, replication } = cluster.node(0);
   const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
   const { key } = await service.addKey(cluster.grant, terms);

@@ -6,13 +6,13 @@ import type { Preconditions } from "../../../node/catalog/commands/command-types
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { RequestIdempotency, type RequestIdentity } from "../../../node/service/request/idempotency.ts";
-import { DepotCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 
 // Each request is sent again as a client does whose answer was lost: with the same key, to another node.
 
-const cluster = await DepotCluster.start({ nodes: 3 });
+const cluster = await InProcessCluster.start({ nodes: 3 });
 
 const createOnly: Preconditions = { ifMatch: undefined, ifNoneMatch: { type: "any" } };
 
@@ -77,7 +77,7 @@ test("Repeated: a changed count is answered as the first time, also where it was
   const recount = (at: number) =>
     cluster.deposit(at, "counted", bytes, { replicas: 3, idempotency: commands("counted", "deposit", key) });
   const first = await recount(0);
-  const { version } = await cluster.recount("counted", 1);
+  const { version } = await cluster.setReplicas("counted", 1);
   const again = await recount(1);
   assert.deepEqual([again.outcome, again.record], ["replicas-changed", first.record]);
   assert.equal((await cluster.record(0, "counted")).version, version);
@@ -165,7 +165,7 @@ test("Repeated: a deposit that was refused before it was ordered is decided anew
 
 for (const sizeBytes of [10, 200_000])
   test(`Repeated: a deposit of ${sizeBytes} B whose bytes are lost brings them back, and changes nothing else`, async () => {
-    const own = await DepotCluster.start({ nodes: 3 });
+    const own = await InProcessCluster.start({ nodes: 3 });
     const [key, bytes] = [randomUUID(), someBytes(sizeBytes)];
     const send = (at: number) => {
       const again = { idempotency: commands("lost", "deposit", key, own.grant), preconditions: createOnly };
@@ -176,18 +176,18 @@ for (const sizeBytes of [10, 200_000])
     await own.node(0).service.edit({ ...edited, metadata: { contentType: "text/x-edited" } });
     const holder = own.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
     own.takeDown(holder);
-    const door = (holder + 1) % 3;
-    assert.equal((await send(door)).outcome, "created", "as the first time");
-    assert.ok((await own.retrieve(door, "lost")).equals(bytes));
-    assert.equal((await own.record(door, "lost")).contentType, "text/x-edited");
-    const { version } = await own.record(door, "lost");
+    const coordinator = (holder + 1) % 3;
+    assert.equal((await send(coordinator)).outcome, "created", "as the first time");
+    assert.ok((await own.retrieve(coordinator, "lost")).equals(bytes));
+    assert.equal((await own.record(coordinator, "lost")).contentType, "text/x-edited");
+    const { version } = await own.record(coordinator, "lost");
     assert.equal((await send((holder + 2) % 3)).outcome, "created");
-    assert.equal((await own.record(door, "lost")).version, version);
+    assert.equal((await own.record(coordinator, "lost")).version, version);
   });
 
 for (const sizeBytes of [10, 200_000])
   test(`Repeated: other ${sizeBytes} B with the key of lost ones do not take their place`, async () => {
-    const own = await DepotCluster.start({ nodes: 3 });
+    const own = await InProcessCluster.start({ nodes: 3 });
     const key = randomUUID();
     const send = (at: number) =>
       own.deposit(at, "lost", someBytes(sizeBytes), {
@@ -204,7 +204,7 @@ for (const sizeBytes of [10, 200_000])
   });
 
 test("Repeated: a deposit whose file is replaced while its lost bytes come back is answered as the first time", async () => {
-  const own = await DepotCluster.start({ nodes: 3 });
+  const own = await InProcessCluster.start({ nodes: 3 });
   const [key, bytes] = [randomUUID(), someBytes(200_000)];
   const asked = () => ({ replicas: 1, idempotency: commands("lost", "deposit", key, own.grant) });
   const first = await own.deposit(0, "lost", bytes, asked());
@@ -232,26 +232,26 @@ test("Repeated: an answer tells where the replicas are now, and not where they w
 
 test("Repeated: of two deposits that come with one key at once, the one with other bytes is refused", async () => {
   const [key, { replication }] = [randomUUID(), cluster.node(1)];
-  replication.interfere = async () => {
+  replication.intercept = async () => {
     const { outcome: how, record } = await deposit(0, "two", Buffer.from("bytes"), key);
     return { type: "deposited", how, record };
   };
   await assert.rejects(deposit(1, "two", Buffer.from("other bytes"), key), { code: "digest-mismatch" });
-  replication.interfere = (_, order) => order();
+  replication.intercept = (_, order) => order();
 });
 
 test("Repeated: of two edits that come with one key at once, the one with another change is refused", async () => {
   const [key, { replication }] = [randomUUID(), cluster.node(1)];
   await cluster.deposit(0, "edits", Buffer.from("bytes"));
-  replication.interfere = async () => ({ type: "edited", record: await edit(0, "edits", key, 3) });
+  replication.intercept = async () => ({ type: "edited", record: await edit(0, "edits", key, 3) });
   await assert.rejects(edit(1, "edits", key, 1), { code: "precondition-failed" });
-  replication.interfere = (_, order) => order();
+  replication.intercept = (_, order) => order();
 });
 
 test("Repeated: a deposit that hears what another node was asked with its key is to be sent again", async () => {
   const [key, { replication }] = [randomUUID(), cluster.node(1)];
-  replication.interfere = () => ({ type: "bytes-needed" });
+  replication.intercept = () => ({ type: "bytes-needed" });
   await assert.rejects(deposit(1, "asked", Buffer.from("bytes"), key), { code: "no-quorum" });
-  replication.interfere = (_, order) => order();
+  replication.intercept = (_, order) => order();
   assert.equal((await deposit(1, "asked", Buffer.from("bytes"), key)).outcome, "created");
 });

@@ -12,16 +12,16 @@ import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import type { UploadState } from "../../../node/storage/uploads/upload-holder.ts";
 import type { UploadInfo } from "../../../node/storage/uploads/upload-record.ts";
 import { flipByte } from "../../storage/test-disks.ts";
-import { chunksOf, DepotCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { chunksOf, InProcessCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { replicasIn } from "../../support/replicas-on-disk.ts";
 import { sha256Of } from "../../support/sha256.ts";
 
-const cluster = await DepotCluster.start({ nodes: 3 });
+const cluster = await InProcessCluster.start({ nodes: 3 });
 afterEach(() => {
   cluster.onCall = () => undefined;
   cluster.freeBytes.clear();
-  for (const at of [0, 1, 2]) cluster.bringBack(at);
-  for (const { replication } of cluster.nodes) replication.interfere = (_, order) => order();
+  for (const at of [0, 1, 2]) cluster.bringUp(at);
+  for (const { replication } of cluster.nodes) replication.intercept = (_, order) => order();
 });
 
 const createOnly: Preconditions = { ifMatch: undefined, ifNoneMatch: { type: "any" } };
@@ -73,7 +73,7 @@ test("Upload: the node that kept it links those bytes into its replica, and the 
     cluster.nodes.map(async ({ dataDir }) => (await replicasIn(dataDir)).find((each) => each.blobId === blobId)),
   );
   assert.deepEqual(
-    replicas.map((replica) => [replica?.intact, (replica?.place.lengthBytes ?? 0) < 1000]),
+    replicas.map((replica) => [replica?.intact, (replica?.location.lengthBytes ?? 0) < 1000]),
     [true, false, false].map((isLinked) => [true, isLinked]),
   );
 });
@@ -104,7 +104,7 @@ test("Upload: while its node cannot be reached it waits, and once that is away i
   await note(true);
   await assert.rejects(append(0, upload, 0, Buffer.from("0123456789")), { code: "upload-not-found", message: /away/ });
   // It is back, and the door has not heard of that yet.
-  cluster.bringBack(1);
+  cluster.bringUp(1);
   assert.equal((await cluster.uploadsAt(0).status(keyOf(upload))).offset, 0);
   await note(false);
   assert.equal((await append(0, upload, 0, Buffer.from("0123456789"))).end?.type, "deposited");
@@ -162,13 +162,13 @@ test("Upload: where its node must take a copy, too, it is refused without room f
 test("Upload: one that was deposited though no answer said so is recognised, also where it was to create only", async () => {
   const bytes = Buffer.from("0123456789");
   const upload = await begin(0, "once", bytes.length, { preconditions: createOnly });
-  cluster.node(0).replication.interfere = (_, order) => {
+  cluster.node(0).replication.intercept = (_, order) => {
     order();
     throw new DepositoError("no-quorum", "the answer was lost");
   };
   const lost = await append(0, upload, 0, bytes);
   assert.deepEqual([lost.end?.type, lost.offset], ["refused", 9]);
-  cluster.node(0).replication.interfere = (_, order) => order();
+  cluster.node(0).replication.intercept = (_, order) => order();
   const { version } = await cluster.record(0, "once");
   const { end } = await append(0, upload, 9, bytes.subarray(9));
   assert.deepEqual(end?.type === "deposited" && [end.outcome, end.version], ["created", version]);
@@ -177,12 +177,12 @@ test("Upload: one that was deposited though no answer said so is recognised, als
 test("Upload: one that was deposited though no answer said so makes no second file where the first was renamed", async () => {
   const bytes = Buffer.from("0123456789");
   const upload = await begin(0, "draft", bytes.length);
-  cluster.node(0).replication.interfere = (_, order) => {
+  cluster.node(0).replication.intercept = (_, order) => {
     order();
     throw new DepositoError("no-quorum", "the answer was lost");
   };
   await append(0, upload, 0, bytes);
-  cluster.node(0).replication.interfere = (_, order) => order();
+  cluster.node(0).replication.intercept = (_, order) => order();
   const [name, newName] = [parseFileName("draft"), parseFileName("final")];
   const request = { grant: cluster.grant, name, newName, metadata: {}, preconditions: noPreconditions };
   await cluster.node(1).service.edit(request);
@@ -205,12 +205,12 @@ for (const can of ["write", "add"] as const)
       return cluster.uploadsAt(0).append({ clientId: key.keyId, uploadId: uploadId as UploadId }, part);
     };
     const { replication } = cluster.node(0);
-    replication.interfere = (_, order) => {
+    replication.intercept = (_, order) => {
       order();
       throw new DepositoError("no-quorum", "the answer was lost");
     };
     await send(0);
-    replication.interfere = (_, order) => order();
+    replication.intercept = (_, order) => order();
     const { holders } = await cluster.record(0, name);
     cluster.takeDown(cluster.ids.indexOf(holders[0]?.node ?? assert.fail("no holder")));
     assert.equal((await send(9)).end?.type, "deposited");
@@ -223,12 +223,12 @@ test("Upload: one that was deposited though no answer said so, and deleted since
   await service.rules.set(grant, "ended/", { keepFormerMs: 1e9 });
   cluster.freeBytes.set(cluster.node(0).id, minFreeBytes + 100);
   const upload = await begin(0, "ended/a", 10, { replicas: 1 });
-  replication.interfere = (_, order) => {
+  replication.intercept = (_, order) => {
     order();
     throw new DepositoError("no-quorum", "the answer was lost");
   };
   await append(0, upload, 0, Buffer.from("0123456789"));
-  replication.interfere = (_, order) => order();
+  replication.intercept = (_, order) => order();
   const { holders } = await cluster.record(0, "ended/a");
   await service.remove(parseFileName("ended/a"), { grant, ...noPreconditions });
   const member = replication.members().find(({ id }) => id === holders[0]?.node) ?? assert.fail("no holder");
@@ -331,7 +331,7 @@ test("Upload: who asks while the file is being deposited is told at once that th
   const upload = await begin(0, "slowly", 10);
   const asked = Promise.withResolvers<void>();
   const decided = Promise.withResolvers<void>();
-  cluster.node(0).replication.interfere = async (_, order) => {
+  cluster.node(0).replication.intercept = async (_, order) => {
     asked.resolve();
     await decided.promise;
     return order();
@@ -434,9 +434,9 @@ test("Upload: those of a client or a key that is removed do not stay until they 
   await service.removeClient(client.clientId);
   await service.removeKey(cluster.grant, key.keyId);
   assert.equal(await onDisk(left), 2);
-  const beganMs = cluster.clock.monotonicMs();
+  const startMs = cluster.clock.monotonicMs();
   await cluster.until(async () => (await onDisk(left)) === 0, "the uploads are gone");
-  assert.ok(cluster.clock.monotonicMs() - beganMs < 3_600_000, "before they expire");
+  assert.ok(cluster.clock.monotonicMs() - startMs < 3_600_000, "before they expire");
   assert.equal(await onDisk([stays]), 1);
 });
 

@@ -6,7 +6,7 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { LifecycleScanner } from "../../../node/maintenance/leader/lifecycle-scanner.ts";
 import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
 import { deposit, n1, remove } from "../../catalog/support/fixture.ts";
-import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 import { examples } from "../../support/long-form.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
@@ -21,15 +21,15 @@ type Costs = Readonly<Record<string, string>>;
 
 /** One node with a few files, and as many former versions and deleted files of a folder as a test wants. */
 class Past {
-  readonly cluster: DepotCluster;
+  readonly cluster: InProcessCluster;
   #blobs = 1000;
 
-  private constructor(cluster: DepotCluster) {
+  private constructor(cluster: InProcessCluster) {
     this.cluster = cluster;
   }
 
   static async start(): Promise<Past> {
-    const cluster = await DepotCluster.start({ nodes: 1 });
+    const cluster = await InProcessCluster.start({ nodes: 1 });
     await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: longMs, later });
     await cluster.node(0).service.rules.set(cluster.grant, bucket, { s3Versions: "enabled" });
     for (const name of [replaced, `${folder}2`, `${folder}z/3`, versioned])

@@ -9,11 +9,11 @@ import type { VersionsRequest } from "../../../node/service/versions/list-versio
 import type { RevertFolderRequest } from "../../../node/service/versions/revert-folder.ts";
 import { type S3Entry, s3EntriesOf, uniqueIdOf } from "../../../node/service/versions/s3-find.ts";
 import type { VersionId } from "../../../node/service/versions/s3-version-id.ts";
-import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 
 /** A cluster that keeps an undo history, and in which each change takes a second. */
 async function start(t: TestContext, level?: number) {
-  const cluster = await DepotCluster.start({ nodes: 2, ...(level && { level }) }, t);
+  const cluster = await InProcessCluster.start({ nodes: 2, ...(level && { level }) }, t);
   const { service, replication } = cluster.node(0);
   const { grant, clock } = cluster;
   await service.rules.set(grant, "", { keepFormerMs: 1e9 });

@@ -3,29 +3,29 @@ import { test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileAttributes } from "../../../node/catalog/model/types.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
-import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 import { grantOf } from "../../support/grants.ts";
 
 const yearMs = 365 * 86_400_000;
 
-const cluster = await DepotCluster.start({ nodes: 3 });
+const cluster = await InProcessCluster.start({ nodes: 3 });
 
 function put(name: string, content: string, attributes: FileAttributes = {}, grant = cluster.grant) {
   return cluster.deposit(0, name, Buffer.from(content), { grant, attributes, isNewVersion: true });
 }
 
 test("Locks: a node whose clock is years ahead ends none", async (t) => {
-  const { told, clock } = cluster;
+  const { statusOverrides, clock } = cluster;
   // Statuses come, and are compared, as time passes.
   clock.advance(1000);
   t.after(() => {
-    told.clear();
+    statusOverrides.clear();
     clock.advance(1000);
   });
   // All nodes of the test have one clock, and the others say that it is ahead.
   const nowMs = clock.wallMs() - 10 * yearMs;
-  for (const id of cluster.ids.slice(1)) told.set(id, { wallMs: nowMs });
-  told.set("n1" as never, { wallMs: clock.wallMs() });
+  for (const id of cluster.ids.slice(1)) statusOverrides.set(id, { wallMs: nowMs });
+  statusOverrides.set("n1" as never, { wallMs: clock.wallMs() });
   const name = parseFileName("ahead");
   const { record } = await put("ahead", "one", { retention: { mode: "compliance", until: nowMs + yearMs } });
   assert.equal(record.updatedAt, nowMs);

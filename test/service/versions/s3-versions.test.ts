@@ -5,12 +5,12 @@ import { originOf } from "../../../node/catalog/model/record-updates.ts";
 import type { S3Versions } from "../../../node/catalog/tables/rules.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
 import type { VersionId } from "../../../node/service/versions/s3-version-id.ts";
-import { DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 
 const name = (text: string) => text as FileName;
 const isAborted = () => false;
 
-const cluster = await DepotCluster.start({ nodes: 2 });
+const cluster = await InProcessCluster.start({ nodes: 2 });
 
 async function removeById(file: string, ...ids: readonly VersionId[]): Promise<readonly unknown[]> {
   const removals = ids.map((id) => ({ name: name(file), id }));

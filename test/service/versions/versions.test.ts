@@ -6,12 +6,12 @@ import { BatchIdempotency } from "../../../node/service/request/batch-idempotenc
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { type VersionsRequest, versionRefOf } from "../../../node/service/versions/list-versions.ts";
 import type { RevertFolderResult } from "../../../node/service/versions/revert-folder.ts";
-import { collect, DepotCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { collect, InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 import { grantOf } from "../../support/grants.ts";
 
 const dayMs = 86_400_000;
 
-const cluster = await DepotCluster.start({ nodes: 3, reconciling: true });
+const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true });
 await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 7 * dayMs });
 
 async function put(name: string, ...contents: readonly string[]): Promise<readonly number[]> {
@@ -59,7 +59,7 @@ test("Versions: each content of a file is read by the version that its deposit w
   const [one = 0, two = 0] = await put("read/a", "one", "two");
   await remove("read/a");
   const [three = 0] = await put("read/a", "three");
-  await cluster.recount("read/a", 3);
+  await cluster.setReplicas("read/a", 3);
   assert.deepEqual(await Promise.all([one, two, three].map((at) => bytesOf("read/a", at))), ["one", "two", "three"]);
   await assert.rejects(bytesOf("read/a", three + 1000), { code: "file-not-found" });
   assert.deepEqual(
@@ -178,7 +178,7 @@ test("Versions: a folder revert finds the content of files whose count or tags w
   for (const name of ["count", "tag", "deleted-once"]) await put(`edited/${name}`, "sound");
   const to = cluster.clock.wallMs();
   cluster.clock.advance(1000);
-  await cluster.recount("edited/count", 3);
+  await cluster.setReplicas("edited/count", 3);
   for (const name of ["edited/tag", "edited/deleted-once"].map(parseFileName))
     await service.edit({ grant, name, metadata: { attributes: { tags: { a: "b" } } }, preconditions: noPreconditions });
   for (const name of ["count", "tag"]) await put(`edited/${name}`, "spoiled");
@@ -278,7 +278,7 @@ test("Versions: what is removed for good frees its room", async () => {
 });
 
 test("Versions: a key that only adds pushes none out by filling the quota, in whatever way it deposits", async () => {
-  const own = await DepotCluster.start({ nodes: 1 });
+  const own = await InProcessCluster.start({ nodes: 1 });
   const { service } = own.node(0);
   await service.rules.set(own.grant, "", { keepFormerMs: 7 * dayMs });
   await service.editClient(own.client, { quotaBytes: 1000 });

@@ -9,11 +9,11 @@ import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { ConsensusCore, Input } from "../../../node/raft/types.ts";
 import type { Coverage } from "../coverage.ts";
 import type { Plan } from "../plan.ts";
-import { must, Violation } from "../violation.ts";
+import { assertCheck, Violation } from "../violation.ts";
 import { ConsensusChecks } from "./consensus.ts";
-import { Landmarks } from "./landmarks.ts";
-import { type CopyHolder, type Destruction, LastCopies } from "./last-copies.ts";
-import { PublicNames } from "./public-names.ts";
+import { RaftCoverage } from "./landmarks.ts";
+import { type CopyHolder, type Destruction, LastCopyChecks } from "./last-copies.ts";
+import { PublicNameChecks } from "./public-names.ts";
 import { ReplicaChecks } from "./replicas.ts";
 
 /** What the checks read from a node and its disk. */
@@ -22,7 +22,7 @@ interface CheckedNode extends CopyHolder {
   durableTermOf(index: number): number | undefined | "unknown";
   durableVote(): { readonly term: number; readonly votedFor?: NodeId | undefined } | undefined | "unknown";
   hasDurably(blobId: BlobId): boolean;
-  hasForgotten(blobId: BlobId): boolean;
+  isUnindexed(blobId: BlobId): boolean;
 }
 
 /** What the checks need from the world. */
@@ -39,11 +39,11 @@ export class Checks {
   readonly #world: CheckedWorld;
   readonly consensus: ConsensusChecks;
   readonly replicas: ReplicaChecks;
-  readonly copies: LastCopies;
-  readonly publicNames = new PublicNames();
-  readonly #landmarks: Landmarks;
+  readonly copies: LastCopyChecks;
+  readonly publicNames = new PublicNameChecks();
+  readonly #raftCoverage: RaftCoverage;
   /** The nodes that have taken part with their present data directory. */
-  readonly #begun = new Set<NodeId>();
+  readonly #joined = new Set<NodeId>();
   /** The digest of the whole catalog at each index at which any node stopped. */
   readonly #digests = new Map<number, string>();
   readonly #metas = new Map<NodeId, CatalogMeta>();
@@ -54,12 +54,12 @@ export class Checks {
       termOf: (id, index) => world.node(id).durableTermOf(index),
       voteOf: (id) => world.node(id).durableVote(),
     });
-    this.#landmarks = new Landmarks(world.coverage);
+    this.#raftCoverage = new RaftCoverage(world.coverage);
     this.replicas = new ReplicaChecks(world.coverage, {
       isDurable: (id, blobId) => world.node(id).hasDurably(blobId),
-      isForgotten: (id, blobId) => world.node(id).hasForgotten(blobId),
+      isUnindexed: (id, blobId) => world.node(id).isUnindexed(blobId),
     });
-    this.copies = new LastCopies(
+    this.copies = new LastCopyChecks(
       () => world.nodes,
       (blobId) => this.replicas.fileOf(blobId),
     );
@@ -70,91 +70,91 @@ export class Checks {
     return this.#metas.get(node);
   }
 
-  started(node: NodeId): void {
+  onStart(node: NodeId): void {
     this.#metas.delete(node);
   }
 
-  ended(node: NodeId): void {
-    this.consensus.ended(node);
+  onExit(node: NodeId): void {
+    this.consensus.onExit(node);
     this.#metas.delete(node);
   }
 
   /** The power of the node was cut, or it removed what it does not need any more. */
-  keepsReplicas(node: NodeId): void {
+  checkReplicasDurable(node: NodeId): void {
     this.#guard(() => this.replicas.keeps(node));
   }
 
   /** A process is about to destroy copies on its own disk. */
-  destroys(destruction: Destruction): void {
-    this.#guard(() => this.copies.destroys(destruction));
+  beforeDestroy(destruction: Destruction): void {
+    this.#guard(() => this.copies.beforeDestroy(destruction));
   }
 
   /** A deposit is answered that was called at `calledAt`. */
-  acknowledged(record: FileRecord, calledAt: number): void {
-    this.#guard(() => this.copies.acknowledged(record, calledAt));
+  onAcknowledged(record: FileRecord, calledAt: number): void {
+    this.#guard(() => this.copies.onAcknowledged(record, calledAt));
   }
 
   /** A node answers that a file is lost. */
-  calledLost(record: FileRecord, by: NodeId): void {
-    this.#guard(() => this.copies.calledLost(record, by));
+  onReportedLost(record: FileRecord, reporter: NodeId): void {
+    this.#guard(() => this.copies.onReportedLost(record, reporter));
   }
 
   /** What the node promised in a former incarnation does not bind: it was removed. */
   forget(node: NodeId): void {
     this.consensus.forget(node);
     this.replicas.forget(node);
-    this.#begun.delete(node);
+    this.#joined.delete(node);
   }
 
-  sent(from: NodeId, to: NodeId, frame: PeerFrame): void {
-    if (frame.type === "raft") this.#guard(() => this.consensus.sent(from, to, frame.message));
+  onSent(from: NodeId, to: NodeId, frame: PeerFrame): void {
+    if (frame.type === "raft") this.#guard(() => this.consensus.onSent(from, to, frame.message));
   }
 
-  witnessOf(node: NodeId): ReplicationObserver {
+  observerFor(node: NodeId): ReplicationObserver {
     return {
       watch: (core, from, meta) => {
-        this.#begun.add(node);
-        this.#landmarks.started(from.applied, from.configuration);
+        this.#joined.add(node);
+        this.#raftCoverage.onStart(from.applied, from.configuration);
         this.#guard(() => {
-          must("ConfigurationKept", isDeepStrictEqual(from.configuration, meta.configuration), () => {
+          assertCheck("ConfigurationKept", isDeepStrictEqual(from.configuration, meta.configuration), () => {
             return `${node} begins with another configuration than is in its catalog`;
           });
-          this.consensus.started(node, from);
+          this.consensus.onStart(node, from);
           this.#metas.delete(node);
-          this.#applied(node, meta);
+          this.#checkApplied(node, meta);
           // Where copies are hurt, a disk may hide files at a start: they are found later.
-          if (!this.#world.plan.hurtsCopies) this.replicas.finds(node);
+          if (!this.#world.plan.hurtsCopies) this.replicas.checkIndexed(node);
         });
         return this.#watch(node, core);
       },
       applied: (batch, applier) =>
         this.#guard(() => {
-          this.#applied(node, applier.meta);
+          this.#checkApplied(node, applier.meta);
           const catalog = applier.catalog;
           const level = catalog && readLevel(catalog);
-          must("KnownLevel", level === undefined || level <= this.#world.node(node).level, () => {
+          assertCheck("KnownLevel", level === undefined || level <= this.#world.node(node).level, () => {
             return `${node} follows no level ${level}, and decides by it`;
           });
-          this.replicas.applied(batch, this.consensus.committed, catalog);
-          this.publicNames.applied(node, catalog);
+          this.replicas.onApplied(batch, this.consensus.committed, catalog);
+          this.publicNames.onApplied(node, catalog);
         }),
       installed: () => this.#world.coverage.count("snapshots installed"),
       firstCatalogInstalled: () => {
-        const isBack = this.#begun.has(node);
-        this.#world.coverage.count(isBack ? "catalog reinstalled on start" : "catalogs of newcomers");
+        const isReturning = this.#joined.has(node);
+        this.#world.coverage.count(isReturning ? "catalog reinstalled on start" : "catalogs of newcomers");
       },
     };
   }
 
   #watch(node: NodeId, core: ConsensusCore): ConsensusCore {
     const consensus = this.consensus;
-    const landmarks = this.#landmarks;
+    const raftCoverage = this.#raftCoverage;
     return {
       step: (nowMs, input: Input) => {
-        this.#guard(() => consensus.asked(node, input));
+        this.#guard(() => consensus.beforeStep(node, input));
         const effects = core.step(nowMs, input);
-        this.#guard(() => consensus.stepped(node, input, effects, core));
-        landmarks.stepped(node, effects);
+        this.#guard(() => consensus.afterStep(node, input, effects, core));
+        raftCoverage.afterStep(node, effects);
         return effects;
       },
       get deadlineMs() {
@@ -164,17 +164,22 @@ export class Checks {
     };
   }
 
-  #applied(node: NodeId, meta: CatalogMeta): void {
+  #checkApplied(node: NodeId, meta: CatalogMeta): void {
     const { index } = meta.applied;
     const before = this.#metas.get(node);
-    must("AppliedGrows", before === undefined || index > before.applied.index, () => {
+    assertCheck("AppliedGrows", before === undefined || index > before.applied.index, () => {
       return `${node} has applied ${index} after ${before?.applied.index}`;
     });
     this.#metas.set(node, meta);
     const digest = digestHex(meta.digest);
     const known = this.#digests.get(index);
     if (known === undefined) this.#digests.set(index, digest);
-    else must("EqualCatalogs", known === digest, () => `the catalog of ${node} at ${index} is not that of the others`);
+    else
+      assertCheck(
+        "EqualCatalogs",
+        known === digest,
+        () => `the catalog of ${node} at ${index} is not that of the others`,
+      );
   }
 
   #guard(check: () => void): void {

@@ -4,7 +4,7 @@ import type { Configuration, Effects, Entry, Leadership } from "../../../node/ra
 import type { Coverage } from "../coverage.ts";
 
 /** Counts the turns that elections and changes of members took; checks nothing. */
-export class Landmarks {
+export class RaftCoverage {
   readonly #coverage: Coverage;
   /** The newest term in which a node was candidate or leader. */
   #election: { readonly term: number; readonly candidates: Set<NodeId>; leader: NodeId | undefined } = {
@@ -14,23 +14,23 @@ export class Landmarks {
   };
   #newestLeader: NodeId | undefined;
   /** The newest committed configuration that is not joint. */
-  #configuration: { readonly index: number; readonly is: Configuration } | undefined;
+  #configuration: { readonly index: number; readonly value: Configuration } | undefined;
 
   constructor(coverage: Coverage) {
     this.#coverage = coverage;
   }
 
   /** Every core begins from a committed configuration. */
-  started(index: number, configuration: Configuration): void {
-    this.#settle(index, configuration);
+  onStart(index: number, configuration: Configuration): void {
+    this.#setConfiguration(index, configuration);
   }
 
-  stepped(node: NodeId, { leadership, committed }: Effects): void {
-    if (leadership !== undefined) this.#noteRole(node, leadership);
-    for (const entry of committed) if (entry.kind === "configuration") this.#noteConfiguration(entry);
+  afterStep(node: NodeId, { leadership, committed }: Effects): void {
+    if (leadership !== undefined) this.#recordRole(node, leadership);
+    for (const entry of committed) if (entry.kind === "configuration") this.#recordConfiguration(entry);
   }
 
-  #noteRole(node: NodeId, { role, term }: Leadership): void {
+  #recordRole(node: NodeId, { role, term }: Leadership): void {
     if (role === "candidate") this.#coverage.count("elections");
     if (term < this.#election.term || (role !== "candidate" && role !== "leader")) return;
     if (term > this.#election.term) {
@@ -39,30 +39,30 @@ export class Landmarks {
       this.#election = { term, candidates: new Set(), leader: undefined };
     }
     if (role === "candidate") this.#election.candidates.add(node);
-    else this.#noteLeader(node);
+    else this.#recordLeader(node);
   }
 
-  #noteLeader(node: NodeId): void {
+  #recordLeader(node: NodeId): void {
     this.#election.leader = node;
     if (this.#newestLeader !== node) this.#coverage.count("leader changes");
     this.#newestLeader = node;
   }
 
-  #noteConfiguration({ index, data }: Entry): void {
+  #recordConfiguration({ index, data }: Entry): void {
     if (index <= (this.#configuration?.index ?? 0)) return;
     const next = decodeConfiguration(data);
     if (isJoint(next)) return;
-    const before = this.#configuration?.is;
+    const before = this.#configuration?.value;
     const promoted = next.voters.filter((voter) => before?.learners.includes(voter));
     if (promoted.length > 0) this.#coverage.count("learners promoted");
     const { leader } = this.#election;
     if (leader !== undefined && before?.voters.includes(leader) && !next.voters.includes(leader))
       this.#coverage.count("leaders that removed themselves");
-    this.#settle(index, next);
+    this.#setConfiguration(index, next);
   }
 
-  #settle(index: number, is: Configuration): void {
-    if (isJoint(is) || index <= (this.#configuration?.index ?? 0)) return;
-    this.#configuration = { index, is };
+  #setConfiguration(index: number, value: Configuration): void {
+    if (isJoint(value) || index <= (this.#configuration?.index ?? 0)) return;
+    this.#configuration = { index, value };
   }
 }

@@ -9,8 +9,8 @@ export class LogView {
 
   constructor(base: LogPosition, termRuns: readonly LogPosition[], lastIndex: LogIndex) {
     this.#base = base;
-    for (const [at, run] of termRuns.entries()) {
-      const end = (termRuns[at + 1]?.index ?? lastIndex + 1) - 1;
+    for (const [runIndex, run] of termRuns.entries()) {
+      const end = (termRuns[runIndex + 1]?.index ?? lastIndex + 1) - 1;
       for (let index = run.index as number; index <= end; index += 1) this.#terms.push(run.term);
     }
   }

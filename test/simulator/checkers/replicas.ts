@@ -9,14 +9,14 @@ import { fileExtras } from "../../../node/catalog/tables/row-codec.ts";
 import type { AppliedBatch } from "../../../node/consensus/log/applier.ts";
 import type { Entry } from "../../../node/raft/types.ts";
 import type { Coverage } from "../coverage.ts";
-import { must } from "../violation.ts";
+import { assertCheck } from "../violation.ts";
 
 /** What happened between two looks. */
-interface Meanwhile {
+interface BatchChanges {
   /** Blobs of which a replica was reported lost. */
   readonly lost: Set<BlobId>;
   /** The smallest count that a file was given. */
-  readonly fewest: Map<string, number>;
+  readonly minCounts: Map<string, number>;
 }
 
 /** What lies on the disks of the nodes. */
@@ -24,7 +24,7 @@ export interface ReplicaDisks {
   /** Whether a blob outlives a power cut there. */
   isDurable(node: NodeId, blobId: BlobId): boolean;
   /** Whether a small blob is intact on the disk, but missing from the node's index. */
-  isForgotten(node: NodeId, blobId: BlobId): boolean;
+  isUnindexed(node: NodeId, blobId: BlobId): boolean;
 }
 
 /**
@@ -34,12 +34,12 @@ export interface ReplicaDisks {
 export class ReplicaChecks {
   readonly #coverage: Coverage;
   readonly #disks: ReplicaDisks;
-  #seen = 0;
-  /** Whether `#files` is still that of index `#seen`; it is not while no catalog could be read. */
+  #checkedIndex = 0;
+  /** Whether `#files` is still that of index `#checkedIndex`; it is not while no catalog could be read. */
   #isCurrent = true;
   #isRestored = false;
   /** Nodes that had another disk before. */
-  readonly #anew = new Set<NodeId>();
+  readonly #replacedDisks = new Set<NodeId>();
   readonly #commands = new Set<string>();
   /** The entry that decided each command. */
   readonly #decidedAt = new Map<string, number>();
@@ -54,7 +54,7 @@ export class ReplicaChecks {
   /** The files that a restored group begins with. Where their replicas are it has yet to find out. */
   adopt(files: readonly FileRecord[]): void {
     this.#isRestored = true;
-    this.#seen = -1;
+    this.#checkedIndex = -1;
     for (const record of files) this.#files.set(record.blob.blobId, { record, present: 0 });
   }
 
@@ -70,62 +70,62 @@ export class ReplicaChecks {
 
   /** Another disk is in the node: what lay on the former one does not count. */
   forget(node: NodeId): void {
-    this.#anew.add(node);
+    this.#replacedDisks.add(node);
   }
 
   /** Each node has the replicas that the records name on it. */
   keeps(node: NodeId): void {
-    if (this.#isRestored || !this.#isCurrent || this.#anew.has(node)) return;
-    for (const [blobId, { record }] of this.#files) if (isPresentOn(record, node)) this.#mustBeDurable(node, blobId);
+    if (this.#isRestored || !this.#isCurrent || this.#replacedDisks.has(node)) return;
+    for (const [blobId, { record }] of this.#files) if (isPresentOn(record, node)) this.#assertDurable(node, blobId);
   }
 
   /** A node that was started again finds everything that is whole, whatever is damaged beside it. */
-  finds(node: NodeId): void {
-    if (this.#isRestored || !this.#isCurrent || this.#anew.has(node)) return;
+  checkIndexed(node: NodeId): void {
+    if (this.#isRestored || !this.#isCurrent || this.#replacedDisks.has(node)) return;
     for (const [blobId, { record }] of this.#files)
       if (isPresentOn(record, node))
-        must(
+        assertCheck(
           "FoundAgain",
-          !this.#disks.isForgotten(node, blobId),
+          !this.#disks.isUnindexed(node, blobId),
           () => `${node} has blob ${blobId}, and does not know`,
         );
   }
 
-  applied(batch: AppliedBatch, committed: readonly (Entry | undefined)[], catalog: CatalogView | undefined): void {
-    if (batch.applied <= this.#seen) return;
+  onApplied(batch: AppliedBatch, committed: readonly (Entry | undefined)[], catalog: CatalogView | undefined): void {
+    if (batch.applied <= this.#checkedIndex) return;
     // The index of a restored group begins far behind that of the former one.
-    if (this.#seen < 0) this.#seen = batch.applied - 1;
+    if (this.#checkedIndex < 0) this.#checkedIndex = batch.applied - 1;
     const expired = batch.results.filter(({ outcome }) => outcome.type === "refused" && outcome.code === "expired");
     if (expired.length > 0) this.#coverage.count("commands expired", expired.length);
     this.#checkDecidedOnce(batch, committed);
     this.#isCurrent = catalog !== undefined;
     if (catalog === undefined) {
-      this.#seen = batch.applied;
+      this.#checkedIndex = batch.applied;
       return;
     }
     const outcomes = new Map(batch.results.map(({ id, outcome }) => [id, outcome]));
     const commands: Command[] = [];
-    for (let index = this.#seen + 1; index <= batch.applied; index += 1) {
+    for (let index = this.#checkedIndex + 1; index <= batch.applied; index += 1) {
       const entry = committed[index];
       if (entry?.kind !== "command") continue;
       const { id, command } = this.#proposalOf(entry);
       commands.push(command);
       this.#checkCount(command, outcomes.get(id), catalog);
     }
-    this.#seen = batch.applied;
-    const meanwhile: Meanwhile = { lost: new Set(), fewest: new Map() };
-    for (const command of commands) this.#checkCommand(command, catalog, meanwhile);
-    this.#checkCopies(catalog, meanwhile);
+    this.#checkedIndex = batch.applied;
+    const changes: BatchChanges = { lost: new Set(), minCounts: new Map() };
+    for (const command of commands) this.#checkCommand(command, catalog, changes);
+    this.#checkCopies(catalog, changes);
   }
 
   /** A proposal that has not expired knows of all decisions after its basis. */
   #checkDecidedOnce({ results }: AppliedBatch, committed: readonly (Entry | undefined)[]): void {
     for (const { index, id, outcome } of results) {
       const entry = committed[index];
-      if (index <= this.#seen || entry === undefined) continue;
+      if (index <= this.#checkedIndex || entry === undefined) continue;
       if (outcome.type === "refused" && outcome.code === "expired") continue;
       const first = this.#decidedAt.get(id);
-      must("DecidedOnce", first === undefined || first <= decodeProposal(entry.data).basis, () => {
+      assertCheck("DecidedOnce", first === undefined || first <= decodeProposal(entry.data).basis, () => {
         return `command ${id} is decided at ${first} and again at ${index}`;
       });
       this.#decidedAt.set(id, index);
@@ -145,21 +145,21 @@ export class ReplicaChecks {
     const { record } = outcome;
     if (record.blob.blobId !== command.blobId) return;
     const possible = Math.min(record.replicas, storingMembers(readMembers(catalog)).length);
-    must("EnoughCopies", 2 * presentOf(record) > possible, () => {
-      return `${record.name}, blob ${command.blobId}, is accepted with ${presentOf(record)} copies of ${record.replicas}`;
+    assertCheck("EnoughCopies", 2 * presentCount(record) > possible, () => {
+      return `${record.name}, blob ${command.blobId}, is accepted with ${presentCount(record)} copies of ${record.replicas}`;
     });
   }
 
-  #checkCommand(command: Command, catalog: CatalogView, { lost, fewest }: Meanwhile): void {
-    must("KnownLevel", levelOfCommand(command) <= readLevel(catalog), () => {
+  #checkCommand(command: Command, catalog: CatalogView, { lost, minCounts }: BatchChanges): void {
+    assertCheck("KnownLevel", levelOfCommand(command) <= readLevel(catalog), () => {
       return `${command.type} is ordered before the group has its level`;
     });
     if (command.type === "raise-level") this.#coverage.count("levels raised");
     if (command.type === "migrate") this.#coverage.count("versions migrated", command.versions.length);
     if (command.type === "deposit" || command.type === "edit") {
-      this.#note(readFile(catalog, command.clientId, command.name));
+      this.#track(readFile(catalog, command.clientId, command.name));
       const { name, replicas } = command;
-      if (replicas !== undefined) fewest.set(name, Math.min(fewest.get(name) ?? replicas, replicas));
+      if (replicas !== undefined) minCounts.set(name, Math.min(minCounts.get(name) ?? replicas, replicas));
     }
     if (command.type === "deposit" && command.blobId !== undefined)
       for (const { node } of command.copies) this.#checkPresent(catalog, node, command.blobId);
@@ -178,47 +178,51 @@ export class ReplicaChecks {
     }
   }
 
-  #note(record: FileRecord | undefined): void {
+  #track(record: FileRecord | undefined): void {
     if (record === undefined || this.#files.has(record.blob.blobId)) return;
-    this.#files.set(record.blob.blobId, { record, present: presentOf(record) });
+    this.#files.set(record.blob.blobId, { record, present: presentCount(record) });
   }
 
   /** Add before drop: no file has fewer verified copies than before, and fewer than are wanted, unless one was lost. */
-  #checkCopies(catalog: CatalogView, { lost, fewest }: Meanwhile): void {
+  #checkCopies(catalog: CatalogView, { lost, minCounts }: BatchChanges): void {
     const level = readLevel(catalog);
     const members = readMembers(catalog);
     // Where no other node can take the replicas of a removed one, its removal does not wait for them.
     const isLeaving = members.some(({ state }) => state === "leaving");
-    const most = isLeaving ? Math.max(1, placementMembers(members).length) : Number.POSITIVE_INFINITY;
+    const maxReplicas = isLeaving ? Math.max(1, placementMembers(members).length) : Number.POSITIVE_INFINITY;
     // Replicas on nodes that an operator has given up do not count.
-    const givenUp = members.filter(({ state }) => state === "lost").map(({ id }) => id);
+    const lostNodes = members.filter(({ state }) => state === "lost").map(({ id }) => id);
     for (const [blobId, { record, present: before }] of this.#files) {
-      const present = Math.min(before, presentOf(record, givenUp));
-      const now = readFile(catalog, record.clientId, record.name);
-      if (now?.blob.blobId !== blobId) {
+      const present = Math.min(before, presentCount(record, lostNodes));
+      const current = readFile(catalog, record.clientId, record.name);
+      if (current?.blob.blobId !== blobId) {
         this.#files.delete(blobId);
         continue;
       }
-      must("KnownLevel", fileExtras.levelOf(now) <= level, () => `${now.name} has fields that level ${level} lacks`);
-      const nowPresent = presentOf(now);
-      const wanted = Math.min(present, most, now.replicas, fewest.get(now.name) ?? now.replicas);
-      const keeps = nowPresent >= wanted || lost.has(blobId);
-      must(
+      assertCheck(
+        "KnownLevel",
+        fileExtras.levelOf(current) <= level,
+        () => `${current.name} has fields that level ${level} lacks`,
+      );
+      const currentPresent = presentCount(current);
+      const wanted = Math.min(present, maxReplicas, current.replicas, minCounts.get(current.name) ?? current.replicas);
+      const keeps = currentPresent >= wanted || lost.has(blobId);
+      assertCheck(
         "AddBeforeDrop",
         keeps,
-        () => `${now.name}, blob ${blobId}, had ${present} copies and has ${nowPresent} of ${now.replicas}`,
+        () => `${current.name}, blob ${blobId}, had ${present} copies and has ${currentPresent} of ${current.replicas}`,
       );
-      this.#files.set(blobId, { record: now, present: nowPresent });
+      this.#files.set(blobId, { record: current, present: currentPresent });
     }
   }
 
   /** A record that a later command of the same batch changes again is skipped. */
   #checkPresent(catalog: CatalogView, node: NodeId, blobId: BlobId): void {
-    if (readReplica(catalog, node, blobId)?.state === "present") this.#mustBeDurable(node, blobId);
+    if (readReplica(catalog, node, blobId)?.state === "present") this.#assertDurable(node, blobId);
   }
 
-  #mustBeDurable(node: NodeId, blobId: BlobId): void {
-    must("OnlySyncedReplicas", this.#disks.isDurable(node, blobId), () => {
+  #assertDurable(node: NodeId, blobId: BlobId): void {
+    assertCheck("OnlySyncedReplicas", this.#disks.isDurable(node, blobId), () => {
       return `a record names blob ${blobId} as present on ${node}, whose disk may lose it, or has`;
     });
   }
@@ -228,6 +232,6 @@ function isPresentOn({ holders }: FileRecord, node: NodeId): boolean {
   return holders.some((holder) => holder.node === node && holder.state === "present");
 }
 
-function presentOf({ holders }: FileRecord, without: readonly NodeId[] = []): number {
-  return holders.filter(({ node, state }) => state === "present" && !without.includes(node)).length;
+function presentCount({ holders }: FileRecord, excluded: readonly NodeId[] = []): number {
+  return holders.filter(({ node, state }) => state === "present" && !excluded.includes(node)).length;
 }

@@ -2,24 +2,24 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seeded } from "../../raft/support/fixtures.ts";
 import { examples } from "../../support/long-form.ts";
-import { workOnDisk } from "./disk-worker.ts";
-import { History } from "./history.ts";
-import { SelfWindingClock } from "./self-winding-clock.ts";
+import { runDiskWorkload } from "./disk-worker.ts";
+import { AckHistory } from "./history.ts";
+import { AutoAdvancingClock } from "./self-winding-clock.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";
 
 const seeds = examples(4, 60);
 const crashesPerSeed = 6;
 /** Those that found something, also in the short form. */
-const findings = [46];
+const regressionSeeds = [46];
 
 /** Processes one after the other on one disk, each ended by a crash at a moment that the seed decides. */
 async function crashRepeatedly(
   seed: number,
 ): Promise<{ readonly disk: SimulatedDisk; readonly trace: readonly string[] }> {
   const random = seeded(seed);
-  const clock = new SelfWindingClock();
+  const clock = new AutoAdvancingClock();
   const disk = new SimulatedDisk({ clock, random, walBytes: random() < 0.5 ? 4000 : 1 << 20 });
-  const history = new History();
+  const history = new AckHistory();
   const trace: string[] = [];
   try {
     for (let boot = 1; boot <= crashesPerSeed; boot += 1) {
@@ -32,7 +32,7 @@ async function crashRepeatedly(
         else if (fault < 0.45) disk.slowDown(1 + random() * 10);
       });
       clock.after(random() ** 2 * 400, () => ended.resolve());
-      const working = workOnDisk({
+      const working = runDiskWorkload({
         disk: disk.boot(),
         random,
         history,
@@ -46,11 +46,14 @@ async function crashRepeatedly(
       disk.capacityBytes = Number.POSITIVE_INFINITY;
       disk.slowDown(1);
       trace.push(
-        `${clock.monotonicMs()} ${crash} ${JSON.stringify([history.lastIndex, history.turns, [...disk.events.all()]])}`,
+        `${clock.monotonicMs()} ${crash} ${JSON.stringify([history.lastIndex, history.possibleSequences, [...disk.events.all()]])}`,
       );
     }
     const end = Promise.withResolvers<void>();
-    await Promise.race([end.promise, workOnDisk({ disk: disk.boot(), random, history, onOpen: () => end.resolve() })]);
+    await Promise.race([
+      end.promise,
+      runDiskWorkload({ disk: disk.boot(), random, history, onOpen: () => end.resolve() }),
+    ]);
   } finally {
     disk.crash("kill"); // also of a process that has lost something, or it would go on for ever
   }
@@ -59,7 +62,7 @@ async function crashRepeatedly(
 
 test("simulated disk: after every crash, all that was acknowledged is there, and beside it at most what was under way", async (t) => {
   const reached = new Map<string, number>();
-  for (const seed of new Set([...Array.from({ length: seeds }, (_, at) => at + 1), ...findings])) {
+  for (const seed of new Set([...Array.from({ length: seeds }, (_, index) => index + 1), ...regressionSeeds])) {
     const { disk } = await crashRepeatedly(seed).catch((error: unknown) => {
       throw new Error(`seed ${seed}`, { cause: error });
     });

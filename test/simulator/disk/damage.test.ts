@@ -4,27 +4,27 @@ import { DepositoError, hasCode } from "../../../node/base/errors.ts";
 import type { BlobStore } from "../../../node/storage/types.ts";
 import { seeded } from "../../raft/support/fixtures.ts";
 import { examples } from "../../support/long-form.ts";
-import { recordedLog } from "../../support/recorded-log.ts";
-import { openAll, workOnDisk } from "./disk-worker.ts";
-import { History } from "./history.ts";
-import { honestyOf, type Met } from "./honesty.ts";
-import { SelfWindingClock } from "./self-winding-clock.ts";
+import { recordingLogger } from "../../support/recorded-log.ts";
+import { openAll, runDiskWorkload } from "./disk-worker.ts";
+import { AckHistory } from "./history.ts";
+import { checkDamageReported, type DamagedStore } from "./honesty.ts";
+import { AutoAdvancingClock } from "./self-winding-clock.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";
 
 const seeds = examples(5, 60);
 
 /** A disk that was worked on for a while, and then killed. */
-async function workedDisk(seed: number, meanwhile: (disk: SimulatedDisk) => void) {
+async function createUsedDisk(seed: number, beforeKill: (disk: SimulatedDisk) => void) {
   const random = seeded(seed);
-  const clock = new SelfWindingClock();
+  const clock = new AutoAdvancingClock();
   const disk = new SimulatedDisk({ clock, random, walBytes: 4000 + random() * 60_000 });
-  const history = new History();
+  const history = new AckHistory();
   const opened = Promise.withResolvers<void>();
   const ended = Promise.withResolvers<void>();
-  const working = workOnDisk({ disk: disk.boot(), random, history, onOpen: () => opened.resolve() });
+  const working = runDiskWorkload({ disk: disk.boot(), random, history, onOpen: () => opened.resolve() });
   await Promise.race([opened.promise, working]);
   clock.after(50 + random() * 150, () => {
-    meanwhile(disk);
+    beforeKill(disk);
     clock.after(random() * 5, () => ended.resolve());
   });
   await Promise.race([ended.promise, working.then(() => ended.promise)]);
@@ -33,7 +33,7 @@ async function workedDisk(seed: number, meanwhile: (disk: SimulatedDisk) => void
 }
 
 /** Nothing else can be the matter with these disks: what is said to be unreadable now is what was flipped. */
-function tellingDamage(blobs: BlobStore): BlobStore {
+function unreadableAsDamaged(blobs: BlobStore): BlobStore {
   const open: BlobStore["open"] = async (blobId) => {
     try {
       return await blobs.open(blobId);
@@ -54,60 +54,66 @@ function flipSomething(disk: SimulatedDisk, random: () => number): string {
     const contents = disk.contents().filter(({ path }) => kind?.test(path));
     const chosen = contents[Math.floor(random() * contents.length)];
     if (chosen === undefined) continue;
-    const at = Math.floor(random() * chosen.places);
-    if (disk.flip(chosen.path, at, Math.floor(random() * 1000))) return chosen.path;
+    const position = Math.floor(random() * chosen.flipPositions);
+    if (disk.flip(chosen.path, position, Math.floor(random() * 1000))) return chosen.path;
   }
 }
 
 test("simulated disk: a bit flipped at rest is never handed out, and what it cost is never missing in silence", async (t) => {
-  const met = new Map<Met | "nothing", number>();
+  const damageCounts = new Map<DamagedStore | "nothing", number>();
   for (let seed = 1; seed <= seeds; seed += 1) {
-    const { disk, history, random } = await workedDisk(seed, () => undefined);
+    const { disk, history, random } = await createUsedDisk(seed, () => undefined);
     const flipped = flipSomething(disk, random);
     try {
-      const { logger, said } = recordedLog("warn");
+      const { logger, messages } = recordingLogger("warn");
       const { stores, blobs } = await openAll(disk.boot(), logger);
-      const saysSkipped = said.some((line) => line.includes("a part of a segment cannot be read"));
+      const saysSkipped = messages.some((line) => line.includes("a part of a segment cannot be read"));
       const isIndexDamaged = flipped.endsWith("/segment-index");
-      const found = await honestyOf(history, stores, tellingDamage(blobs), { saysSkipped, isIndexDamaged });
-      for (const each of found.size === 0 ? (["nothing"] as const) : found) met.set(each, (met.get(each) ?? 0) + 1);
+      const found = await checkDamageReported(history, stores, unreadableAsDamaged(blobs), {
+        saysSkipped,
+        isIndexDamaged,
+      });
+      for (const kind of found.size === 0 ? (["nothing"] as const) : found)
+        damageCounts.set(kind, (damageCounts.get(kind) ?? 0) + 1);
     } catch (error) {
       throw new Error(`seed ${seed}, ${flipped}`, { cause: error });
     }
     disk.crash("kill");
   }
-  t.diagnostic(JSON.stringify(Object.fromEntries(met)));
-  assert.ok(met.size >= examples(2, 4), JSON.stringify([...met]));
+  t.diagnostic(JSON.stringify(Object.fromEntries(damageCounts)));
+  assert.ok(damageCounts.size >= examples(2, 4), JSON.stringify([...damageCounts]));
 });
 
 test("simulated disk: rows and blobs that go bad while they are in use are not handed out", async (t) => {
-  const met = new Map<Met | "nothing", number>();
+  const damageCounts = new Map<DamagedStore | "nothing", number>();
   for (let seed = 1; seed <= seeds; seed += 1) {
-    const { disk, history, random } = await workedDisk(seed, () => undefined);
+    const { disk, history, random } = await createUsedDisk(seed, () => undefined);
     const { stores, blobs } = await openAll(disk.boot());
     const flipped = Array.from({ length: 3 }, () => flipSomething(disk, random));
-    const found = await honestyOf(history, stores, tellingDamage(blobs)).catch((error: unknown) => {
+    const found = await checkDamageReported(history, stores, unreadableAsDamaged(blobs)).catch((error: unknown) => {
       throw new Error(`seed ${seed}, ${flipped.join()}`, { cause: error });
     });
-    for (const each of found.size === 0 ? (["nothing"] as const) : found) met.set(each, (met.get(each) ?? 0) + 1);
+    for (const kind of found.size === 0 ? (["nothing"] as const) : found)
+      damageCounts.set(kind, (damageCounts.get(kind) ?? 0) + 1);
     disk.crash("kill");
   }
-  t.diagnostic(JSON.stringify(Object.fromEntries(met)));
-  assert.ok(met.size >= examples(2, 4), JSON.stringify([...met]));
+  t.diagnostic(JSON.stringify(Object.fromEntries(damageCounts)));
+  assert.ok(damageCounts.size >= examples(2, 4), JSON.stringify([...damageCounts]));
 });
 
 test("simulated disk: a slot of the hard state that was written to the wrong page costs no vote and no promise", async (t) => {
   let misdirected = 0;
-  let doubts = 0;
+  let lostAckStarts = 0;
   // In about every second world nothing is written to it in time.
   for (let seed = 1; seed <= 2 * seeds; seed += 1) {
-    const { disk, history } = await workedDisk(seed, (running) => running.misdirectNextWrite("/hard-state"));
-    misdirected += disk.events.of("write-misdirected");
+    const { disk, history } = await createUsedDisk(seed, (running) => running.misdirectNextWrite("/hard-state"));
+    misdirected += disk.events.countOf("write-misdirected");
     const { stores, blobs } = await openAll(disk.boot());
-    for (const each of await honestyOf(history, stores, blobs)) assert.equal(each, "hard-state", `seed ${seed}`);
-    if (stores.log.recovered.lostAcks) doubts += 1;
+    for (const kind of await checkDamageReported(history, stores, blobs))
+      assert.equal(kind, "hard-state", `seed ${seed}`);
+    if (stores.log.recovered.lostAcks) lostAckStarts += 1;
     disk.crash("kill");
   }
-  t.diagnostic(`${doubts} of ${misdirected} were met on the next start`);
-  assert.ok(doubts > seeds / 6 && misdirected > seeds / 2, `${doubts} of ${misdirected}`);
+  t.diagnostic(`${lostAckStarts} of ${misdirected} were met on the next start`);
+  assert.ok(lostAckStarts > seeds / 6 && misdirected > seeds / 2, `${lostAckStarts} of ${misdirected}`);
 });

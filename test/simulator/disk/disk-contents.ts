@@ -1,11 +1,11 @@
 import { invariant } from "../../../node/base/invariant.ts";
 import { systemError } from "./disk-faults.ts";
-import { SimulatedDirectory, type Thing } from "./simulated-directory.ts";
+import { type Inode, SimulatedDirectory } from "./simulated-directory.ts";
 import type { SimulatedFile } from "./simulated-file.ts";
-import type { SimulatedLevel } from "./simulated-level.ts";
+import type { SimulatedLevelDb } from "./simulated-level.ts";
 
 /** What stays when the machine is off: the tree of names, and how full it is. */
-export class DiskContents {
+export class FileTree {
   readonly root = new SimulatedDirectory();
   capacityBytes = Number.POSITIVE_INFINITY;
   usedBytes = 0;
@@ -15,27 +15,27 @@ export class DiskContents {
   }
 
   /** What bears the name; undefined when nothing does. @throws `ENOTDIR` */
-  at(path: string): Thing | undefined {
-    let thing: Thing = this.root;
+  lookup(path: string): Inode | undefined {
+    let inode: Inode = this.root;
     for (const name of partsOf(path)) {
-      if (thing.type !== "directory") throw systemError("ENOTDIR", path);
-      const next = thing.get(name);
+      if (inode.type !== "directory") throw systemError("ENOTDIR", path);
+      const next = inode.get(name);
       if (next === undefined) return undefined;
-      thing = next;
+      inode = next;
     }
-    return thing;
+    return inode;
   }
 
   /** @throws `ENOENT`, `ENOTDIR` */
   directory(path: string): SimulatedDirectory {
-    const thing = this.at(path);
-    if (thing === undefined) throw systemError("ENOENT", path);
-    if (thing.type !== "directory") throw systemError("ENOTDIR", path);
-    return thing;
+    const inode = this.lookup(path);
+    if (inode === undefined) throw systemError("ENOENT", path);
+    if (inode.type !== "directory") throw systemError("ENOTDIR", path);
+    return inode;
   }
 
   /** Where the name of `path` is, or would be. */
-  place(path: string): { readonly directory: SimulatedDirectory; readonly name: string } {
+  locate(path: string): { readonly directory: SimulatedDirectory; readonly name: string } {
     const parts = partsOf(path);
     const name = parts.pop();
     invariant(name !== undefined, () => `no name in ${path}`);
@@ -43,30 +43,30 @@ export class DiskContents {
   }
 
   /** Takes room, and says how much of it there was not. */
-  takeRoom(bytes: number): number {
+  allocate(bytes: number): number {
     const missing = Math.max(0, bytes - this.freeBytes);
     this.usedBytes += bytes - missing;
     return missing;
   }
 
-  giveRoom(bytes: number): void {
+  release(bytes: number): void {
     this.usedBytes -= bytes;
   }
 
   /** A thing has lost a name. Its room is free unless it has another. */
-  unnamed(thing: Thing): void {
-    if (thing.type === "directory") for (const [, inner] of thing) this.unnamed(inner);
-    else if (thing.type === "level" || !thing.wasLinked || this.contents().every((each) => each.thing !== thing))
-      this.giveRoom(sizeOf(thing));
+  onUnlinked(inode: Inode): void {
+    if (inode.type === "directory") for (const [, child] of inode) this.onUnlinked(child);
+    else if (inode.type === "level" || !inode.wasLinked || this.contents().every((entry) => entry.inode !== inode))
+      this.release(sizeOf(inode));
   }
 
   /** Every file and LevelDB that has a name, in the order of the names. */
-  contents(): { readonly path: string; readonly thing: SimulatedFile | SimulatedLevel }[] {
-    const found: { readonly path: string; readonly thing: SimulatedFile | SimulatedLevel }[] = [];
+  contents(): { readonly path: string; readonly inode: SimulatedFile | SimulatedLevelDb }[] {
+    const found: { readonly path: string; readonly inode: SimulatedFile | SimulatedLevelDb }[] = [];
     const walk = (directory: SimulatedDirectory, path: string) => {
-      for (const [name, thing] of directory.entries().toSorted(([one], [other]) => (one < other ? -1 : 1))) {
-        if (thing.type === "directory") walk(thing, `${path}/${name}`);
-        else found.push({ path: `${path}/${name}`, thing });
+      for (const [name, inode] of directory.entries().toSorted(([one], [other]) => (one < other ? -1 : 1))) {
+        if (inode.type === "directory") walk(inode, `${path}/${name}`);
+        else found.push({ path: `${path}/${name}`, inode });
       }
     };
     walk(this.root, "");
@@ -74,23 +74,23 @@ export class DiskContents {
   }
 
   /** Counts anew what is taken. */
-  measure(): void {
-    this.usedBytes = [...new Set(this.contents().map(({ thing }) => thing))].reduce(
-      (sum, thing) => sum + sizeOf(thing),
+  recountUsage(): void {
+    this.usedBytes = [...new Set(this.contents().map(({ inode }) => inode))].reduce(
+      (sum, inode) => sum + sizeOf(inode),
       0,
     );
   }
 }
 
 /** What a thing, with all in it, takes on the disk. */
-export function sizeOf(thing: Thing): number {
-  switch (thing.type) {
+export function sizeOf(inode: Inode): number {
+  switch (inode.type) {
     case "file":
-      return thing.size;
+      return inode.size;
     case "level":
-      return thing.sizeBytes;
+      return inode.sizeBytes;
     case "directory":
-      return thing.entries().reduce((sum, [, inner]) => sum + sizeOf(inner), 0);
+      return inode.entries().reduce((sum, [, child]) => sum + sizeOf(child), 0);
   }
 }
 

@@ -25,11 +25,11 @@ export type DiskEvent = (typeof diskEvents)[number];
 export class DiskEvents {
   readonly #counts = new Map<DiskEvent, number>();
 
-  note(event: DiskEvent, times = 1): void {
-    if (times > 0) this.#counts.set(event, this.of(event) + times);
+  record(event: DiskEvent, times = 1): void {
+    if (times > 0) this.#counts.set(event, this.countOf(event) + times);
   }
 
-  of(event: DiskEvent): number {
+  countOf(event: DiskEvent): number {
     return this.#counts.get(event) ?? 0;
   }
 

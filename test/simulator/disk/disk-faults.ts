@@ -19,9 +19,9 @@ export class ArmedFaults {
 
   /** Whether one was armed for this; it is not any more. */
   take(on: ArmedFault["on"], path: string): boolean {
-    const at = this.#armed.findIndex((fault) => fault.on === on && path.includes(fault.path));
-    if (at >= 0) this.#armed.splice(at, 1);
-    return at >= 0;
+    const index = this.#armed.findIndex((fault) => fault.on === on && path.includes(fault.path));
+    if (index >= 0) this.#armed.splice(index, 1);
+    return index >= 0;
   }
 }
 

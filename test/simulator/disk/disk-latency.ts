@@ -1,9 +1,9 @@
 import type { Random } from "../../../node/base/clock.ts";
 
-export type DiskWork = "read" | "write" | "names" | "sync" | "table";
+export type DiskOperation = "read" | "write" | "names" | "sync" | "table";
 
 /** How long each kind of work takes, in virtual milliseconds, from and to. */
-export type DiskLatency = Readonly<Record<DiskWork, readonly [number, number]>>;
+export type DiskLatency = Readonly<Record<DiskOperation, readonly [number, number]>>;
 
 /** A solid-state disk that is not idle. */
 export const defaultLatency: DiskLatency = {
@@ -16,6 +16,6 @@ export const defaultLatency: DiskLatency = {
 
 /** A latency: now and then ten times as long as the longest. */
 export function drawLatency([from, to]: readonly [number, number], random: Random): number {
-  const usual = from + random() * (to - from);
-  return random() < 0.01 ? usual + 10 * to : usual;
+  const typical = from + random() * (to - from);
+  return random() < 0.01 ? typical + 10 * to : typical;
 }

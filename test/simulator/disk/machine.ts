@@ -1,10 +1,10 @@
 import type { Clock, Random } from "../../../node/base/clock.ts";
 import type { Write } from "../../../node/catalog/model/types.ts";
-import type { DiskContents } from "./disk-contents.ts";
+import type { FileTree } from "./disk-contents.ts";
 import type { DiskEvents } from "./disk-events.ts";
 import type { ArmedFaults } from "./disk-faults.ts";
 import type { DiskLatency } from "./disk-latency.ts";
-import type { Thing } from "./simulated-directory.ts";
+import type { Inode } from "./simulated-directory.ts";
 
 /** Told what a process does to its files. */
 export interface DiskWitness {
@@ -19,7 +19,7 @@ export interface DiskWitness {
 export interface Machine {
   readonly clock: Pick<Clock, "after">;
   readonly random: Random;
-  readonly platter: DiskContents;
+  readonly tree: FileTree;
   readonly faults: ArmedFaults;
   /** What cannot be read, by a part of its path, and what the system says of it. */
   readonly refusals: Map<string, string>;
@@ -31,5 +31,5 @@ export interface Machine {
   readonly walBytes: number;
   readonly witness: DiskWitness;
   /** Folders that are locked. */
-  readonly locked: Set<Thing>;
+  readonly locked: Set<Inode>;
 }

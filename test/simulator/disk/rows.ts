@@ -1,12 +1,12 @@
 import type { KeyRange, Row } from "../../../node/storage/disk/storage-disk.ts";
 
 /** The key as text that sorts like its bytes. */
-export function textOf(key: Uint8Array): string {
+export function keyToString(key: Uint8Array): string {
   return Buffer.prototype.latin1Slice.call(key, 0, key.length);
 }
 
 /** The rows of a key-value store in memory, in key order, with cheap copies. */
-export class Rows {
+export class SortedRows {
   #byKey: Map<string, Row>;
   #keys: string[];
   #shared = false;
@@ -33,7 +33,7 @@ export class Rows {
       this.#shared = false;
     }
     if (row === undefined) {
-      if (this.#byKey.delete(key)) this.#keys.splice(this.#placeOf(key), 1);
+      if (this.#byKey.delete(key)) this.#keys.splice(this.#lowerBound(key), 1);
       return;
     }
     if (!this.#byKey.has(key)) this.#insert(key);
@@ -47,9 +47,13 @@ export class Rows {
   /** The first `limit` rows of the range. */
   range({ from, before }: KeyRange, limit: number): Row[] {
     const rows: Row[] = [];
-    const end = textOf(before);
-    for (let at = this.#placeOf(textOf(from)); at < this.#keys.length && rows.length < limit; at += 1) {
-      const key = this.#keys[at] as string;
+    const end = keyToString(before);
+    for (
+      let index = this.#lowerBound(keyToString(from));
+      index < this.#keys.length && rows.length < limit;
+      index += 1
+    ) {
+      const key = this.#keys[index] as string;
       if (key >= end) break;
       rows.push(this.#byKey.get(key) as Row);
     }
@@ -57,19 +61,19 @@ export class Rows {
   }
 
   /** A copy of the present content; the rows are shared until the next change here. */
-  frozen(): Rows {
+  snapshot(): SortedRows {
     this.#shared = true;
-    return new Rows(this.#byKey, this.#keys);
+    return new SortedRows(this.#byKey, this.#keys);
   }
 
   #insert(key: string): void {
     const last = this.#keys.at(-1);
     if (last === undefined || key > last) this.#keys.push(key);
-    else this.#keys.splice(this.#placeOf(key), 0, key);
+    else this.#keys.splice(this.#lowerBound(key), 0, key);
   }
 
   /** Where the key is, or would be. */
-  #placeOf(key: string): number {
+  #lowerBound(key: string): number {
     let from = 0;
     let to = this.#keys.length;
     while (from < to) {

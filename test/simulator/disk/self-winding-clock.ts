@@ -1,10 +1,10 @@
 import type { Clock } from "../../../node/base/clock.ts";
 
 /** A clock that jumps to the next timer whenever nothing else runs: virtual time, for tests that only await. */
-export class SelfWindingClock implements Clock {
+export class AutoAdvancingClock implements Clock {
   #nowMs = 0;
   #timers: { readonly dueMs: number; readonly task: () => void }[] = [];
-  #isWinding = false;
+  #isAdvancing = false;
 
   monotonicMs(): number {
     return this.#nowMs;
@@ -16,9 +16,9 @@ export class SelfWindingClock implements Clock {
 
   after(delayMs: number, task: () => void): () => void {
     const timer = { dueMs: this.#nowMs + delayMs, task };
-    const place = this.#timers.findLastIndex(({ dueMs }) => dueMs <= timer.dueMs) + 1;
-    this.#timers.splice(place, 0, timer);
-    this.#wind();
+    const index = this.#timers.findLastIndex(({ dueMs }) => dueMs <= timer.dueMs) + 1;
+    this.#timers.splice(index, 0, timer);
+    this.#advance();
     return () => {
       this.#timers = this.#timers.filter((other) => other !== timer);
     };
@@ -28,18 +28,18 @@ export class SelfWindingClock implements Clock {
     this.after(0, task);
   }
 
-  #wind(): void {
-    if (this.#isWinding || this.#timers.length === 0) return;
-    this.#isWinding = true;
+  #advance(): void {
+    if (this.#isAdvancing || this.#timers.length === 0) return;
+    this.#isAdvancing = true;
     // After all microtasks, so that what the last timer started has done its work.
     setImmediate(() => {
-      this.#isWinding = false;
+      this.#isAdvancing = false;
       const timer = this.#timers.shift();
       if (timer !== undefined) {
         this.#nowMs = timer.dueMs;
         timer.task();
       }
-      this.#wind();
+      this.#advance();
     });
   }
 }

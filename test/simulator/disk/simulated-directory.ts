@@ -1,63 +1,63 @@
 import type { Random } from "../../../node/base/clock.ts";
 import type { SimulatedFile } from "./simulated-file.ts";
-import type { SimulatedLevel } from "./simulated-level.ts";
+import type { SimulatedLevelDb } from "./simulated-level.ts";
 
-export type Thing = SimulatedFile | SimulatedDirectory | SimulatedLevel;
+export type Inode = SimulatedFile | SimulatedDirectory | SimulatedLevelDb;
 
 /** One name given, taken away, or given to something else. */
 export interface NameChange {
   readonly name: string;
-  readonly before: Thing | undefined;
+  readonly before: Inode | undefined;
   /** A sync of it failed: it is never written any more, and no later sync tells. */
-  isCondemned: boolean;
+  syncFailed: boolean;
 }
 
 /** The names in one directory, as processes see them, and the changes since they were synced. */
 export class SimulatedDirectory {
   readonly type = "directory";
-  readonly #names = new Map<string, Thing>();
+  readonly #names = new Map<string, Inode>();
   #changes: NameChange[] = [];
 
-  get(name: string): Thing | undefined {
+  get(name: string): Inode | undefined {
     return this.#names.get(name);
   }
 
-  entries(): [string, Thing][] {
+  entries(): [string, Inode][] {
     return [...this.#names];
   }
 
-  [Symbol.iterator](): IterableIterator<[string, Thing]> {
+  [Symbol.iterator](): IterableIterator<[string, Inode]> {
     return this.#names[Symbol.iterator]();
   }
 
-  set(name: string, thing: Thing | undefined): void {
-    this.#changes.push({ name, before: this.#names.get(name), isCondemned: false });
-    this.#put(name, thing);
+  set(name: string, inode: Inode | undefined): void {
+    this.#changes.push({ name, before: this.#names.get(name), syncFailed: false });
+    this.#put(name, inode);
   }
 
   /** The name stands for something else from now on, as after a mount: no power cut takes it back. */
-  mount(name: string, thing: Thing | undefined): void {
+  mount(name: string, inode: Inode | undefined): void {
     this.#changes = this.#changes.filter((change) => change.name !== name);
-    this.#put(name, thing);
+    this.#put(name, inode);
   }
 
   /** The name stands for something else for the moment. */
-  stand(name: string, thing: Thing | undefined): void {
-    this.#put(name, thing);
+  setTemporarily(name: string, inode: Inode | undefined): void {
+    this.#put(name, inode);
   }
 
   /** Takes in what only the other one has, as a copy by hand does. */
   merge(other: SimulatedDirectory): void {
-    for (const [name, thing] of other.#names) {
-      const there = this.#names.get(name);
-      if (there === undefined) this.mount(name, thing);
-      else if (there.type === "directory" && thing.type === "directory") there.merge(thing);
+    for (const [name, inode] of other.#names) {
+      const existing = this.#names.get(name);
+      if (existing === undefined) this.mount(name, inode);
+      else if (existing.type === "directory" && inode.type === "directory") existing.merge(inode);
     }
   }
 
   /** What the name may stand for after a power cut: what it stands for now, and before each change that was not synced. */
-  possibly(name: string): readonly (Thing | undefined)[] {
-    return [this.#names.get(name), ...this.#changes.flatMap((each) => (each.name === name ? [each.before] : []))];
+  possibleAfterPowerCut(name: string): readonly (Inode | undefined)[] {
+    return [this.#names.get(name), ...this.#changes.flatMap((entry) => (entry.name === name ? [entry.before] : []))];
   }
 
   beginSync(): NameChange | undefined {
@@ -65,37 +65,41 @@ export class SimulatedDirectory {
   }
 
   endSync(through: NameChange | undefined): void {
-    const synced = this.#through(through);
+    const synced = this.#changesThrough(through);
     // Whatever became of one change of a name, the next one that is written stands in its place.
-    const stands = ({ name }: NameChange, at: number) =>
-      synced.slice(at + 1).some((later) => later.name === name && !later.isCondemned);
-    this.#changes.splice(0, synced.length, ...synced.filter((each, at) => each.isCondemned && !stands(each, at)));
+    const isSuperseded = ({ name }: NameChange, index: number) =>
+      synced.slice(index + 1).some((later) => later.name === name && !later.syncFailed);
+    this.#changes.splice(
+      0,
+      synced.length,
+      ...synced.filter((entry, index) => entry.syncFailed && !isSuperseded(entry, index)),
+    );
   }
 
   failSync(through: NameChange | undefined): void {
-    for (const change of this.#through(through)) change.isCondemned = true;
+    for (const change of this.#changesThrough(through)) change.syncFailed = true;
   }
 
-  /** The power is gone: each name that was not synced falls back, with chance `share` for each step; what fell back. */
-  forget(random: Random, share: number): { readonly name: string; readonly thing: Thing | undefined }[] {
-    const standing = new Set<string>();
-    const lost = new Map<string, Thing | undefined>();
+  /** The power is gone: each name that was not synced falls back, with chance `lossRate` for each step; what fell back. */
+  loseUnsynced(random: Random, lossRate: number): { readonly name: string; readonly inode: Inode | undefined }[] {
+    const survivors = new Set<string>();
+    const lost = new Map<string, Inode | undefined>();
     for (const { name, before } of this.#changes.toReversed()) {
-      if (standing.has(name)) continue;
-      if (random() < share) lost.set(name, before);
-      else standing.add(name);
+      if (survivors.has(name)) continue;
+      if (random() < lossRate) lost.set(name, before);
+      else survivors.add(name);
     }
-    for (const [name, thing] of lost) this.#put(name, thing);
+    for (const [name, inode] of lost) this.#put(name, inode);
     this.#changes = [];
-    return [...lost].map(([name, thing]) => ({ name, thing }));
+    return [...lost].map(([name, inode]) => ({ name, inode }));
   }
 
-  #put(name: string, thing: Thing | undefined): void {
-    if (thing === undefined) this.#names.delete(name);
-    else this.#names.set(name, thing);
+  #put(name: string, inode: Inode | undefined): void {
+    if (inode === undefined) this.#names.delete(name);
+    else this.#names.set(name, inode);
   }
 
-  #through(change: NameChange | undefined): NameChange[] {
+  #changesThrough(change: NameChange | undefined): NameChange[] {
     return change === undefined ? [] : this.#changes.slice(0, this.#changes.indexOf(change) + 1);
   }
 }

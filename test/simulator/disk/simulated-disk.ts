@@ -1,16 +1,16 @@
 import type { Clock, Random } from "../../../node/base/clock.ts";
 import { invariant } from "../../../node/base/invariant.ts";
 import type { Row, StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
-import { DiskContents, sizeOf } from "./disk-contents.ts";
+import { FileTree, sizeOf } from "./disk-contents.ts";
 import { DiskEvents } from "./disk-events.ts";
 import { ArmedFaults } from "./disk-faults.ts";
 import { type DiskLatency, defaultLatency } from "./disk-latency.ts";
 import type { DiskWitness, Machine } from "./machine.ts";
-import { textOf } from "./rows.ts";
-import { Session } from "./session.ts";
-import type { SimulatedDirectory, Thing } from "./simulated-directory.ts";
+import { keyToString } from "./rows.ts";
+import { DiskSession } from "./session.ts";
+import type { Inode, SimulatedDirectory } from "./simulated-directory.ts";
 import type { SimulatedFile } from "./simulated-file.ts";
-import type { SimulatedLevel } from "./simulated-level.ts";
+import type { SimulatedLevelDb } from "./simulated-level.ts";
 
 export interface SimulatedDiskOptions {
   /** Gives the moment at which each call ends; nothing else ever waits. */
@@ -20,17 +20,17 @@ export interface SimulatedDiskOptions {
   readonly latency?: Partial<DiskLatency>;
   /** Room for files and rows; undefined: without end. */
   readonly capacityBytes?: number;
-  readonly witness?: Partial<DiskWitness>;
+  readonly observer?: Partial<DiskWitness>;
   /** How much of a LevelDB's write-ahead log goes into one file; a table takes its place a while later. */
   readonly walBytes?: number;
 }
 
 /** A file or LevelDB that can be damaged. */
-export interface DiskContent {
+export interface DiskEntry {
   readonly path: string;
   readonly type: "file" | "level";
   /** Where a bit of it can be flipped: its bytes, or its rows. */
-  readonly places: number;
+  readonly flipPositions: number;
 }
 
 /**
@@ -52,44 +52,44 @@ export interface DiskContent {
 export class SimulatedDisk {
   readonly events = new DiskEvents();
   readonly #machine: Machine;
-  #session: Session | undefined;
+  #session: DiskSession | undefined;
   /** Folders that were taken away, by their paths. */
-  readonly #away = new Map<string, SimulatedDirectory>();
+  readonly #unmounted = new Map<string, SimulatedDirectory>();
 
   constructor(options: SimulatedDiskOptions) {
-    const { clock, random, latency, capacityBytes, witness, walBytes = 1 << 20 } = options;
+    const { clock, random, latency, capacityBytes, observer, walBytes = 1 << 20 } = options;
     this.#machine = {
       clock,
       random,
       latency: { ...defaultLatency, ...latency },
       walBytes,
-      witness: { removing: () => undefined, removed: () => undefined, writingRows: () => undefined, ...witness },
-      platter: new DiskContents(),
+      witness: { removing: () => undefined, removed: () => undefined, writingRows: () => undefined, ...observer },
+      tree: new FileTree(),
       faults: new ArmedFaults(),
       refusals: new Map(),
       events: this.events,
       slowness: 1,
       locked: new Set(),
     };
-    if (capacityBytes !== undefined) this.#machine.platter.capacityBytes = capacityBytes;
+    if (capacityBytes !== undefined) this.#machine.tree.capacityBytes = capacityBytes;
   }
 
   /** The disk, as the process sees it that starts now; the one before must have crashed, or have let go of everything. */
   boot(): StorageDisk {
     invariant(this.#machine.locked.size === 0, () => "a process still has a folder locked");
-    this.#end();
-    this.#session = new Session(this.#machine);
+    this.#endSession();
+    this.#session = new DiskSession(this.#machine);
     return this.#session;
   }
 
   /** Ends the process that runs on it. `power-cut`: what was not synced may be lost; `kill`: nothing written is. */
   crash(how: "power-cut" | "kill"): void {
-    this.events.note(how);
-    this.#end();
-    const { platter, faults, random } = this.#machine;
+    this.events.record(how);
+    this.#endSession();
+    const { tree, faults, random } = this.#machine;
     faults.clear();
-    if (how === "power-cut") this.#forget(platter.root, [0.1, 0.5, 0.9, 1][Math.floor(random() * 4)] ?? 1);
-    platter.measure();
+    if (how === "power-cut") this.#loseUnsynced(tree.root, [0.1, 0.5, 0.9, 1][Math.floor(random() * 4)] ?? 1);
+    tree.recountUsage();
   }
 
   /** The next sync of something whose path has `path` in it fails, and what it was for is lost with the power. */
@@ -112,50 +112,50 @@ export class SimulatedDisk {
     this.#machine.faults.clear();
   }
 
-  /** Nothing whose path has `path` in it can be read until `relent`: the system answers with `code`. Nothing is lost by that. */
-  refuse(path: string, code: string): void {
+  /** Nothing whose path has `path` in it can be read until `restoreReads`: the system answers with `code`. Nothing is lost by that. */
+  failReads(path: string, code: string): void {
     this.#machine.refusals.set(path, code);
   }
 
-  relent(): void {
+  restoreReads(): void {
     this.#machine.refusals.clear();
   }
 
   /** Takes a folder away, with all that is in it; the result puts it back, together with what was written in its place. */
-  takeAway(path: string): (() => void) | undefined {
-    const { platter } = this.#machine;
-    const { directory, name } = platter.place(path);
+  unmount(path: string): (() => void) | undefined {
+    const { tree } = this.#machine;
+    const { directory, name } = tree.locate(path);
     const folder = directory.get(name);
-    if (folder?.type !== "directory" || this.#away.has(path)) return undefined;
+    if (folder?.type !== "directory" || this.#unmounted.has(path)) return undefined;
     directory.mount(name, undefined);
-    this.#away.set(path, folder);
+    this.#unmounted.set(path, folder);
     return () => {
-      const meanwhile = directory.get(name);
-      if (meanwhile?.type === "directory") folder.merge(meanwhile);
+      const replacement = directory.get(name);
+      if (replacement?.type === "directory") folder.merge(replacement);
       directory.mount(name, folder);
-      this.#away.delete(path);
-      platter.measure();
+      this.#unmounted.delete(path);
+      tree.recountUsage();
     };
   }
 
   /** Leaves room for so many bytes. */
   fill(leaveBytes: number): void {
-    this.#machine.platter.capacityBytes = this.#machine.platter.usedBytes + leaveBytes;
+    this.#machine.tree.capacityBytes = this.#machine.tree.usedBytes + leaveBytes;
   }
 
   /** The size of the disk from now on. */
   set capacityBytes(bytes: number) {
-    this.#machine.platter.capacityBytes = bytes;
+    this.#machine.tree.capacityBytes = bytes;
   }
 
   get usedBytes(): number {
-    return this.#machine.platter.usedBytes;
+    return this.#machine.tree.usedBytes;
   }
 
   /** What lies at `path` takes so much. */
   bytesAt(path: string): number {
-    const thing = this.#machine.platter.at(path);
-    return thing === undefined ? 0 : sizeOf(thing);
+    const inode = this.#machine.tree.lookup(path);
+    return inode === undefined ? 0 : sizeOf(inode);
   }
 
   /** Everything takes `times` as long from now on. */
@@ -164,85 +164,85 @@ export class SimulatedDisk {
   }
 
   /** Files and LevelDBs, in the order of their paths. */
-  contents(): readonly DiskContent[] {
-    return this.#machine.platter.contents().map(({ path, thing }) => ({
+  contents(): readonly DiskEntry[] {
+    return this.#machine.tree.contents().map(({ path, inode }) => ({
       path,
-      type: thing.type,
-      places: thing.type === "file" ? thing.size : thing.keys.length,
+      type: inode.type,
+      flipPositions: inode.type === "file" ? inode.size : inode.keys.length,
     }));
   }
 
   /** Whether the file is linked under another name as well. */
-  hasOtherName(path: string): boolean {
-    const { platter } = this.#machine;
-    const file = platter.at(path);
-    return platter.contents().some((each) => each.thing === file && each.path !== path);
+  hasOtherLink(path: string): boolean {
+    const { tree } = this.#machine;
+    const file = tree.lookup(path);
+    return tree.contents().some((entry) => entry.inode === file && entry.path !== path);
   }
 
   /** Paths of the LevelDBs in a folder whose names begin with `prefix`, in their order. */
-  levelsIn(folder: string, prefix: string): readonly string[] {
-    return this.#thingsIn(folder, "level").filter((path) => path.startsWith(`${folder}/${prefix}`));
+  levelDbsIn(folder: string, prefix: string): readonly string[] {
+    return this.#pathsOfType(folder, "level").filter((path) => path.startsWith(`${folder}/${prefix}`));
   }
 
   /** Paths of the files in a folder, in their order. */
   filesIn(folder: string): readonly string[] {
-    return this.#thingsIn(folder, "file");
+    return this.#pathsOfType(folder, "file");
   }
 
-  /** Whether `look` finds it: as things are, or with every folder that was taken away in its place. */
-  hasAnywhere(look: () => boolean): boolean {
-    const { platter } = this.#machine;
-    if (look()) return true;
-    if (this.#away.size === 0) return false;
-    const places = [...this.#away].map(([path, folder]) => ({ ...platter.place(path), folder }));
-    const meanwhile = places.map(({ directory, name }) => directory.get(name));
-    for (const { directory, name, folder } of places) directory.stand(name, folder);
+  /** Whether `predicate` finds it: as things are, or with every folder that was taken away in its place. */
+  testIncludingUnmounted(predicate: () => boolean): boolean {
+    const { tree } = this.#machine;
+    if (predicate()) return true;
+    if (this.#unmounted.size === 0) return false;
+    const flipPositions = [...this.#unmounted].map(([path, folder]) => ({ ...tree.locate(path), folder }));
+    const replacement = flipPositions.map(({ directory, name }) => directory.get(name));
+    for (const { directory, name, folder } of flipPositions) directory.setTemporarily(name, folder);
     try {
-      return look();
+      return predicate();
     } finally {
-      for (const [at, { directory, name }] of places.entries()) directory.stand(name, meanwhile[at]);
+      for (const [at, { directory, name }] of flipPositions.entries()) directory.setTemporarily(name, replacement[at]);
     }
   }
 
   /** What a file holds after a power cut that takes everything that was not synced; undefined where its name may go. */
   durableFile(path: string): Buffer | undefined {
-    const [thing, ...others] = new Set(this.#possibly(path));
-    return thing?.type === "file" && others.length === 0 ? thing.durableBytes() : undefined;
+    const [inode, ...others] = new Set(this.#possibleAfterPowerCut(path));
+    return inode?.type === "file" && others.length === 0 ? inode.durableBytes() : undefined;
   }
 
   /** What a file holds, as processes see it until its next change; undefined when it is not there. */
   visibleFile(path: string): Buffer | undefined {
-    const thing = this.#machine.platter.at(path);
-    return thing?.type === "file" ? thing.bytes : undefined;
+    const inode = this.#machine.tree.lookup(path);
+    return inode?.type === "file" ? inode.bytes : undefined;
   }
 
   /** The rows of the LevelDB of that path, as its process sees them; none when there is none. */
   rowsOf(path: string): readonly Row[] {
-    const thing = this.#machine.platter.at(path);
-    return thing?.type === "level" ? [...thing.rows.all()] : [];
+    const inode = this.#machine.tree.lookup(path);
+    return inode?.type === "level" ? [...inode.rows.all()] : [];
   }
 
   /** One of them. */
   rowOf(path: string, key: Uint8Array): Uint8Array | undefined {
-    const thing = this.#machine.platter.at(path);
-    return thing?.type === "level" ? thing.rows.get(textOf(key))?.value : undefined;
+    const inode = this.#machine.tree.lookup(path);
+    return inode?.type === "level" ? inode.rows.get(keyToString(key))?.value : undefined;
   }
 
   /** Whether a whole file of that path, this one or the one that it replaces, is there after a power cut. */
   isDurable(path: string): boolean {
-    return this.#possibly(path).every((thing) => thing?.type === "file" && thing.isDurable);
+    return this.#possibleAfterPowerCut(path).every((inode) => inode?.type === "file" && inode.isDurable);
   }
 
   /** What the file of that path holds after a power cut that takes everything that was not synced. */
   durableBytes(path: string): Buffer | undefined {
-    const thing = this.#machine.platter.at(path);
-    return thing?.type === "file" ? thing.durableBytes() : undefined;
+    const inode = this.#machine.tree.lookup(path);
+    return inode?.type === "file" ? inode.durableBytes() : undefined;
   }
 
   /** What a row of the LevelDB of that path holds after a power cut that takes everything that was not synced. */
   durableRow(path: string, key: Uint8Array): Uint8Array | undefined {
-    const thing = this.#machine.platter.at(path);
-    return thing?.type === "level" ? thing.durableRow(textOf(key))?.value : undefined;
+    const inode = this.#machine.tree.lookup(path);
+    return inode?.type === "level" ? inode.durableRow(keyToString(key))?.value : undefined;
   }
 
   /**
@@ -251,77 +251,79 @@ export class SimulatedDisk {
    * lies there.
    */
   flip(path: string, at: number, bit: number): boolean {
-    const thing = this.#machine.platter.at(path);
-    if (thing?.type === "file") return this.#flipFile(thing, at, bit);
-    return thing?.type === "level" && this.#flipRow(thing, at, bit);
+    const inode = this.#machine.tree.lookup(path);
+    if (inode?.type === "file") return this.#flipFile(inode, at, bit);
+    return inode?.type === "level" && this.#flipRow(inode, at, bit);
   }
 
-  #thingsIn(folder: string, type: Thing["type"]): readonly string[] {
-    const directory = this.#machine.platter.at(folder);
+  #pathsOfType(folder: string, type: Inode["type"]): readonly string[] {
+    const directory = this.#machine.tree.lookup(folder);
     if (directory?.type !== "directory") return [];
     const names: string[] = [];
-    for (const [name, thing] of directory) if (thing.type === type) names.push(name);
+    for (const [name, inode] of directory) if (inode.type === type) names.push(name);
     return names.sort().map((name) => `${folder}/${name}`);
   }
 
   /** What the path may stand for after a power cut. */
-  #possibly(path: string): readonly (Thing | undefined)[] {
-    let things: readonly (Thing | undefined)[] = [this.#machine.platter.root];
+  #possibleAfterPowerCut(path: string): readonly (Inode | undefined)[] {
+    let inodes: readonly (Inode | undefined)[] = [this.#machine.tree.root];
     for (const name of path.split("/").filter((part) => part !== ""))
-      things = things.flatMap((thing) => (thing?.type === "directory" ? thing.possibly(name) : [undefined]));
-    return things;
+      inodes = inodes.flatMap((inode) =>
+        inode?.type === "directory" ? inode.possibleAfterPowerCut(name) : [undefined],
+      );
+    return inodes;
   }
 
   #flipFile(file: SimulatedFile, offset: number, bit: number): boolean {
     if (offset >= file.size) return false;
     file.flip(offset, bit & 7);
-    this.events.note("file-flipped");
+    this.events.record("file-flipped");
     return true;
   }
 
-  #flipRow(level: SimulatedLevel, row: number, bit: number): boolean {
-    const key = level.keys[row];
-    const hit = key === undefined ? undefined : level.flip(key, bit);
-    if (hit !== undefined) this.events.note(hit === "log" ? "log-flipped" : "table-flipped");
+  #flipRow(db: SimulatedLevelDb, row: number, bit: number): boolean {
+    const key = db.keys[row];
+    const hit = key === undefined ? undefined : db.flip(key, bit);
+    if (hit !== undefined) this.events.record(hit === "log" ? "log-flipped" : "table-flipped");
     return hit !== undefined;
   }
 
-  #end(): void {
-    const { platter, locked } = this.#machine;
-    if (this.#session !== undefined) this.#session.isOff = true;
+  #endSession(): void {
+    const { tree, locked } = this.#machine;
+    if (this.#session !== undefined) this.#session.isCrashed = true;
     this.#session = undefined;
     locked.clear();
-    for (const { thing } of platter.contents()) if (thing.type === "level") thing.rest();
+    for (const { inode } of tree.contents()) if (inode.type === "level") inode.close();
   }
 
-  #forget(directory: SimulatedDirectory, share: number): void {
+  #loseUnsynced(directory: SimulatedDirectory, lossRate: number): void {
     const { random } = this.#machine;
-    const fellBack = directory.forget(random, share);
-    this.events.note("name-lost", fellBack.length);
-    for (const { thing } of fellBack) if (thing?.type === "level") this.#comesBack(thing);
-    for (const [, thing] of directory.entries()) {
-      if (thing.type === "directory") this.#forget(thing, share);
-      else if (thing.type === "file") this.#forgetBytes(thing, share);
-      else this.#forgetBatches(thing, share);
+    const reverted = directory.loseUnsynced(random, lossRate);
+    this.events.record("name-lost", reverted.length);
+    for (const { inode } of reverted) if (inode?.type === "level") this.#maybeHalfRemove(inode);
+    for (const [, inode] of directory.entries()) {
+      if (inode.type === "directory") this.#loseUnsynced(inode, lossRate);
+      else if (inode.type === "file") this.#loseUnsyncedBytes(inode, lossRate);
+      else this.#loseUnsyncedBatches(inode, lossRate);
     }
   }
 
   /** A LevelDB that was being removed: its files go one after the other. */
-  #comesBack(level: SimulatedLevel): void {
+  #maybeHalfRemove(db: SimulatedLevelDb): void {
     if (this.#machine.random() < 0.5) return;
-    level.damage = "CURRENT is gone";
-    this.events.note("level-half-removed");
+    db.damage = "CURRENT is gone";
+    this.events.record("level-half-removed");
   }
 
-  #forgetBytes(file: SimulatedFile, share: number): void {
-    const { pages, isTorn } = file.forget(this.#machine.random, share);
-    this.events.note("page-lost", pages);
-    if (isTorn) this.events.note("write-torn");
+  #loseUnsyncedBytes(file: SimulatedFile, lossRate: number): void {
+    const { pages, isTorn } = file.loseUnsynced(this.#machine.random, lossRate);
+    this.events.record("page-lost", pages);
+    if (isTorn) this.events.record("write-torn");
   }
 
-  #forgetBatches(level: SimulatedLevel, share: number): void {
-    const { batches, isHole } = level.forget(this.#machine.random, share);
-    this.events.note("batch-lost", batches);
-    if (isHole) this.events.note("batch-hole");
+  #loseUnsyncedBatches(db: SimulatedLevelDb, lossRate: number): void {
+    const { batches, isHole } = db.loseUnsynced(this.#machine.random, lossRate);
+    this.events.record("batch-lost", batches);
+    if (isHole) this.events.record("batch-hole");
   }
 }

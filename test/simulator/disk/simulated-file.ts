@@ -6,12 +6,12 @@ export const pageBytes = 4096;
 export const sectorBytes = 512;
 
 /** Writes between two syncs: of each page they touched, what it held before; undefined: the file ended before it. */
-export interface Unsynced {
+export interface UnsyncedLayer {
   readonly before: Map<number, Buffer | undefined>;
   readonly sizeBefore: number;
   last: { readonly from: number; readonly to: number };
   /** A sync of it failed: it is never written any more, and no later sync tells. */
-  isCondemned: boolean;
+  syncFailed: boolean;
 }
 
 /** How a file lost what was not synced. */
@@ -31,7 +31,7 @@ export class SimulatedFile {
   wasLinked = false;
   #bytes = Buffer.alloc(0);
   #size = 0;
-  #layers: Unsynced[] = [];
+  #layers: UnsyncedLayer[] = [];
   #topIsSealed = false;
 
   get size(): number {
@@ -55,10 +55,10 @@ export class SimulatedFile {
       if (!layer.before.has(page)) layer.before.set(page, this.#page(page));
     }
     this.#grow(to);
-    let at = position;
+    let offset = position;
     for (const part of parts) {
-      this.#bytes.set(part, at);
-      at += part.length;
+      this.#bytes.set(part, offset);
+      offset += part.length;
     }
   }
 
@@ -71,64 +71,64 @@ export class SimulatedFile {
   durableBytes(): Buffer {
     const bytes = Buffer.from(this.#bytes.subarray(0, this.#size));
     for (const { before } of this.#layers.toReversed())
-      for (const [page, held] of before) {
+      for (const [page, previous] of before) {
         bytes.fill(0, page * pageBytes, Math.min((page + 1) * pageBytes, bytes.length));
-        held?.copy(bytes, page * pageBytes);
+        previous?.copy(bytes, page * pageBytes);
       }
     return bytes.subarray(0, this.#layers[0]?.sizeBefore ?? this.#size);
   }
 
   /** A sync covers what was written before it began. */
-  beginSync(): Unsynced | undefined {
+  beginSync(): UnsyncedLayer | undefined {
     this.#topIsSealed = true;
     return this.#layers.at(-1);
   }
 
-  endSync(through: Unsynced | undefined): void {
-    const synced = this.#through(through);
-    const keep: Unsynced[] = [];
-    for (const [at, layer] of synced.entries()) {
-      if (!layer.isCondemned) continue;
+  endSync(through: UnsyncedLayer | undefined): void {
+    const synced = this.#layersThrough(through);
+    const keep: UnsyncedLayer[] = [];
+    for (const [index, layer] of synced.entries()) {
+      if (!layer.syncFailed) continue;
       // Only a page that was written anew, and then synced, is safe again.
-      for (const later of synced.slice(at + 1)) {
-        if (!later.isCondemned) for (const page of later.before.keys()) layer.before.delete(page);
+      for (const later of synced.slice(index + 1)) {
+        if (!later.syncFailed) for (const page of later.before.keys()) layer.before.delete(page);
       }
       if (layer.before.size > 0) keep.push(layer);
     }
     this.#layers.splice(0, synced.length, ...keep);
   }
 
-  failSync(through: Unsynced | undefined): void {
-    for (const layer of this.#through(through)) layer.isCondemned = true;
+  failSync(through: UnsyncedLayer | undefined): void {
+    for (const layer of this.#layersThrough(through)) layer.syncFailed = true;
   }
 
-  /** The power is gone: each page that was not synced falls back, with chance `share` for each step. */
-  forget(random: Random, share: number): FileLoss {
+  /** The power is gone: each page that was not synced falls back, with chance `lossRate` for each step. */
+  loseUnsynced(random: Random, lossRate: number): FileLoss {
     const newest = this.#layers.at(-1);
     const oldest = this.#layers[0];
     if (newest === undefined || oldest === undefined) return { pages: 0, isTorn: false };
-    const sizeSeen = this.#size;
-    const tornAt = tearOf(newest, random);
+    const visibleSize = this.#size;
+    const tornAt = drawTearOffset(newest, random);
     let pages = 0;
     let isTorn = false;
     let size = oldest.sizeBefore;
     for (const page of new Set(this.#layers.flatMap(({ before }) => [...before.keys()]))) {
-      let held: { readonly bytes: Buffer | undefined } | undefined;
+      let previous: { readonly bytes: Buffer | undefined } | undefined;
       for (const { before } of this.#layers.toReversed()) {
         if (!before.has(page)) continue;
-        if (random() >= share) break;
-        held = { bytes: before.get(page) };
+        if (random() >= lossRate) break;
+        previous = { bytes: before.get(page) };
       }
       const from = page * pageBytes;
-      if (held !== undefined) {
+      if (previous !== undefined) {
         pages += 1;
-        this.#restore(from, from, held.bytes);
+        this.#restore(from, from, previous.bytes);
       } else if (newest.before.has(page) && tornAt < from + pageBytes) {
         isTorn = true;
         this.#restore(from, Math.max(from, tornAt), newest.before.get(page));
-        size = Math.max(size, Math.min(tornAt, sizeSeen));
+        size = Math.max(size, Math.min(tornAt, visibleSize));
       } else {
-        size = Math.max(size, Math.min(from + pageBytes, sizeSeen));
+        size = Math.max(size, Math.min(from + pageBytes, visibleSize));
       }
     }
     this.#bytes.fill(0, size);
@@ -141,19 +141,19 @@ export class SimulatedFile {
     this.#bytes.writeUInt8(this.#bytes.readUInt8(offset) ^ (1 << bit), offset);
   }
 
-  #topLayer(last: Unsynced["last"]): Unsynced {
+  #topLayer(last: UnsyncedLayer["last"]): UnsyncedLayer {
     const top = this.#layers.at(-1);
-    if (top !== undefined && !this.#topIsSealed && !top.isCondemned) {
+    if (top !== undefined && !this.#topIsSealed && !top.syncFailed) {
       top.last = last;
       return top;
     }
-    const layer: Unsynced = { before: new Map(), sizeBefore: this.#size, last, isCondemned: false };
+    const layer: UnsyncedLayer = { before: new Map(), sizeBefore: this.#size, last, syncFailed: false };
     this.#layers.push(layer);
     this.#topIsSealed = false;
     return layer;
   }
 
-  #through(layer: Unsynced | undefined): Unsynced[] {
+  #layersThrough(layer: UnsyncedLayer | undefined): UnsyncedLayer[] {
     return layer === undefined ? [] : this.#layers.slice(0, this.#layers.indexOf(layer) + 1);
   }
 
@@ -165,10 +165,11 @@ export class SimulatedFile {
   }
 
   /** Puts back what the page at `pageStart` held, from `from` on. */
-  #restore(pageStart: number, from: number, held: Buffer | undefined): void {
+  #restore(pageStart: number, from: number, previous: Buffer | undefined): void {
     this.#bytes.fill(0, from, pageStart + pageBytes);
     // A page at the end of the file may have held less.
-    if (held !== undefined && from - pageStart < held.length) held.copy(this.#bytes, from, from - pageStart);
+    if (previous !== undefined && from - pageStart < previous.length)
+      previous.copy(this.#bytes, from, from - pageStart);
   }
 
   #grow(size: number): void {
@@ -182,7 +183,7 @@ export class SimulatedFile {
 }
 
 /** Where the last write ends that was under way; behind its end when it is whole. */
-function tearOf({ last: { from, to } }: Unsynced, random: Random): number {
+function drawTearOffset({ last: { from, to } }: UnsyncedLayer, random: Random): number {
   if (random() < 0.5) return Number.POSITIVE_INFINITY;
   const sector = Math.floor((from + random() * (to - from)) / sectorBytes);
   return Math.max(from, sector * sectorBytes);

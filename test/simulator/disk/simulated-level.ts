@@ -1,10 +1,10 @@
 import type { Random } from "../../../node/base/clock.ts";
 import type { Write } from "../../../node/catalog/model/types.ts";
 import type { Row, WalTruncation } from "../../../node/storage/disk/storage-disk.ts";
-import { Rows, textOf } from "./rows.ts";
+import { keyToString, SortedRows } from "./rows.ts";
 
 /** One batch in the write-ahead log. */
-export interface Batch {
+export interface WalBatch {
   readonly changes: readonly {
     readonly key: string;
     readonly before: Row | undefined;
@@ -32,34 +32,34 @@ export interface BatchLoss {
  *
  * While it is in use, the rows have all batches in them; at rest, none.
  */
-export class SimulatedLevel {
+export class SimulatedLevelDb {
   readonly type = "level";
-  rows = new Rows();
+  rows = new SortedRows();
   /** What it takes on the disk; tables are packed only when it is opened. */
   sizeBytes = 0;
   isOpen = false;
   /** Why its files cannot be opened. */
   damage: string | undefined;
-  #batches: Batch[] = [];
-  #taken = 0;
+  #batches: WalBatch[] = [];
+  #batchCount = 0;
   #file = 1;
   #fileBytes = 0;
   /** After a failed write: it takes everything and keeps nothing. */
   #isPoisoned = false;
 
   /** The rows get the batch; nothing is synced. Tells which file of the log has become full with it. */
-  take(writes: readonly Write[], fileBytes: number): { readonly fullFile: number | undefined } {
+  applyBatch(writes: readonly Write[], fileBytes: number): { readonly fullFile: number | undefined } {
     const changes = writes.map((write) => {
-      const key = textOf(write.key);
+      const key = keyToString(write.key);
       const before = this.rows.get(key);
       const after = write.value && { key: Buffer.from(write.key), value: Buffer.from(write.value) };
       this.rows.set(key, after);
       return { key, before, after };
     });
-    const bytes = bytesOf(writes);
+    const bytes = sizeOfWrites(writes);
     const file = this.#file;
-    const number = (this.#taken += 1);
-    const batch: Batch = { changes, number, bytes, file, state: this.#isPoisoned ? "condemned" : "taken" };
+    const number = (this.#batchCount += 1);
+    const batch: WalBatch = { changes, number, bytes, file, state: this.#isPoisoned ? "condemned" : "taken" };
     this.#batches.push(batch);
     this.sizeBytes += bytes;
     this.#fileBytes += bytes;
@@ -71,27 +71,27 @@ export class SimulatedLevel {
 
   /** The row as it is after a power cut that takes every batch that was not synced, each by itself. */
   durableRow(key: string): Row | undefined {
-    let held: { readonly row: Row | undefined } | undefined;
+    let durable: { readonly row: Row | undefined } | undefined;
     for (const { state, changes } of this.#batches) {
       for (const change of changes) {
         if (change.key !== key) continue;
-        if (state === "synced") held = { row: change.after };
-        else held ??= { row: change.before };
+        if (state === "synced") durable = { row: change.after };
+        else durable ??= { row: change.before };
       }
     }
-    return held === undefined ? this.rows.get(key) : held.row;
+    return durable === undefined ? this.rows.get(key) : durable.row;
   }
 
-  get lastBatch(): Batch | undefined {
+  get lastBatch(): WalBatch | undefined {
     return this.#batches.at(-1);
   }
 
   /** As LevelDB does it: of the file that the batch is in, and not of those before. */
-  syncFileOf(batch: Batch): void {
-    this.#sync(batch, (each) => each.file === batch.file);
+  syncFileOf(batch: WalBatch): void {
+    this.#sync(batch, (candidate) => candidate.file === batch.file);
   }
 
-  syncThrough(batch: Batch | undefined): void {
+  syncThrough(batch: WalBatch | undefined): void {
     if (batch !== undefined) this.#sync(batch, () => true);
   }
 
@@ -105,12 +105,12 @@ export class SimulatedLevel {
   }
 
   /** It is not open any more; the batches wait in the log, but for those that never came there. */
-  rest(): void {
+  close(): void {
     if (!this.isOpen) return;
     this.isOpen = false;
     this.#isPoisoned = false;
     // Readers of the one that was open go on seeing what they saw.
-    this.rows = this.rows.frozen();
+    this.rows = this.rows.snapshot();
     for (const { changes } of this.#batches.toReversed()) {
       for (const { key, before } of changes.toReversed()) this.rows.set(key, before);
     }
@@ -118,13 +118,13 @@ export class SimulatedLevel {
   }
 
   /** The power is gone, while it rests: of what was not synced the beginning stays, or pieces with holes between them. */
-  forget(random: Random, share: number): BatchLoss {
+  loseUnsynced(random: Random, lossRate: number): BatchLoss {
     const unsynced = this.#batches.filter(({ state }) => state === "taken");
     const asPrefix = random() < 0.5;
-    const stays = Math.floor(random() * (unsynced.length + 1));
+    const survivors = Math.floor(random() * (unsynced.length + 1));
     let lost = 0;
-    for (const [at, batch] of unsynced.entries()) {
-      const isLost = asPrefix ? at >= stays : random() < share;
+    for (const [index, batch] of unsynced.entries()) {
+      const isLost = asPrefix ? index >= survivors : random() < lossRate;
       if (!isLost) continue;
       batch.state = "lost";
       lost += 1;
@@ -136,12 +136,12 @@ export class SimulatedLevel {
   }
 
   /** Takes the batches away that follow the first one that is lost or damaged. */
-  cut(path: string): WalTruncation | undefined {
-    const at = this.#batches.findIndex(({ state }) => state === "lost" || state === "damaged");
-    if (at < 0) return undefined;
-    const finding = `batch ${at} is ${this.#batches[at]?.state}`;
-    const sum = (batches: readonly Batch[]) => batches.reduce((bytes, batch) => bytes + batch.bytes, 0);
-    const removed = this.#batches.splice(at);
+  truncateWal(path: string): WalTruncation | undefined {
+    const index = this.#batches.findIndex(({ state }) => state === "lost" || state === "damaged");
+    if (index < 0) return undefined;
+    const finding = `batch ${index} is ${this.#batches[index]?.state}`;
+    const sum = (batches: readonly WalBatch[]) => batches.reduce((bytes, batch) => bytes + batch.bytes, 0);
+    const removed = this.#batches.splice(index);
     return { path, keptBytes: sum(this.#batches), lostBytes: sum(removed), finding, removed: [] };
   }
 
@@ -153,7 +153,7 @@ export class SimulatedLevel {
     }
     this.#batches = [];
     this.isOpen = true;
-    this.sizeBytes = bytesOf(this.rows.all());
+    this.sizeBytes = sizeOfWrites(this.rows.all());
   }
 
   /** Places where a row lies: as a row, or in a batch of the log. */
@@ -178,16 +178,16 @@ export class SimulatedLevel {
     return "table";
   }
 
-  #sync(through: Batch, counts: (batch: Batch) => boolean): void {
+  #sync(through: WalBatch, isIncluded: (batch: WalBatch) => boolean): void {
     for (const batch of this.#batches) {
       if (batch.number > through.number) return;
-      if (batch.state === "taken" && counts(batch)) batch.state = "synced";
+      if (batch.state === "taken" && isIncluded(batch)) batch.state = "synced";
     }
   }
 }
 
 /** What rows or writes take on a disk. */
-export function bytesOf(writes: Iterable<Write>): number {
+export function sizeOfWrites(writes: Iterable<Write>): number {
   let bytes = 32;
   for (const { key, value } of writes) bytes += 16 + key.length + (value?.length ?? 0);
   return bytes;

@@ -1,17 +1,16 @@
 import { setClock } from "./clocks.ts";
-import { refuseToRead, rotCopy, takeFolderAway } from "./copies.ts";
+import { failReads, rotCopy, unmountFolder } from "./copies.ts";
 import {
-  cutButForBridge,
-  cutIntoHalves,
-  cutOffLeader,
-  cutOffOne,
+  cutInboundAfterTransfer,
   cutOnePair,
   cutOneWay,
-  deafenWhoHandsOver,
+  isolateLeader,
+  isolateOne,
+  partitionIntoHalves,
+  partitionWithBridge,
   slowNetwork,
 } from "./cuts.ts";
 import {
-  crowdDisk,
   emptyDirectory,
   failSync,
   failWrite,
@@ -22,14 +21,15 @@ import {
   flipLog,
   flipNewestAndLosePower,
   misdirectWrite,
+  shrinkDisk,
   slowDisk,
 } from "./disks.ts";
 import type { Fault } from "./fault.ts";
 import type { FaultName } from "./fault-names.ts";
-import { addNode, drainNode, handOver, removeNode } from "./members.ts";
+import { addNode, drainNode, removeNode, transferLeadership } from "./members.ts";
 import {
-  keepAway,
   killAll,
+  killBeyondGrace,
   killLeader,
   killOne,
   killSeveral,
@@ -38,7 +38,7 @@ import {
   pauseForLong,
   pauseLeader,
   pauseOne,
-  stopInOrder,
+  stopGracefully,
 } from "./processes.ts";
 import { strandLeader } from "./stranding.ts";
 
@@ -48,16 +48,16 @@ export const faultsByName: Readonly<Record<FaultName, Fault>> = {
   "kill several nodes": killSeveral,
   "kill all nodes": killAll,
   "kill the leader": killLeader,
-  "stop a node in order": stopInOrder,
+  "stop a node in order": stopGracefully,
   "pause a node": pauseOne,
   "pause the leader": pauseLeader,
   "pause a node for long": pauseForLong,
-  "cut off one node": cutOffOne,
-  "cut off the leader": cutOffLeader,
-  "cut into halves": cutIntoHalves,
+  "cut off one node": isolateOne,
+  "cut off the leader": isolateLeader,
+  "cut into halves": partitionIntoHalves,
   "cut one way": cutOneWay,
   "cut one pair": cutOnePair,
-  "cut but for a bridge": cutButForBridge,
+  "cut but for a bridge": partitionWithBridge,
   "slow network of a node": slowNetwork,
   "lose power on one node": losePowerOnOne,
   "lose power on all nodes": losePowerOnAll,
@@ -70,18 +70,18 @@ export const faultsByName: Readonly<Record<FaultName, Fault>> = {
   "misdirect a write": misdirectWrite,
   "slow disk": slowDisk,
   "empty a data directory": emptyDirectory,
-  "hand leadership over": handOver,
+  "hand leadership over": transferLeadership,
   "add a node": addNode,
   "remove a node": removeNode,
-  "keep a node away": keepAway,
+  "keep a node away": killBeyondGrace,
   "drain a node": drainNode,
-  "deafen who hands over": deafenWhoHandsOver,
+  "deafen who hands over": cutInboundAfterTransfer,
   "strand the leader": strandLeader,
   "fail a write": failWrite,
-  "crowd a disk": crowdDisk,
+  "crowd a disk": shrinkDisk,
   "flip a bit and lose power": flipNewestAndLosePower,
   "rot a copy": rotCopy,
-  "refuse to read": refuseToRead,
-  "take a folder away": takeFolderAway,
+  "refuse to read": failReads,
+  "take a folder away": unmountFolder,
   "set a clock": setClock,
 };

@@ -5,7 +5,7 @@ const jumpsMs = [-24 * 365 * hourMs, -hourMs, hourMs, 24 * 30 * hourMs, 24 * 365
 
 /** A board without a clock battery is told the time, or a wrong time, and later the right one. */
 export const setClock: Fault = {
-  strike(world, random) {
+  inject(world, random) {
     const nodes = random.happens(0.3) ? world.nodes : [random.pick(world.nodes)];
     const jumpMs = random.pick(jumpsMs);
     for (const node of nodes) node.skewMs += jumpMs;

@@ -1,33 +1,33 @@
 import type { NodeId } from "../../../node/base/ids.ts";
-import { callDoor } from "../client.ts";
-import type { SeededChance } from "../seeded-chance.ts";
+import { callNode } from "../client.ts";
+import type { SeededRandom } from "../seeded-chance.ts";
 import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";
 import { leaderOf } from "./processes.ts";
 
-type Way = readonly [from: NodeId, to: NodeId];
+type Direction = readonly [from: NodeId, to: NodeId];
 
-function cutting(choose: (world: World, random: SeededChance) => readonly Way[]): Fault {
+function partitionFault(choose: (world: World, random: SeededRandom) => readonly Direction[]): Fault {
   return {
-    strike(world, random) {
-      const ways = choose(world, random);
-      if (ways.length === 0) return undefined;
+    inject(world, random) {
+      const directions = choose(world, random);
+      if (directions.length === 0) return undefined;
       const { links } = world.hosts;
-      for (const [from, to] of ways) links.cut(from, to);
+      for (const [from, to] of directions) links.cut(from, to);
       return () => {
-        for (const [from, to] of ways) links.mend(from, to);
+        for (const [from, to] of directions) links.heal(from, to);
       };
     },
   };
 }
 
-export function idsOf(world: World): readonly NodeId[] {
+export function nodeIds(world: World): readonly NodeId[] {
   return world.nodes.map(({ id }) => id);
 }
 
-export function between(some: readonly NodeId[], others: readonly NodeId[]): Way[] {
-  return some.flatMap((one) =>
-    others.flatMap((other): Way[] =>
+export function directionsBetween(side: readonly NodeId[], others: readonly NodeId[]): Direction[] {
+  return side.flatMap((one) =>
+    others.flatMap((other): Direction[] =>
       one === other
         ? []
         : [
@@ -38,75 +38,77 @@ export function between(some: readonly NodeId[], others: readonly NodeId[]): Way
   );
 }
 
-export const cutOffOne = cutting((world, random) => between([random.pick(idsOf(world))], idsOf(world)));
+export const isolateOne = partitionFault((world, random) =>
+  directionsBetween([random.pick(nodeIds(world))], nodeIds(world)),
+);
 
-export const cutOffLeader = cutting((world) => {
+export const isolateLeader = partitionFault((world) => {
   const leader = leaderOf(world);
-  return leader === undefined ? [] : between([leader.id], idsOf(world));
+  return leader === undefined ? [] : directionsBetween([leader.id], nodeIds(world));
 });
 
-export const cutIntoHalves = cutting((world, random) => {
-  const ids = random.shuffled(idsOf(world));
+export const partitionIntoHalves = partitionFault((world, random) => {
+  const ids = random.shuffled(nodeIds(world));
   const half = 1 + random.int(ids.length - 1);
-  return between(ids.slice(0, half), ids.slice(half));
+  return directionsBetween(ids.slice(0, half), ids.slice(half));
 });
 
 /** What one node sends, or what it should receive, is lost; the other way stays. */
-export const cutOneWay = cutting((world, random) => {
-  const one = random.pick(idsOf(world));
+export const cutOneWay = partitionFault((world, random) => {
+  const node = random.pick(nodeIds(world));
   const sends = random.happens(0.5);
-  const others = idsOf(world).filter((id) => id !== one && random.happens(0.7));
-  return others.map((other) => (sends ? [one, other] : [other, one]));
+  const others = nodeIds(world).filter((id) => id !== node && random.happens(0.7));
+  return others.map((other) => (sends ? [node, other] : [other, node]));
 });
 
-export const cutOnePair = cutting((world, random) => {
-  const [one, other] = random.shuffled(idsOf(world));
-  return one === undefined || other === undefined ? [] : between([one], [other]);
+export const cutOnePair = partitionFault((world, random) => {
+  const [one, other] = random.shuffled(nodeIds(world));
+  return one === undefined || other === undefined ? [] : directionsBetween([one], [other]);
 });
 
 /** One node still reaches all others; the others are in two camps that only meet in it. */
-export const cutButForBridge = cutting((world, random) => {
-  const [, ...ids] = random.shuffled(idsOf(world));
+export const partitionWithBridge = partitionFault((world, random) => {
+  const [, ...ids] = random.shuffled(nodeIds(world));
   const half = Math.ceil(ids.length / 2);
-  return between(ids.slice(0, half), ids.slice(half));
+  return directionsBetween(ids.slice(0, half), ids.slice(half));
 });
 
 /** When a client asks a leader that does not know yet that it was replaced. */
-const askAfterMs = [20, 60, 120, 200, 300] as const;
+const requestDelaysMs = [20, 60, 120, 200, 300] as const;
 
 /**
  * A leader hands over, and hears nothing from that moment on: until its own clock says otherwise, it takes itself for the
  * leader while another one leads. It must answer no read from its old state meanwhile.
  */
-export const deafenWhoHandsOver: Fault = {
-  strike(world, random) {
+export const cutInboundAfterTransfer: Fault = {
+  inject(world, random) {
     const leader = leaderOf(world)?.id;
     const to = random.pick(world.nodes).id;
     if (leader === undefined || to === leader) return undefined;
     const { links } = world.hosts;
-    const deaf: NodeId[] = [];
-    world.onHandOver = (from) => {
-      if (from !== leader || deaf.length > 0) return;
-      deaf.push(...idsOf(world).filter((id) => id !== leader));
-      for (const other of deaf) links.cut(other, leader);
-      for (const afterMs of askAfterMs)
+    const blocked: NodeId[] = [];
+    world.onLeadershipTransfer = (from) => {
+      if (from !== leader || blocked.length > 0) return;
+      blocked.push(...nodeIds(world).filter((id) => id !== leader));
+      for (const other of blocked) links.cut(other, leader);
+      for (const afterMs of requestDelaysMs)
         world.timeline.after(
           afterMs,
-          () => void callDoor(world, leader, (service) => service.authenticate({ clientId: "nobody", secret: "" })),
+          () => void callNode(world, leader, (service) => service.authenticate({ clientId: "nobody", secret: "" })),
         );
     };
-    void callDoor(world, leader, (service) => service.moveLeadership(to));
+    void callNode(world, leader, (service) => service.moveLeadership(to));
     return () => {
-      world.onHandOver = () => undefined;
-      for (const other of deaf) links.mend(other, leader);
+      world.onLeadershipTransfer = () => undefined;
+      for (const other of blocked) links.heal(other, leader);
     };
   },
 };
 
 export const slowNetwork: Fault = {
-  strike(world, random) {
+  inject(world, random) {
     const { id } = random.pick(world.nodes);
-    world.hosts.links.slow(id, random.skewed(50));
-    return () => world.hosts.links.hasten(id);
+    world.hosts.links.addLatency(id, random.skewed(50));
+    return () => world.hosts.links.clearLatency(id);
   },
 };

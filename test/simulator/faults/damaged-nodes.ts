@@ -1,16 +1,16 @@
 import type { Plan } from "../plan.ts";
-import type { SeededChance } from "../seeded-chance.ts";
+import type { SeededRandom } from "../seeded-chance.ts";
 
 /** Which nodes may lose what they hold: the same ones all along, and never a majority. */
 export class DamagedNodes<Node> {
   readonly #candidates: readonly Node[];
 
-  constructor({ nodes, plan }: { readonly nodes: readonly Node[]; readonly plan: Plan }, random: SeededChance) {
+  constructor({ nodes, plan }: { readonly nodes: readonly Node[]; readonly plan: Plan }, random: SeededRandom) {
     const voters = nodes.length - plan.storageNodes;
     this.#candidates = random.shuffled(nodes).slice(0, Math.floor((voters - 1) / 2));
   }
 
-  choose(random: SeededChance): Node | undefined {
+  choose(random: SeededRandom): Node | undefined {
     return this.#candidates.length === 0 ? undefined : random.pick(this.#candidates);
   }
 

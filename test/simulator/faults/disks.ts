@@ -1,9 +1,9 @@
-import type { SeededChance } from "../seeded-chance.ts";
+import type { SeededRandom } from "../seeded-chance.ts";
 import { capacityBytes, type SimulatedNode } from "../simulated-node.ts";
 import type { Fault } from "./fault.ts";
 
 export const fillDisk: Fault = {
-  strike(_world, random) {
+  inject(_world, random) {
     const node = random.pick(_world.nodes);
     node.disk.fill(random.pick([0, 2000, 20_000, 80_000]));
     return () => {
@@ -14,21 +14,21 @@ export const fillDisk: Fault = {
 };
 
 /** Others have far more room than this node, for long enough that its replicas begin to move to them. */
-export const crowdDisk: Fault = {
-  strike(world, random) {
+export const shrinkDisk: Fault = {
+  inject(world, random) {
     const { disk } = random.pick(world.nodes);
     disk.fill(Math.max(disk.usedBytes, 256 << 10));
     return () => {
-      world.timeline.after(crowdedMs, () => {
+      world.timeline.after(shrunkMs, () => {
         disk.capacityBytes = capacityBytes;
       });
     };
   },
 };
-const crowdedMs = 5000;
+const shrunkMs = 5000;
 
 export const slowDisk: Fault = {
-  strike(world, random) {
+  inject(world, random) {
     const node = random.pick(world.nodes);
     const nodes = random.happens(0.3) ? world.nodes : [node];
     for (const { disk } of nodes) disk.slowDown(random.skewed(30));
@@ -39,18 +39,18 @@ export const slowDisk: Fault = {
 };
 
 /** Parts of the data directory whose syncs or writes may fail; the first is any. */
-const parts = ["", "/log-", "/catalog-", "/hard-state", "/blobs", "/stage", "/segments/", "/segment-index"];
+const failingPaths = ["", "/log-", "/catalog-", "/hard-state", "/blobs", "/stage", "/segments/", "/segment-index"];
 
 /**
  * One sync fails; the process notices, and is started again when the fault is undone. What the sync was for is still read
  * back from the cache, and no later sync writes it: so this is damage as well, that only a power cut shows.
  */
 export const failSync: Fault = {
-  strike(world, random) {
+  inject(world, random) {
     const node = world.damagedNodes.choose(random);
     if (node?.process === undefined) return undefined;
     node.isDamaged = true;
-    node.disk.failNextSync(random.pick(parts));
+    node.disk.failNextSync(random.pick(failingPaths));
     return () => {
       node.disk.clearFaults();
       node.start();
@@ -60,10 +60,10 @@ export const failSync: Fault = {
 
 /** One write fails, and the process ends; nothing that was acknowledged is lost with it, so this is no damage. */
 export const failWrite: Fault = {
-  strike(world, random) {
+  inject(world, random) {
     const node = random.pick(world.nodes);
     if (node.process === undefined) return undefined;
-    node.disk.failNextWrite(random.pick(parts));
+    node.disk.failNextWrite(random.pick(failingPaths));
     return () => {
       node.disk.clearFaults();
       node.start();
@@ -75,9 +75,9 @@ export const failWrite: Fault = {
  * Damages what lies on the disk of one node. Only a minority of the nodes ever has a bad disk in one world, since no more
  * is promised: two bad disks of three may both have held what was acknowledged.
  */
-function damaging(damage: (node: SimulatedNode, random: SeededChance) => boolean): Fault {
+function damageFault(damage: (node: SimulatedNode, random: SeededRandom) => boolean): Fault {
   return {
-    strike(world, random) {
+    inject(world, random) {
       const node = world.damagedNodes.choose(random);
       if (node === undefined || !damage(node, random)) return undefined;
       node.isDamaged = true;
@@ -86,20 +86,20 @@ function damaging(damage: (node: SimulatedNode, random: SeededChance) => boolean
   };
 }
 
-function flipping(part: RegExp): (node: SimulatedNode, random: SeededChance) => boolean {
+function bitFlipper(part: RegExp): (node: SimulatedNode, random: SeededRandom) => boolean {
   return ({ disk }, random) => {
-    const targets = disk.contents().filter(({ path, places }) => part.test(path) && places > 0);
+    const targets = disk.contents().filter(({ path, flipPositions }) => part.test(path) && flipPositions > 0);
     if (targets.length === 0) return false;
-    const { path, places } = random.pick(targets);
-    return disk.flip(path, random.int(places), random.int(1 << 16));
+    const { path, flipPositions } = random.pick(targets);
+    return disk.flip(path, random.int(flipPositions), random.int(1 << 16));
   };
 }
 
-export const flipBlob = damaging(flipping(/\/(blobs|segments)\/|\/segment-index$/));
+export const flipBlob = damageFault(bitFlipper(/\/(blobs|segments)\/|\/segment-index$/));
 
 /** In the newest segment, which is all that tells of its blobs after a power cut: the index was not synced for them. */
 export const flipNewestAndLosePower: Fault = {
-  strike(world, random) {
+  inject(world, random) {
     const node = world.damagedNodes.choose(random);
     const path = node?.disk.filesIn(`/${node.id}/segments`).at(-1);
     if (node === undefined || path === undefined) return undefined;
@@ -110,18 +110,18 @@ export const flipNewestAndLosePower: Fault = {
     return () => node.start();
   },
 };
-export const flipLog = damaging(flipping(/\/log-/));
-export const flipCatalog = damaging(flipping(/\/catalog-/));
-export const flipHardState = damaging(flipping(/\/hard-state/));
+export const flipLog = damageFault(bitFlipper(/\/log-/));
+export const flipCatalog = damageFault(bitFlipper(/\/catalog-/));
+export const flipHardState = damageFault(bitFlipper(/\/hard-state/));
 
-export const misdirectWrite = damaging(({ disk }, random) => {
+export const misdirectWrite = damageFault(({ disk }, random) => {
   disk.misdirectNextWrite(random.pick(["/stage/", "/hard-state", "/segments/"]));
   return true;
 });
 
 /** The directory is emptied while the process is down: its peers must not take what comes back for the node they knew. */
 export const emptyDirectory: Fault = {
-  strike(world, random) {
+  inject(world, random) {
     const node = world.damagedNodes.choose(random);
     if (node === undefined) return undefined;
     node.crash("kill");

@@ -1,8 +1,8 @@
-import type { SeededChance } from "../seeded-chance.ts";
+import type { SeededRandom } from "../seeded-chance.ts";
 import type { World } from "../world.ts";
 
 /** One way to hurt the world. */
 export interface Fault {
   /** Strikes, and answers how to undo it; undefined when it could not strike now. */
-  strike(world: World, random: SeededChance): (() => void) | undefined;
+  inject(world: World, random: SeededRandom): (() => void) | undefined;
 }

@@ -1,5 +1,5 @@
 import type { NodeId } from "../../../node/base/ids.ts";
-import type { SeededChance } from "../seeded-chance.ts";
+import type { SeededRandom } from "../seeded-chance.ts";
 import type { SimulatedNode } from "../simulated-node.ts";
 import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";
@@ -7,19 +7,19 @@ import type { Fault } from "./fault.ts";
 /** The node that leads as far as the doors tell, the newest term deciding. */
 export function leaderOf(world: World): SimulatedNode | undefined {
   let newest: { readonly term: number; readonly id: NodeId } | undefined;
-  for (const [id, { options }] of world.hosts.doors) {
+  for (const [id, { options }] of world.hosts.apis) {
     const { role, term } = options.replication.raft();
     if (role === "leader" && (newest === undefined || term > newest.term)) newest = { term, id };
   }
   return newest && world.node(newest.id);
 }
 
-function killing(
-  choose: (world: World, random: SeededChance) => readonly SimulatedNode[],
+function crashFault(
+  choose: (world: World, random: SeededRandom) => readonly SimulatedNode[],
   how: "kill" | "power-cut" = "kill",
 ): Fault {
   return {
-    strike(world, random) {
+    inject(world, random) {
       const nodes = choose(world, random).filter(({ process }) => process !== undefined);
       if (nodes.length === 0) return undefined;
       for (const node of nodes) node.crash(how);
@@ -30,31 +30,31 @@ function killing(
   };
 }
 
-export const killOne = killing((world, random) => [random.pick(world.nodes)]);
-export const killSeveral = killing((world, random) =>
+export const killOne = crashFault((world, random) => [random.pick(world.nodes)]);
+export const killSeveral = crashFault((world, random) =>
   random.shuffled(world.nodes).slice(0, 1 + random.int(world.nodes.length - 1)),
 );
-export const killAll = killing((world) => world.nodes);
+export const killAll = crashFault((world) => world.nodes);
 /** Longer than the grace: its replicas are made elsewhere, or begin to be. */
-export const keepAway: Fault = {
-  strike(world, random) {
+export const killBeyondGrace: Fault = {
+  inject(world, random) {
     const node = random.pick(world.nodes);
     if (node.process === undefined) return undefined;
     node.crash("kill");
-    const lastsMs = random.between(4000, 20_000);
-    return () => world.timeline.after(lastsMs, () => node.start());
+    const durationMs = random.between(4000, 20_000);
+    return () => world.timeline.after(durationMs, () => node.start());
   },
 };
 
-export const losePowerOnOne = killing((world, random) => [random.pick(world.nodes)], "power-cut");
-export const losePowerOnAll = killing((world) => world.nodes, "power-cut");
-export const killLeader = killing((world) => {
+export const losePowerOnOne = crashFault((world, random) => [random.pick(world.nodes)], "power-cut");
+export const losePowerOnAll = crashFault((world) => world.nodes, "power-cut");
+export const killLeader = crashFault((world) => {
   const leader = leaderOf(world);
   return leader === undefined ? [] : [leader];
 });
 
-export const stopInOrder: Fault = {
-  strike(world, random) {
+export const stopGracefully: Fault = {
+  inject(world, random) {
     const node = random.pick(world.nodes);
     if (node.process === undefined) return undefined;
     node.stop();
@@ -66,9 +66,9 @@ export const stopInOrder: Fault = {
   },
 };
 
-function pausing(choose: (world: World, random: SeededChance) => SimulatedNode | undefined): Fault {
+function pauseFault(choose: (world: World, random: SeededRandom) => SimulatedNode | undefined): Fault {
   return {
-    strike(world, random) {
+    inject(world, random) {
       const process = choose(world, random)?.process;
       if (process === undefined || process.isPaused) return undefined;
       process.pause();
@@ -77,15 +77,15 @@ function pausing(choose: (world: World, random: SeededChance) => SimulatedNode |
   };
 }
 
-export const pauseOne = pausing((world, random) => random.pick(world.nodes));
-export const pauseLeader = pausing((world) => leaderOf(world));
+export const pauseOne = pauseFault((world, random) => random.pick(world.nodes));
+export const pauseLeader = pauseFault((world) => leaderOf(world));
 
 export const pauseForLong: Fault = {
-  strike(world, random) {
+  inject(world, random) {
     const { process } = random.pick(world.nodes);
     if (process === undefined || process.isPaused) return undefined;
     process.pause();
-    const lastsMs = random.between(3000, 12_000);
-    return () => world.timeline.after(lastsMs, () => process.resume());
+    const durationMs = random.between(3000, 12_000);
+    return () => world.timeline.after(durationMs, () => process.resume());
   },
 };

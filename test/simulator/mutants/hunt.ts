@@ -5,7 +5,7 @@ import type { CheckName } from "../violation.ts";
 import type { Mutant } from "./mutant.ts";
 
 /** How a mutant was found; undefined: it survived. */
-export interface Catch {
+export interface Detection {
   /** So many seeds it took. */
   readonly seed: number;
   /** One of those that its mutant names. */
@@ -20,8 +20,11 @@ const child = fileURLToPath(new URL("mutant-child.ts", import.meta.url));
 const run = promisify(execFile);
 
 /** Looks for one planted bug, in a process of its own: a changed module cannot be loaded twice. */
-export async function hunt({ name, foundBy }: Mutant, seeds: number = maxSeeds): Promise<Catch | undefined> {
-  const wanted = [child, name, String(seeds), JSON.stringify(foundBy)];
-  const { stdout } = await run(process.execPath, wanted, { timeout: 1_200_000 });
-  return (JSON.parse(stdout) as Catch | null) ?? undefined;
+export async function detectMutant(
+  { name, foundBy }: Mutant,
+  seeds: number = maxSeeds,
+): Promise<Detection | undefined> {
+  const args = [child, name, String(seeds), JSON.stringify(foundBy)];
+  const { stdout } = await run(process.execPath, args, { timeout: 1_200_000 });
+  return (JSON.parse(stdout) as Detection | null) ?? undefined;
 }

@@ -1,7 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 /** Bugs in the journal of recent commands. */
-export const journal: readonly Mutant[] = [
+export const journalMutants: readonly Mutant[] = [
   {
     name: "journal: the index is not built at a start",
     foundBy: ["DecidedOnce", "EqualCatalogs"],

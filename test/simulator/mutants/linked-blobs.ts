@@ -1,18 +1,18 @@
 import type { Mutant } from "./mutant.ts";
 
-const ofJoiner = { others: ["joiner"], durationMs: 4000 } as const;
+const multipartDefaults = { others: ["joiner"], durationMs: 4000 } as const;
 
 /** Bugs in blobs that consist of their parts. */
-export const linkedBlobs: readonly Mutant[] = [
+export const linkedBlobMutants: readonly Mutant[] = [
   {
     name: "linked blob: its folder is not synced",
-    ...ofJoiner,
+    ...multipartDefaults,
     foundBy: ["OnlySyncedReplicas"],
     edits: [{ file: "storage/blobs/shards/linked-writer.ts", from: "      await this.#syncFolder();\n", to: "" }],
   },
   {
     name: "linked blob: its parts are joined in the wrong order",
-    ...ofJoiner,
+    ...multipartDefaults,
     foundBy: ["Uploads"],
     edits: [
       {

@@ -1,14 +1,14 @@
 import type { Mutant } from "./mutant.ts";
 
 /** A sealed segment goes by what the index says of it, without having been compared. */
-const segmentsGoByTheIndex = {
+const skipSegmentReconciliation = {
   file: "storage/blobs/segments/segment-compactor.ts",
   from: "const { reindexed, blobIds, hasLiveRecords } = await reconcileSegment(\n      this.#options,\n      segment,\n      this.#stopping.signal,\n    );\n    if (reindexed > 0) return;",
   to: "const blobIds: BlobId[] = [];\n    const hasLiveRecords = recordBytes > 0;",
 };
 
 /** Known ways to destroy the last good copy of a file. They show where any copy may be hurt. */
-export const lostCopies: readonly Mutant[] = [
+export const lostCopyMutants: readonly Mutant[] = [
   {
     name: "a replica goes by the word of a record that another is present",
     hurtsCopies: true,
@@ -68,7 +68,7 @@ export const lostCopies: readonly Mutant[] = [
     // The first segment that goes mostly has replicas that are counted on, but not the last ones.
     foundBy: ["LastCopy", "OnlySyncedReplicas"],
     edits: [
-      segmentsGoByTheIndex,
+      skipSegmentReconciliation,
       {
         file: "storage/blobs/mount-checks.ts",
         from: "if (!names.includes(basename(segmentIndex))) return;",
@@ -84,7 +84,7 @@ export const lostCopies: readonly Mutant[] = [
     durationMs: 2000,
     foundBy: ["LastCopy"],
     edits: [
-      segmentsGoByTheIndex,
+      skipSegmentReconciliation,
       {
         file: "storage/blobs/segments/segment-recovery.ts",
         from: "await (isRead ? index.unread.delete(number) : index.unread.add(number));",

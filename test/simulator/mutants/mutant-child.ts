@@ -1,20 +1,20 @@
-import type { Catch } from "./hunt.ts";
+import type { Detection } from "./hunt.ts";
 import type { Mutant } from "./mutant.ts";
 import { mutants } from "./mutants.ts";
-import { plant } from "./plant.ts";
+import { applyMutant } from "./plant.ts";
 
 // Plays seeds with one bug planted until one of the checks that count finds it, and tells on stdout which; started by `hunt.ts`.
 
 const [name, maxSeeds, foundBy = "[]"] = process.argv.slice(2);
-const counting = new Set(JSON.parse(foundBy) as Mutant["foundBy"]);
-const mutant = mutants.find((each) => each.name === name);
+const expectedChecks = new Set(JSON.parse(foundBy) as Mutant["foundBy"]);
+const mutant = mutants.find((candidate) => candidate.name === name);
 if (mutant === undefined) throw new Error(`no mutant ${name}`);
-const { isPlanted } = plant(mutant);
+const { isApplied } = applyMutant(mutant);
 const { runSeed } = await import("../run-seed.ts");
-if (!isPlanted()) throw new Error(`the simulator does not load what "${name}" changes`);
+if (!isApplied()) throw new Error(`the simulator does not load what "${name}" changes`);
 
 const { nodes, hurtsCopies = false, others = [], upgrades, upgradesFrom, restores, fault, durationMs } = mutant;
-let found: Catch | undefined;
+let found: Detection | undefined;
 for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
   const { violation } = await runSeed(seed, {
     nodes,
@@ -26,7 +26,7 @@ for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
     fault,
     durationMs,
   });
-  if (violation !== undefined && counting.has(violation.check))
+  if (violation !== undefined && expectedChecks.has(violation.check))
     found = { seed, check: violation.check, message: violation.message };
 }
 process.stdout.write(`${JSON.stringify(found ?? null)}\n`);

@@ -1,5 +1,5 @@
 import type { FaultName } from "../faults/fault-names.ts";
-import type { OtherName } from "../plan.ts";
+import type { OptionalClientName } from "../plan.ts";
 import type { CheckName } from "../violation.ts";
 
 /** One line of production code, and the wrong one in its place. */
@@ -26,7 +26,7 @@ export interface Mutant {
   /** It shows in an upgrade from this level. */
   readonly upgradesFrom?: number;
   /** It shows what these clients do; none of them is there, if left out. */
-  readonly others?: readonly OtherName[];
+  readonly others?: readonly OptionalClientName[];
   /** It shows after a group was restored. */
   readonly restores?: boolean;
   /** It shows only after this fault, which few worlds have. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { hunt } from "./hunt.ts";
+import { detectMutant } from "./hunt.ts";
 import { mutants } from "./mutants.ts";
 
 const nodeFolder = fileURLToPath(new URL("../../../node/", import.meta.url));
@@ -25,6 +25,6 @@ test("Mutants: each says which checks see it, and an exception is none of them",
 test("Mutants: one is planted and found", async () => {
   const early = mutants.find(({ name }) => name === "an acknowledgement leaves before the sync");
   assert.ok(early !== undefined);
-  const caught = await hunt(early);
+  const caught = await detectMutant(early);
   assert.ok(caught !== undefined && early.foundBy.includes(caught.check));
 });

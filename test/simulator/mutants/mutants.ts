@@ -1,12 +1,12 @@
 import type { CheckName } from "../violation.ts";
-import { journal } from "./journal.ts";
-import { linkedBlobs } from "./linked-blobs.ts";
-import { lostCopies } from "./lost-copies.ts";
+import { journalMutants } from "./journal.ts";
+import { linkedBlobMutants } from "./linked-blobs.ts";
+import { lostCopyMutants } from "./lost-copies.ts";
 import type { Mutant } from "./mutant.ts";
-import { storedModel } from "./stored-model.ts";
+import { storedModelMutants } from "./stored-model.ts";
 
 /** What was committed or acknowledged is lost, or another thing in its place. */
-const undone: readonly CheckName[] = [
+const lostCommitChecks: readonly CheckName[] = [
   "CommittedStays",
   "DurableMajority",
   "EqualCatalogs",
@@ -15,19 +15,19 @@ const undone: readonly CheckName[] = [
   "LogMatching",
   "StateMachineSafety",
 ];
-const stale: readonly CheckName[] = ["LinearizableReads", "Linearizable", "MonotonicReads"];
+const staleReadChecks: readonly CheckName[] = ["LinearizableReads", "Linearizable", "MonotonicReads"];
 /** Bytes that a record names are gone. */
-const collected: readonly CheckName[] = ["OnlySyncedReplicas"];
+const lostBlobChecks: readonly CheckName[] = ["OnlySyncedReplicas"];
 
 /** Known ways to get consensus, disks and replicas wrong, each planted in the production code itself when it is loaded. */
 export const mutants: readonly Mutant[] = [
-  ...lostCopies,
-  ...storedModel,
-  ...journal,
-  ...linkedBlobs,
+  ...lostCopyMutants,
+  ...storedModelMutants,
+  ...journalMutants,
+  ...linkedBlobMutants,
   {
     name: "an entry of an older term is committed by counting (figure 8)",
-    foundBy: ["CommitOwnTerm", ...undone],
+    foundBy: ["CommitOwnTerm", ...lostCommitChecks],
     edits: [
       {
         file: "raft/leader.ts",
@@ -71,7 +71,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "an acknowledgement leaves before the sync",
-    foundBy: ["AckAfterSync", "VoteAfterSync", "PromisesSurvive", ...undone],
+    foundBy: ["AckAfterSync", "VoteAfterSync", "PromisesSurvive", ...lostCommitChecks],
     edits: [
       {
         file: "consensus/log/driver.ts",
@@ -87,7 +87,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a deposed leader serves reads",
-    foundBy: stale,
+    foundBy: staleReadChecks,
     edits: [
       {
         file: "raft/leader.ts",
@@ -98,7 +98,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "reads are served before an entry of the own term is committed",
-    foundBy: stale,
+    foundBy: staleReadChecks,
     edits: [
       {
         file: "raft/leader.ts",
@@ -109,7 +109,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a read position is used again after a restart",
-    foundBy: ["ReadPositions", ...stale],
+    foundBy: ["ReadPositions", ...staleReadChecks],
     edits: [
       {
         file: "consensus/requests/pending-requests.ts",
@@ -120,7 +120,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a sync report counts after the log was rewritten",
-    foundBy: ["ApplyAfterSync", "AckAfterSync", ...undone],
+    foundBy: ["ApplyAfterSync", "AckAfterSync", ...lostCommitChecks],
     edits: [
       { file: "raft/log.ts", from: "    if (rewritten || !this.matches(last)) return;\n", to: "    void rewritten;\n" },
     ],
@@ -128,7 +128,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: "a sync report is sent as an acknowledgement after the log was rewritten",
     nodes: 5,
-    foundBy: ["AckAfterSync", "PromisesSurvive", ...undone],
+    foundBy: ["AckAfterSync", "PromisesSurvive", ...lostCommitChecks],
     edits: [
       {
         file: "raft/raft.ts",
@@ -144,7 +144,7 @@ export const mutants: readonly Mutant[] = [
   {
     name: "a duplicate vote counts twice",
     nodes: 5,
-    foundBy: ["ElectedByMajority", "ElectionSafety", ...undone],
+    foundBy: ["ElectedByMajority", "ElectionSafety", ...lostCommitChecks],
     edits: [
       {
         file: "raft/election.ts",
@@ -155,7 +155,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a duplicate append truncates what was acknowledged since",
-    foundBy: ["OnlyConflictsTruncate", ...undone],
+    foundBy: ["OnlyConflictsTruncate", ...lostCommitChecks],
     edits: [
       {
         file: "raft/follower.ts",
@@ -308,7 +308,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a read does not wait until this node has applied so far",
-    foundBy: ["Contract", ...stale],
+    foundBy: ["Contract", ...staleReadChecks],
     edits: [
       {
         file: "consensus/requests/read-barrier.ts",
@@ -319,7 +319,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "copies are collected behind a late command",
-    foundBy: collected,
+    foundBy: lostBlobChecks,
     edits: [
       {
         file: "service/deposit/commit-deposit.ts",
@@ -330,7 +330,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "orphaned blobs are collected behind a late command",
-    foundBy: collected,
+    foundBy: lostBlobChecks,
     edits: [
       {
         file: "maintenance/holder/garbage-collector.ts",
@@ -341,7 +341,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a fence is taken for applied when it is only proposed",
-    foundBy: collected,
+    foundBy: lostBlobChecks,
     edits: [
       {
         file: "maintenance/holder/garbage-collector.ts",
@@ -671,7 +671,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a log shorter than promised is trusted",
-    foundBy: ["PromisesSurvive", ...undone],
+    foundBy: ["PromisesSurvive", ...lostCommitChecks],
     edits: [
       {
         file: "storage/log/log-store.ts",
@@ -726,7 +726,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a learner counts in a quorum",
-    foundBy: ["DurableMajority", "ElectedByMajority", ...undone],
+    foundBy: ["DurableMajority", "ElectedByMajority", ...lostCommitChecks],
     edits: [
       {
         file: "raft/quorum.ts",
@@ -748,7 +748,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a candidate with a shorter log gets votes",
-    foundBy: ["ElectionRestriction", ...undone],
+    foundBy: ["ElectionRestriction", ...lostCommitChecks],
     edits: [
       {
         file: "raft/election.ts",

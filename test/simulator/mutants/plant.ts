@@ -8,8 +8,8 @@ const nodeFolder = fileURLToPath(new URL("../../../node/", import.meta.url));
  * Changes the source of production modules as they are loaded from now on, in this process only.
  * @throws when a line is not there any more, once and only once: the mutant must follow the code.
  */
-export function plant(mutant: Mutant): { readonly isPlanted: () => boolean } {
-  const waiting = new Set(mutant.edits);
+export function applyMutant(mutant: Mutant): { readonly isApplied: () => boolean } {
+  const pending = new Set(mutant.edits);
   registerHooks({
     load(url, context, nextLoad) {
       const loaded = nextLoad(url, context);
@@ -20,10 +20,10 @@ export function plant(mutant: Mutant): { readonly isPlanted: () => boolean } {
         if (source.split(edit.from).length !== 2)
           throw new Error(`node/${edit.file} has no such line once: ${edit.from}`);
         source = source.replace(edit.from, () => edit.to);
-        waiting.delete(edit);
+        pending.delete(edit);
       }
       return { ...loaded, source };
     },
   });
-  return { isPlanted: () => waiting.size === 0 };
+  return { isApplied: () => pending.size === 0 };
 }

@@ -1,13 +1,13 @@
 import type { Mutant } from "./mutant.ts";
 
-const ofVersioner = { others: ["versioner"], durationMs: 4000, foundBy: ["HistoryStays"] } as const;
-const ofMigration = { ...ofVersioner, upgradesFrom: 3, durationMs: 8000 } as const;
+const versioningDefaults = { others: ["versioner"], durationMs: 4000, foundBy: ["HistoryStays"] } as const;
+const migrationDefaults = { ...versioningDefaults, upgradesFrom: 3, durationMs: 8000 } as const;
 
 /** Bugs in the rules of level 4, and in the migration to it. */
-export const storedModel: readonly Mutant[] = [
+export const storedModelMutants: readonly Mutant[] = [
   {
     name: "history: versions of S3 are evicted for space",
-    ...ofVersioner,
+    ...versioningDefaults,
     edits: [
       {
         file: "catalog/apply/destruction-guards.ts",
@@ -19,7 +19,7 @@ export const storedModel: readonly Mutant[] = [
   },
   {
     name: "history: a delete marker expires before the version that it hides",
-    ...ofVersioner,
+    ...versioningDefaults,
     edits: [
       {
         file: "maintenance/leader/version-expiry.ts",
@@ -30,13 +30,13 @@ export const storedModel: readonly Mutant[] = [
   },
   {
     name: "history: an undeleted version gets a new time",
-    ...ofVersioner,
+    ...versioningDefaults,
     upgrades: false,
     edits: [{ file: "catalog/apply/decide-remove.ts", from: "modifiedAt: modifiedAtOf(file)", to: "modifiedAt: at" }],
   },
   {
     name: "history: the migration drops delete markers",
-    ...ofMigration,
+    ...migrationDefaults,
     edits: [
       {
         file: "catalog/apply/migrate.ts",
@@ -47,7 +47,7 @@ export const storedModel: readonly Mutant[] = [
   },
   {
     name: "history: the migration forgets the rules",
-    ...ofMigration,
+    ...migrationDefaults,
     foundBy: ["HistoryStays", "VersionsKept"],
     edits: [
       {

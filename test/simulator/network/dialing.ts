@@ -9,10 +9,10 @@ import type { SimulatedProcess } from "../simulated-process.ts";
 import type { PeerPort, SimulatedHosts } from "./hosts.ts";
 
 /** How long a caller waits for a connection. */
-const connectMs = 3000;
+const connectTimeoutMs = 3000;
 
 /** Opens a connection to the process that answers at an address, which `accept` serves, once each end has accepted the other. */
-export function reach<T>(
+export function connect<T>(
   hosts: SimulatedHosts,
   process: SimulatedProcess,
   { directory }: { readonly directory: PeerDirectory },
@@ -21,38 +21,38 @@ export function reach<T>(
 ): Promise<T> {
   const host = address.host as NodeId;
   const { promise, resolve, reject } = Promise.withResolvers<T>();
-  const fail = (why: string, code?: string) => {
-    const cause = Object.assign(new Error(why), { code });
-    reject(new DepositoError("peer-unreachable", `node ${host}: ${why}`, { cause }));
+  const fail = (reason: string, code?: string) => {
+    const cause = Object.assign(new Error(reason), { code });
+    reject(new DepositoError("peer-unreachable", `node ${host}: ${reason}`, { cause }));
   };
-  let isOver = false;
-  const cancel = process.clock.after(connectMs, () => fail("does not answer"));
+  let isSettled = false;
+  const cancel = process.clock.after(connectTimeoutMs, () => fail("does not answer"));
   const abort = () => reject(signal.reason);
   signal.addEventListener("abort", abort);
-  const back = (task: () => void) => hosts.links.carry(host, process.node, () => process.run(task));
+  const respond = (task: () => void) => hosts.links.deliver(host, process.node, () => process.run(task));
   const { nodeId, incarnation, clusterId } = directory.self;
-  hosts.links.carry(process.node, host, () => {
+  hosts.links.deliver(process.node, host, () => {
     const port = hosts.ports.get(host);
-    if (port === undefined) return back(() => fail("connection refused", "ECONNREFUSED"));
+    if (port === undefined) return respond(() => fail("connection refused", "ECONNREFUSED"));
     port.process.run(() => {
       if (process.isDead) return; // the other process was paused meanwhile
       const caller = { nodeId, incarnation, clusterId, to };
       const refusal = refusalFor(port.options, port.membership, caller, purpose);
-      if (refusal !== undefined) return back(() => reject(errorOfRefusal(`node ${host}`, refusal)));
+      if (refusal !== undefined) return respond(() => reject(errorOfRefusal(`node ${host}`, refusal)));
       const { opened, close } = accept(port, caller);
-      const answering = port.options.directory.self.incarnation;
-      back(() => {
-        if (to !== undefined && !directory.isMember(to, answering)) {
+      const remoteIncarnation = port.options.directory.self.incarnation;
+      respond(() => {
+        if (to !== undefined && !directory.isMember(to, remoteIncarnation)) {
           reject(new DepositoError("not-a-member", `what answered in place of ${host} is another`));
-          isOver = true;
+          isSettled = true;
         }
-        if (isOver) close();
+        if (isSettled) close();
         else resolve(opened);
       });
     });
   });
   return promise.finally(() => {
-    isOver = true;
+    isSettled = true;
     cancel();
     signal.removeEventListener("abort", abort);
   });

@@ -5,11 +5,11 @@ import type { PeerConnection } from "../../../node/peers/transport/connection.ts
 import type { PeerAuthenticator } from "../../../node/peers/transport/peer-authenticator.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { Coverage } from "../coverage.ts";
-import type { SeededChance } from "../seeded-chance.ts";
+import type { SeededRandom } from "../seeded-chance.ts";
 import type { SimulatedProcess } from "../simulated-process.ts";
 import type { Timeline } from "../timeline.ts";
 import type { Trace } from "../trace.ts";
-import type { Links, NetworkHabits } from "./links.ts";
+import type { Links, NetworkProfile } from "./links.ts";
 
 /** A process that answers peers. */
 export interface PeerPort {
@@ -17,11 +17,11 @@ export interface PeerPort {
   readonly membership: PeerAuthenticator;
   readonly options: PeerPortOptions;
   /** What callers have open here. */
-  readonly lines: Set<PeerConnection>;
+  readonly connections: Set<PeerConnection>;
 }
 
 /** A process that answers clients. */
-export interface Door {
+export interface ApiListener {
   readonly process: SimulatedProcess;
   readonly options: ApiOptions;
 }
@@ -30,15 +30,15 @@ export interface Door {
 export interface SimulatedHosts {
   readonly timeline: Timeline;
   readonly links: Links;
-  readonly random: SeededChance;
+  readonly random: SeededRandom;
   /** Replaced once by better ones, for the quiet end. */
-  habits: NetworkHabits;
+  profile: NetworkProfile;
   /** How long a closing door takes to finish its requests. */
-  requestsMs: number;
+  drainMs: number;
   readonly coverage: Coverage;
   readonly trace: Trace;
   readonly ports: Map<NodeId, PeerPort>;
-  readonly doors: Map<NodeId, Door>;
+  readonly apis: Map<NodeId, ApiListener>;
   /** A frame leaves its node: whatever it promises is promised now. */
   readonly onSent: (from: NodeId, to: NodeId, frame: PeerFrame) => void;
   /** Something that production would log as a bug. */

@@ -5,76 +5,76 @@ import type { Dial } from "../../../node/peers/rpc/connection-pool.ts";
 import type { ConnectionEvents, PeerConnection } from "../../../node/peers/transport/connection.ts";
 import { type EncodedFrame, FrameDecoder, frameTypes } from "../../../node/peers/transport/frames.ts";
 import type { SimulatedProcess } from "../simulated-process.ts";
-import { reach } from "./dialing.ts";
+import { connect } from "./dialing.ts";
 import type { SimulatedHosts } from "./hosts.ts";
 
 /** After so long a silence an end gives the line up. */
-const idleMs = 120_000;
+const idleTimeoutMs = 120_000;
 
 /**
  * One end of a connection for calls: frames go both ways, each way in order. It breaks when one of the two processes ends,
  * or by a lot.
  */
-export class SimulatedLine implements PeerConnection {
+export class SimulatedConnection implements PeerConnection {
   readonly #hosts: SimulatedHosts;
   readonly #process: SimulatedProcess;
-  readonly #forget: () => void;
-  #other: SimulatedLine | undefined;
+  readonly #unsubscribe: () => void;
+  #peer: SimulatedConnection | undefined;
   #events: ConnectionEvents | undefined;
-  #isOver = false;
+  #isClosed = false;
   /** A frame is lost for good, so that nothing behind it can arrive. */
   #isStuck = false;
   #lastArrivalMs = 0;
-  #leaving: Promise<void> = Promise.resolve();
-  readonly #gone = Promise.withResolvers<void>();
+  #lastWrite: Promise<void> = Promise.resolve();
+  readonly #closed = Promise.withResolvers<void>();
   /** Calls sent here that were not answered yet. */
-  unanswered = 0;
+  pendingCalls = 0;
 
   constructor(hosts: SimulatedHosts, process: SimulatedProcess) {
     this.#hosts = hosts;
     this.#process = process;
-    this.#forget = process.onEnd(() => this.close());
+    this.#unsubscribe = process.onExit(() => this.close());
   }
 
   static pair(
     hosts: SimulatedHosts,
-    near: SimulatedProcess,
-    far: SimulatedProcess,
-  ): readonly [SimulatedLine, SimulatedLine] {
-    const [one, other] = [new SimulatedLine(hosts, near), new SimulatedLine(hosts, far)];
-    one.#other = other;
-    other.#other = one;
+    local: SimulatedProcess,
+    remote: SimulatedProcess,
+  ): readonly [SimulatedConnection, SimulatedConnection] {
+    const [one, other] = [new SimulatedConnection(hosts, local), new SimulatedConnection(hosts, remote)];
+    one.#peer = other;
+    other.#peer = one;
     return [one, other];
   }
 
-  get isOver(): boolean {
-    return this.#isOver;
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   send(frame: EncodedFrame): void {
-    const other = this.#other;
-    if (this.#isOver || other === undefined) return;
-    const { random, habits, coverage } = this.#hosts;
+    const other = this.#peer;
+    if (this.#isClosed || other === undefined) return;
+    const { random, profile, coverage } = this.#hosts;
     const bytes = Buffer.concat(frame);
-    if (bytes[4] === frameTypes.call) this.unanswered += 1;
-    if (random.happens(habits.callBreaks)) {
+    if (bytes[4] === frameTypes.call) this.pendingCalls += 1;
+    if (random.happens(profile.callBreakRate)) {
       coverage.fault("call broken");
       this.#isStuck = true;
-      this.#carry(other, this, () => this.#lost("connection reset"));
-      this.#carry(this, other, () => other.#lost("connection reset"));
+      this.#transmit(other, this, () => this.#disconnect("connection reset"));
+      this.#transmit(this, other, () => other.#disconnect("connection reset"));
       return;
     }
-    this.#leaving = new Promise((resolve) => {
+    this.#lastWrite = new Promise((resolve) => {
       const arrived = () => {
-        if (!this.#isStuck) other.#arrived(bytes);
+        if (!this.#isStuck) other.#receive(bytes);
         this.#process.run(resolve);
       };
-      this.#lastArrivalMs = this.#carry(this, other, arrived, bytes.length);
+      this.#lastArrivalMs = this.#transmit(this, other, arrived, bytes.length);
     });
   }
 
   async written(): Promise<void> {
-    await Promise.race([this.#leaving, this.#gone.promise]);
+    await Promise.race([this.#lastWrite, this.#closed.promise]);
   }
 
   pause(): void {}
@@ -85,40 +85,40 @@ export class SimulatedLine implements PeerConnection {
   }
 
   close(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
-    this.#gone.resolve();
-    this.#forget();
-    const other = this.#other;
-    if (other !== undefined) this.#carry(this, other, () => other.#lost("closed the connection"));
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#closed.resolve();
+    this.#unsubscribe();
+    const other = this.#peer;
+    if (other !== undefined) this.#transmit(this, other, () => other.#disconnect("closed the connection"));
   }
 
   /** Where a cut takes it for good, the other side finds out by the silence. */
-  #carry(from: SimulatedLine, to: SimulatedLine, task: () => void, sizeBytes = 0): number {
+  #transmit(from: SimulatedConnection, to: SimulatedConnection, task: () => void, sizeBytes = 0): number {
     const { links, timeline } = this.#hosts;
     const lost = () => {
       from.#isStuck = true;
-      timeline.after(idleMs, () => to.#lost("is silent"));
+      timeline.after(idleTimeoutMs, () => to.#disconnect("is silent"));
     };
-    const parcel = { sizeBytes, notBeforeMs: from.#lastArrivalMs, task, lost };
-    return links.send(from.#process.node, to.#process.node, parcel).arrivesMs;
+    const packet = { sizeBytes, notBeforeMs: from.#lastArrivalMs, task, lost };
+    return links.send(from.#process.node, to.#process.node, packet).arrivesMs;
   }
 
-  #arrived(bytes: Buffer): void {
+  #receive(bytes: Buffer): void {
     this.#process.run(() => {
-      if (this.#isOver) return;
+      if (this.#isClosed) return;
       for (const frame of new FrameDecoder().push(bytes).frames) {
-        if (frame.type === frameTypes.answer || frame.type === frameTypes.refusal) this.unanswered -= 1;
+        if (frame.type === frameTypes.answer || frame.type === frameTypes.refusal) this.pendingCalls -= 1;
         this.#events?.frame(frame);
       }
     });
   }
 
-  #lost(why: string): void {
+  #disconnect(reason: string): void {
     this.#process.run(() => {
-      if (this.#isOver) return;
+      if (this.#isClosed) return;
       this.close();
-      this.#events?.closed(why);
+      this.#events?.closed(reason);
     });
   }
 }
@@ -128,16 +128,16 @@ export function simulatedDial(
   hosts: SimulatedHosts,
   process: SimulatedProcess,
   options: PeerClientOptions,
-  opened: (host: NodeId, line: SimulatedLine) => void,
+  onOpened: (host: NodeId, connection: SimulatedConnection) => void,
 ): Dial {
-  return async (dialed) => {
-    const line = await reach(hosts, process, options, dialed, (port, caller) => {
-      const [near, far] = SimulatedLine.pair(hosts, process, port.process);
-      port.lines.add(far);
-      serveCaller(port.options, far, caller, dialed.purpose);
-      return { opened: near, close: () => near.close() };
+  return async (target) => {
+    const connection = await connect(hosts, process, options, target, (port, caller) => {
+      const [local, remote] = SimulatedConnection.pair(hosts, process, port.process);
+      port.connections.add(remote);
+      serveCaller(port.options, remote, caller, target.purpose);
+      return { opened: local, close: () => local.close() };
     });
-    opened(dialed.address.host as NodeId, line);
-    return line;
+    onOpened(target.address.host as NodeId, connection);
+    return connection;
   };
 }

@@ -8,34 +8,34 @@ import { SimulatedPeerClient } from "./peer-client.ts";
 import { SimulatedStreams } from "./streams.ts";
 
 /** The network as one process sees it; all it opened is gone with it. */
-export function networkOf(hosts: SimulatedHosts, process: SimulatedProcess): Network {
+export function createNetwork(hosts: SimulatedHosts, process: SimulatedProcess): Network {
   const { node } = process;
   return {
     // Nothing in the simulator asks whether a node is ready.
     openStartupServer: async () => async () => undefined,
-    openPeerPort: async (_at, given) => {
-      const options = { ...given, logger: tellingBugs(hosts, given.logger, node) };
-      const port: PeerPort = { process, options, membership: new PeerAuthenticator(options), lines: new Set() };
+    openPeerPort: async (_at, portOptions) => {
+      const options = { ...portOptions, logger: reportErrorsAsBugs(hosts, portOptions.logger, node) };
+      const port: PeerPort = { process, options, membership: new PeerAuthenticator(options), connections: new Set() };
       hosts.ports.set(node, port);
       const close = () => {
         if (hosts.ports.get(node) === port) hosts.ports.delete(node);
         // A node may be run again in the same process.
-        for (const line of port.lines) line.close();
+        for (const connection of port.connections) connection.close();
       };
-      process.onEnd(close);
+      process.onExit(close);
       return async () => close();
     },
     openHttpApi: async (_at, options) => {
-      const door = { process, options };
-      hosts.doors.set(node, door);
+      const api = { process, options };
+      hosts.apis.set(node, api);
       const close = () => {
-        if (hosts.doors.get(node) === door) hosts.doors.delete(node);
+        if (hosts.apis.get(node) === api) hosts.apis.delete(node);
       };
-      process.onEnd(close);
+      process.onExit(close);
       return async (withinMs) => {
         close();
-        const finishingMs = Math.min(withinMs, hosts.requestsMs);
-        if (finishingMs > 0) await new Promise<void>((resolve) => process.clock.after(finishingMs, resolve));
+        const drainMs = Math.min(withinMs, hosts.drainMs);
+        if (drainMs > 0) await new Promise<void>((resolve) => process.clock.after(drainMs, resolve));
       };
     },
     // Its clients speak to the depot itself.
@@ -46,7 +46,7 @@ export function networkOf(hosts: SimulatedHosts, process: SimulatedProcess): Net
 }
 
 /** What a call logs as an error is a mistake of the code, unless its node is stopping. */
-function tellingBugs(hosts: SimulatedHosts, logger: Logger, node: NodeId): Logger {
+function reportErrorsAsBugs(hosts: SimulatedHosts, logger: Logger, node: NodeId): Logger {
   const error = ({ err }: { readonly err?: unknown }) => {
     const isAbort = err instanceof DOMException && err.name === "AbortError";
     if (!isAbort) hosts.onBug(`a call to ${node}`, err);

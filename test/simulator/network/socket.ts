@@ -3,9 +3,9 @@ import type { SimulatedProcess } from "../simulated-process.ts";
 import type { SimulatedHosts } from "./hosts.ts";
 
 /** What an operating system takes before it makes a process wait. */
-const kernelBytes = 128 * 1024;
+const sendBufferBytes = 128 * 1024;
 /** Connections over one link take turns after so much. */
-const turnBytes = 16 * 1024;
+const packetBytes = 16 * 1024;
 
 /**
  * One end of a connection, as production code has it: bytes go both ways, each way in order, at the pace of their link. It
@@ -14,19 +14,19 @@ const turnBytes = 16 * 1024;
 export class SimulatedSocket extends Duplex {
   readonly #hosts: SimulatedHosts;
   readonly #process: SimulatedProcess;
-  #other: SimulatedSocket | undefined;
-  #waiting: Buffer[] = [];
-  #waitingBytes = 0;
+  #peer: SimulatedSocket | undefined;
+  #queue: Buffer[] = [];
+  #queuedBytes = 0;
   #isSending = false;
   /** A part is lost for good, so nothing behind it can arrive. */
   #isStuck = false;
   #lastArrivalMs = 0;
-  #taken: (() => void) | undefined;
+  #writeCallback: (() => void) | undefined;
 
-  static pair(hosts: SimulatedHosts, near: SimulatedProcess, far: SimulatedProcess) {
-    const [one, other] = [new SimulatedSocket(hosts, near), new SimulatedSocket(hosts, far)];
-    one.#other = other;
-    other.#other = one;
+  static pair(hosts: SimulatedHosts, local: SimulatedProcess, remote: SimulatedProcess) {
+    const [one, other] = [new SimulatedSocket(hosts, local), new SimulatedSocket(hosts, remote)];
+    one.#peer = other;
+    other.#peer = one;
     return [one, other] as const;
   }
 
@@ -37,46 +37,47 @@ export class SimulatedSocket extends Duplex {
     this.on("error", () => undefined);
     this.once(
       "close",
-      process.onEnd(() => this.destroy()),
+      process.onExit(() => this.destroy()),
     );
   }
 
   override _read(): void {}
 
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
-    for (let at = 0; at < chunk.length; at += turnBytes) this.#waiting.push(chunk.subarray(at, at + turnBytes));
-    this.#waitingBytes += chunk.length;
-    this.#taken = done;
+    for (let offset = 0; offset < chunk.length; offset += packetBytes)
+      this.#queue.push(chunk.subarray(offset, offset + packetBytes));
+    this.#queuedBytes += chunk.length;
+    this.#writeCallback = done;
     this.#send();
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
-    this.#waiting = [];
-    this.#carry(0, (other) => void other.destroy());
+    this.#queue = [];
+    this.#transmit(0, (other) => void other.destroy());
     done(error);
   }
 
   #send(): void {
-    if (this.#waitingBytes <= kernelBytes) {
-      const taken = this.#taken;
-      this.#taken = undefined;
-      taken?.();
+    if (this.#queuedBytes <= sendBufferBytes) {
+      const callback = this.#writeCallback;
+      this.#writeCallback = undefined;
+      callback?.();
     }
-    const [next] = this.#waiting;
+    const [next] = this.#queue;
     if (this.#isSending || next === undefined) return;
-    this.#waiting.shift();
+    this.#queue.shift();
     this.#isSending = true;
-    const leftMs = this.#carry(next.length, (other) => void (other.destroyed || other.push(next)));
-    this.#hosts.timeline.at(leftMs, () => {
+    const sentMs = this.#transmit(next.length, (other) => void (other.destroyed || other.push(next)));
+    this.#hosts.timeline.at(sentMs, () => {
       this.#isSending = false;
-      this.#waitingBytes -= next.length;
+      this.#queuedBytes -= next.length;
       this.#process.run(() => this.#send());
     });
   }
 
   /** When the bytes have left. */
-  #carry(sizeBytes: number, arrived: (other: SimulatedSocket) => void): number {
-    const other = this.#other;
+  #transmit(sizeBytes: number, arrived: (other: SimulatedSocket) => void): number {
+    const other = this.#peer;
     if (other === undefined) return this.#hosts.timeline.nowMs;
     const to = other.#process.node;
     const task = () => {
@@ -90,6 +91,6 @@ export class SimulatedSocket extends Duplex {
       lost,
     });
     this.#lastArrivalMs = sent.arrivesMs;
-    return sent.leftMs;
+    return sent.sentMs;
   }
 }

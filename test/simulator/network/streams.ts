@@ -8,8 +8,8 @@ import { wireVersion } from "../../../node/peers/transport/handshake.ts";
 import type { Caller } from "../../../node/peers/transport/peer-authenticator.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { SimulatedProcess } from "../simulated-process.ts";
-import { must } from "../violation.ts";
-import { reach } from "./dialing.ts";
+import { assertCheck } from "../violation.ts";
+import { connect } from "./dialing.ts";
 import type { SimulatedHosts } from "./hosts.ts";
 import { SimulatedSocket } from "./socket.ts";
 
@@ -26,7 +26,7 @@ export class SimulatedStreams implements AcceptingPeerStreams {
     this.#hosts = hosts;
     this.#process = process;
     const { events } = options;
-    const note = (what: string, peer: NodeId) => hosts.trace.note(what, process.node, peer);
+    const note = (what: string, peer: NodeId) => hosts.trace.record(what, process.node, peer);
     this.#streams = new SocketPeerStreams(
       {
         ...options,
@@ -45,36 +45,36 @@ export class SimulatedStreams implements AcceptingPeerStreams {
         },
       },
       undefined,
-      (dialed) =>
-        reach(hosts, process, options, dialed, (port, caller) => {
-          const [near, far] = SimulatedSocket.pair(hosts, process, port.process);
-          port.options.services()?.streams.accept(far, caller);
-          return { opened: { socket: near, version: wireVersion }, close: () => near.destroy() };
+      (target) =>
+        connect(hosts, process, options, target, (port, caller) => {
+          const [local, remote] = SimulatedSocket.pair(hosts, process, port.process);
+          port.options.services()?.streams.accept(remote, caller);
+          return { opened: { socket: local, version: wireVersion }, close: () => local.destroy() };
         }),
     );
-    process.onEnd(() => void this.#streams.close());
+    process.onExit(() => void this.#streams.close());
   }
 
   send(to: NodeId, frame: PeerFrame): boolean {
     if (!this.#streams.isConnected(to)) return false;
-    const { random, habits, coverage, trace } = this.#hosts;
-    const own = this.#process.node;
+    const { random, profile, coverage, trace } = this.#hosts;
+    const self = this.#process.node;
     const bytes = Buffer.concat(encodeStreamFrame(frame));
     const [received] = new FrameDecoder().push(bytes).frames;
-    const isUnderstood = received !== undefined && decodeStreamFrame(received).type === frame.type;
-    must("Codec", isUnderstood, () => `a frame of ${own} does not decode`);
-    trace.frame(bytes, () => `${own} > ${to} ${frame.type === "raft" ? frame.message.type : frame.type}`);
-    this.#hosts.onSent(own, to, frame);
-    if (habits.frameLoss > 0 && random.happens(habits.frameLoss)) {
+    const roundTrips = received !== undefined && decodeStreamFrame(received).type === frame.type;
+    assertCheck("Codec", roundTrips, () => `a frame of ${self} does not decode`);
+    trace.recordFrame(bytes, () => `${self} > ${to} ${frame.type === "raft" ? frame.message.type : frame.type}`);
+    this.#hosts.onSent(self, to, frame);
+    if (profile.frameLoss > 0 && random.happens(profile.frameLoss)) {
       coverage.fault("frame lost");
       return true;
     }
-    if (habits.frameDuplication > 0 && random.happens(habits.frameDuplication)) {
+    if (profile.frameDuplication > 0 && random.happens(profile.frameDuplication)) {
       coverage.fault("frame duplicated");
       // The second copy comes some time later: right behind the first it hardly ever does harm.
       this.#sendLater(to, frame, 100);
     }
-    if (habits.frameReordering > 0 && random.happens(habits.frameReordering)) {
+    if (profile.frameReordering > 0 && random.happens(profile.frameReordering)) {
       coverage.fault("frame overtaken");
       this.#sendLater(to, frame, 20);
       return true;

@@ -19,9 +19,9 @@ import { blobOf, readBack, rejectsWith, stream } from "./builders.ts";
 
 const isShelf = (path: string) => /\/blobs\/[0-9a-f]{2}$/.test(path);
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   async function opened(): Promise<BlobHarness & { readonly disk: SpyDisk }> {
-    const { path, disk: bare } = await newPlace();
+    const { path, disk: bare } = await newLocation();
     await bare.makeDirectory(path);
     const disk = spyDisk(bare);
     return { ...(await blobHarness({ dataDir: path, disk, segments: onlyFiles })), disk };
@@ -91,21 +91,21 @@ onEachDisk((newPlace) => {
     const store = await harness.reopen();
     await store.counted;
     assert.deepEqual(
-      { ...store.usage(), mayHoldMore: store.hasUnknownBlobs },
-      { files: 1, bytes: 20, mayHoldMore: true },
+      { ...store.usage(), hasUnknownBlobs: store.hasUnknownBlobs },
+      { files: 1, bytes: 20, hasUnknownBlobs: true },
     );
     harness.disk.sizeAt = sizeAt;
     assert.ok((await readBack(store, unsized.info.blobId)).equals(unsized.bytes));
     await store.remove([unsized.info.blobId]);
     assert.deepEqual(
-      { ...store.usage(), mayHoldMore: store.hasUnknownBlobs },
-      { files: 1, bytes: 20, mayHoldMore: false },
+      { ...store.usage(), hasUnknownBlobs: store.hasUnknownBlobs },
+      { files: 1, bytes: 20, hasUnknownBlobs: false },
     );
     await harness.close();
   });
 
   test("blob failure: what could not be counted is counted as soon as the disk shows it", async () => {
-    const { path, disk: bare } = await newPlace();
+    const { path, disk: bare } = await newLocation();
     await bare.makeDirectory(path);
     const disk = spyDisk(bare);
     const clock = new ManualClock();
@@ -128,7 +128,7 @@ onEachDisk((newPlace) => {
   });
 
   test("blob failure: small blobs are counted as soon as the disk shows where they lie, each once", async () => {
-    const { path, disk: bare } = await newPlace();
+    const { path, disk: bare } = await newLocation();
     await bare.makeDirectory(path);
     const disk = spyDisk(bare);
     const clock = new ManualClock();
@@ -154,7 +154,7 @@ onEachDisk((newPlace) => {
   });
 
   test("blob failure: an index of the segments that has rotted ends the node, and the next start makes it anew", async () => {
-    const { path: dataDir, disk: bare } = await newPlace();
+    const { path: dataDir, disk: bare } = await newLocation();
     await bare.makeDirectory(dataDir);
     const disk = spyDisk(bare);
     const failed: unknown[] = [];
@@ -179,7 +179,7 @@ onEachDisk((newPlace) => {
   });
 
   test("blob failure: who shares a round with a count that fails is served, durably", async () => {
-    const { path, disk: bare } = await newPlace();
+    const { path, disk: bare } = await newLocation();
     await bare.makeDirectory(path);
     const disk = spyDisk(bare);
     const parent = await bare.open(path, "read");
@@ -203,7 +203,7 @@ onEachDisk((newPlace) => {
   });
 
   test("blob failure: a segment that cannot be begun for want of descriptors is begun by the next who stores", async () => {
-    const { path, disk: bare } = await newPlace();
+    const { path, disk: bare } = await newLocation();
     await bare.makeDirectory(path);
     const disk = spyDisk(bare);
     const { store, close } = await blobHarness({ dataDir: path, disk, segments: tinySegments });
@@ -266,7 +266,7 @@ onEachDisk((newPlace) => {
   });
 
   test("blob failure: a disk that failed is told once, whichever call meets it, and takes nothing more", async () => {
-    const { path: dataDir, disk: bare } = await newPlace();
+    const { path: dataDir, disk: bare } = await newLocation();
     await bare.makeDirectory(dataDir);
     const disk = spyDisk(bare);
     const failed: unknown[] = [];
@@ -289,7 +289,7 @@ onEachDisk((newPlace) => {
     ["the rewriter of segments", ({ operation, path }) => operation === "unlink" && path.includes("segments")],
   ] as const satisfies readonly (readonly [string, (call: DiskCall) => boolean])[])
     test(`blob failure: what ${what} cannot write is told at once, though it is not awaited`, async () => {
-      const { path: dataDir, disk: bare } = await newPlace();
+      const { path: dataDir, disk: bare } = await newLocation();
       await bare.makeDirectory(dataDir);
       const disk = spyDisk(bare);
       const failed = Promise.withResolvers<unknown>();
@@ -306,7 +306,7 @@ onEachDisk((newPlace) => {
     });
 
   test("blob metrics: tell how many blobs and bytes there are, and what was done", async () => {
-    const { path: dataDir, disk } = await newPlace();
+    const { path: dataDir, disk } = await newLocation();
     await disk.makeDirectory(dataDir);
     const metrics = createMetrics();
     const onFatal = (error: unknown) => assert.fail(String(error));

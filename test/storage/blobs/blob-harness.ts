@@ -21,7 +21,7 @@ export interface BlobHarness extends BlobStoreHarness {
   /** Of a blob that is a file. */
   pathOf(blobId: BlobId): string;
   /** Where a blob lies. */
-  whereLies(blobId: BlobId): Promise<SmallBlobOnDisk>;
+  locate(blobId: BlobId): Promise<SmallBlobOnDisk>;
 }
 
 export interface BlobHarnessOptions {
@@ -29,9 +29,9 @@ export interface BlobHarnessOptions {
   /** Undefined: a folder of its own on the real disk, removed at the end. */
   readonly dataDir: string | undefined;
   readonly segments: Partial<SegmentTuning>;
-  readonly makesMissingFolders: boolean;
+  readonly createsMissingFolders: boolean;
   readonly clock: Clock;
-  readonly pace: Throttle;
+  readonly throttle: Throttle;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -50,20 +50,20 @@ export const tinySegments: Partial<SegmentTuning> = {
 };
 
 export async function blobHarness(options: Partial<BlobHarnessOptions> = {}): Promise<BlobHarness> {
-  const { disk = systemDisk, segments, clock, pace: throttle, onFatal = () => undefined } = options;
+  const { disk = systemDisk, segments, clock, throttle, onFatal = () => undefined } = options;
   const folder = options.dataDir === undefined ? await temporaryFolder() : undefined;
   const dataDir = options.dataDir ?? (folder as { path: string }).path;
   let boots = 0;
   const openStore = () => {
     boots += 1;
-    const place = { dataDir, boots, disk };
-    const about = { logger: silentLogger, metrics: undefined, segments, clock, throttle, onFatal };
-    return openBlobStore({ ...place, ...about, createsMissingFolders: options.makesMissingFolders ?? true });
+    const location = { dataDir, boots, disk };
+    const settings = { logger: silentLogger, metrics: undefined, segments, clock, throttle, onFatal };
+    return openBlobStore({ ...location, ...settings, createsMissingFolders: options.createsMissingFolders ?? true });
   };
   const first = await openStore();
   let current = first;
   const pathOf = (blobId: BlobId) => join(dataDir, "blobs", blobId.slice(0, 2), blobId);
-  const whereLies = async (blobId: BlobId) => {
+  const locate = async (blobId: BlobId) => {
     const small = (await smallBlobs(disk, dataDir)).get(blobId);
     return small ?? { path: pathOf(blobId), offsetBytes: 0, lengthBytes: (await disk.sizeAt(pathOf(blobId))) ?? 0 };
   };
@@ -71,14 +71,14 @@ export async function blobHarness(options: Partial<BlobHarnessOptions> = {}): Pr
     store: first,
     dataDir,
     pathOf,
-    whereLies,
+    locate,
     async reopen() {
       await current.close();
       current = await openStore();
       return current;
     },
     async damage(blobId, where) {
-      const { path, offsetBytes, lengthBytes } = await whereLies(blobId);
+      const { path, offsetBytes, lengthBytes } = await locate(blobId);
       const middle = Math.floor((headerBytes + lengthBytes) / 2 - 1);
       await flipByte(disk, path, offsetBytes + { header: 40, bytes: middle, table: lengthBytes - 2 }[where]);
     },

@@ -63,7 +63,7 @@ export function describeBlobStore(
     describeReading(current);
     describeDamage(current, () => harness);
     describeNames(current, () => harness);
-    describeSweeping(current, () => harness);
+    describeCollection(current, () => harness);
     describeReopening(current, () => harness, reopen);
     if (crash !== undefined) describeCrashes(crash);
   });
@@ -272,21 +272,21 @@ function describeReading(store: () => BlobStore): void {
   test("chunks are 1 MiB at most, and 12 MiB pass through in bounded memory", async () => {
     const part = blobOf(1024 * KiB).bytes;
     const whole = Buffer.alloc(12 * part.length, part);
-    const facts = { blobId: newBlobId(), sizeBytes: whole.length, sha256: hash("sha256", whole, "hex") as Sha256 };
-    const writer = await store().stage(facts.blobId, undefined);
+    const info = { blobId: newBlobId(), sizeBytes: whole.length, sha256: hash("sha256", whole, "hex") as Sha256 };
+    const writer = await store().stage(info.blobId, undefined);
     for (let at = 0; at < 12; at += 1) await writer.write(part);
-    await writer.commit(facts);
-    const reader = await store().open(facts.blobId);
-    let held = 0;
+    await writer.commit(info);
+    const reader = await store().open(info.blobId);
+    let maxBufferBytes = 0;
     let sizeBytes = 0;
-    for await (const chunk of reader.read({ start: 0, end: facts.sizeBytes })) {
+    for await (const chunk of reader.read({ start: 0, end: info.sizeBytes })) {
       assert.ok(chunk.length <= 1024 * KiB && chunk.buffer.byteLength <= 1100 * KiB);
       assert.ok(whole.subarray(sizeBytes, sizeBytes + chunk.length).equals(chunk));
       sizeBytes += chunk.length;
-      held = Math.max(held, chunk.buffer.byteLength);
+      maxBufferBytes = Math.max(maxBufferBytes, chunk.buffer.byteLength);
     }
-    assert.equal(sizeBytes, facts.sizeBytes);
-    await store().remove([facts.blobId]);
+    assert.equal(sizeBytes, info.sizeBytes);
+    await store().remove([info.blobId]);
   });
 
   test("a reader outlives the removal of its blob", async () => {
@@ -363,8 +363,8 @@ function describeNames(store: () => BlobStore, harness: () => BlobStoreHarness):
   });
 }
 
-function describeSweeping(store: () => BlobStore, harness: () => BlobStoreHarness): void {
-  async function isThere(blobId: BlobId): Promise<boolean> {
+function describeCollection(store: () => BlobStore, harness: () => BlobStoreHarness): void {
+  async function exists(blobId: BlobId): Promise<boolean> {
     for await (const blobIds of store().blobIds()) if (blobIds.includes(blobId)) return true;
     return false;
   }
@@ -391,7 +391,7 @@ function describeSweeping(store: () => BlobStore, harness: () => BlobStoreHarnes
     const collected = await store().collect([old.info.blobId, young.info.blobId, newBlobId()], staged);
     assert.deepEqual(collected, { files: 1, bytes: 1000, lowestRemaining: later.staged });
     assert.deepEqual(store().usage(), { files: before.files - 1, bytes: before.bytes - 1000 });
-    assert.deepEqual([await isThere(old.info.blobId), await isThere(young.info.blobId)], [false, true]);
+    assert.deepEqual([await exists(old.info.blobId), await exists(young.info.blobId)], [false, true]);
   });
 
   test("a garbage collection leaves the blob that took the place of the one it was to remove", async () => {
@@ -414,12 +414,12 @@ function describeSweeping(store: () => BlobStore, harness: () => BlobStoreHarnes
     const blob = blobOf(500_000);
     const { staged } = await stream(store(), blob);
     await harness().damage(blob.info.blobId, "header");
-    const { staged: met } = await stream(store(), blobOf(1));
-    assert.equal((await store().collect([blob.info.blobId], staged)).lowestRemaining, met);
+    const { staged: firstSeen } = await stream(store(), blobOf(1));
+    assert.equal((await store().collect([blob.info.blobId], staged)).lowestRemaining, firstSeen);
     await stream(store(), blobOf(1));
-    assert.equal((await store().collect([blob.info.blobId], staged)).lowestRemaining, met, "it is remembered");
-    assert.equal((await store().collect([blob.info.blobId], met)).files, 1);
-    assert.equal(await isThere(blob.info.blobId), false);
+    assert.equal((await store().collect([blob.info.blobId], staged)).lowestRemaining, firstSeen, "it is remembered");
+    assert.equal((await store().collect([blob.info.blobId], firstSeen)).files, 1);
+    assert.equal(await exists(blob.info.blobId), false);
   });
 }
 

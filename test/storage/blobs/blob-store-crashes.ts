@@ -15,27 +15,30 @@ export interface CrashOptions {
 
 /** What the child tells its parent, each after the store has acknowledged it. */
 interface Ack {
-  readonly facts: BlobInfo;
+  readonly info: BlobInfo;
   /** `passing`: stored, and perhaps removed by the time the kill strikes. */
   readonly state: "kept" | "passing" | "removed";
 }
 
 /** Stores, streams and removes blobs without end; tells the parent of each acknowledgement. */
 export async function depositUntilKilled(store: BlobStore): Promise<never> {
-  const tell = (ack: Ack) => process.send?.(ack);
-  const lane = async (sizes: readonly number[], grouped: boolean): Promise<never> => {
+  const sendAck = (ack: Ack) => process.send?.(ack);
+  const runWriter = async (sizes: readonly number[], isBatched: boolean): Promise<never> => {
     for (;;) {
       const blobs = sizes.map((size) => blobOf(size));
-      if (grouped) await store.store(blobs);
+      if (isBatched) await store.store(blobs);
       else for (const blob of blobs) await stream(store, blob, 50_000);
-      for (const [at, { info }] of blobs.entries()) tell({ facts: info, state: at === 0 ? "passing" : "kept" });
+      for (const [at, { info }] of blobs.entries()) sendAck({ info, state: at === 0 ? "passing" : "kept" });
       const [first] = blobs;
       if (first === undefined) continue;
       await store.remove([first.info.blobId]);
-      tell({ facts: first.info, state: "removed" });
+      sendAck({ info: first.info, state: "removed" });
     }
   };
-  return await Promise.race([lane([0, 100, 1000, 65_536, 70_000], true), lane([10, 300_000, 1_500_000], false)]);
+  return await Promise.race([
+    runWriter([0, 100, 1000, 65_536, 70_000], true),
+    runWriter([10, 300_000, 1_500_000], false),
+  ]);
 }
 
 /** Facts that hold after `kill -9`, whenever it strikes. */
@@ -58,7 +61,7 @@ export function describeCrashes({ child, open }: CrashOptions): void {
         const exited = once(running, "exit");
         let acks = 0;
         running.on("message", (ack: Ack) => {
-          acked.set(ack.facts.blobId, ack);
+          acked.set(ack.info.blobId, ack);
           acks += 1;
           if (acks === acksBeforeKill) running?.kill("SIGKILL");
         });
@@ -76,8 +79,8 @@ async function checkAfterCrash(store: BlobStore, acked: readonly Ack[]): Promise
   // What was stored but not told of any more must be whole, too.
   for (const blob of listed) assert.equal(blobOf(await readBack(store, blob.blobId)).info.sha256, blob.sha256);
   const ids = new Set(listed.map(({ blobId }) => blobId));
-  for (const { facts, state } of acked) {
-    if (state === "kept") assert.ok(ids.has(facts.blobId), `blob ${facts.blobId} was acknowledged and is gone`);
-    if (state === "removed") await rejectsWith("blob-not-found", store.open(facts.blobId));
+  for (const { info, state } of acked) {
+    if (state === "kept") assert.ok(ids.has(info.blobId), `blob ${info.blobId} was acknowledged and is gone`);
+    if (state === "removed") await rejectsWith("blob-not-found", store.open(info.blobId));
   }
 }

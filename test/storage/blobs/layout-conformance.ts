@@ -1,5 +1,5 @@
 import type { SegmentTuning } from "../../../node/storage/blobs/segments/segment-tuning.ts";
-import { simulatedPlace } from "../test-disks.ts";
+import { simulatedLocation } from "../test-disks.ts";
 import { blobHarness } from "./blob-harness.ts";
 import { describeBlobStore } from "./blob-store-conformance.ts";
 
@@ -13,7 +13,7 @@ export function describeLayout(name: string, segments: Layout): void {
 /** The same on a simulated disk. */
 export function describeSimulatedLayout(name: string, segments: Layout): void {
   const open = async () => {
-    const { path: dataDir, disk } = simulatedPlace();
+    const { path: dataDir, disk } = simulatedLocation();
     await disk.makeDirectory(dataDir);
     return blobHarness({ dataDir, disk, segments });
   };

@@ -12,7 +12,7 @@ for (const [folder, isEmptied] of [
   ["blobs", true],
 ] as const)
   test(`Blobs: a store whose ${folder}/ is ${isEmptied ? "empty" : "missing"} is refused, and opens when it is back, or is said to be lost`, async () => {
-    const harness = await blobHarness({ segments: tinySegments, makesMissingFolders: false });
+    const harness = await blobHarness({ segments: tinySegments, createsMissingFolders: false });
     const blobs = [blobOf(10_000), blobOf(300_000)];
     await harness.store.store(blobs);
     const path = join(harness.dataDir, folder);
@@ -49,7 +49,7 @@ test("Blobs: what a killed store had acknowledged last is there after a start th
   const path = join(dataDir, "segments");
   await rename(path, `${path}.away`);
   await mkdir(path);
-  const start = () => blobHarness({ dataDir, segments: tinySegments, makesMissingFolders: false });
+  const start = () => blobHarness({ dataDir, segments: tinySegments, createsMissingFolders: false });
   await assert.rejects(start(), { code: "storage-failed" });
   await rm(path, { recursive: true });
   await rename(`${path}.away`, path);
@@ -103,7 +103,7 @@ test("Blobs: blobs/ may lie on another file system than the rest of the data dir
   const { path: dataDir, remove } = await temporaryFolder();
   await symlink(other, join(dataDir, "blobs"));
   const fatal: unknown[] = [];
-  const harness = await blobHarness({ dataDir, makesMissingFolders: false, onFatal: (error) => fatal.push(error) });
+  const harness = await blobHarness({ dataDir, createsMissingFolders: false, onFatal: (error) => fatal.push(error) });
   const blob = blobOf(300_000);
   await harness.store.store([blob]);
   assert.ok((await readBack(await harness.reopen(), blob.info.blobId)).equals(blob.bytes));
@@ -114,7 +114,7 @@ test("Blobs: blobs/ may lie on another file system than the rest of the data dir
 });
 
 test("Blobs: a store starts without segments that were removed by hand, were they all there were", async () => {
-  const harness = await blobHarness({ segments: tinySegments, makesMissingFolders: false });
+  const harness = await blobHarness({ segments: tinySegments, createsMissingFolders: false });
   const blob = blobOf(10_000);
   await harness.store.store([blob]);
   await harness.store.close();

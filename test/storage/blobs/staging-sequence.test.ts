@@ -6,9 +6,9 @@ import { layoutOf } from "../../../node/storage/disk/layout.ts";
 import { spyDisk, systemError } from "../spy-disk.ts";
 import { onEachDisk } from "../test-disks.ts";
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   test("Staged numbers: grow across starts, whether a start ended in order or was killed, and never run out of starts", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await disk.makeDirectory(path);
     const open = (boots: number) =>
       StagingSequence.open({ layout: layoutOf(path), disk, failStop: new FailStop(), boots });
@@ -27,7 +27,7 @@ onEachDisk((newPlace) => {
   });
 
   test("Staged numbers: a start without the file begins behind what every start before it can have given", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await disk.makeDirectory(path);
     const layout = layoutOf(path);
     const open = (boots: number) => StagingSequence.open({ layout, disk, failStop: new FailStop(), boots });
@@ -40,7 +40,7 @@ onEachDisk((newPlace) => {
   });
 
   test("Staged numbers: where there is no room to reserve any, the store opens, and says so to who stores", async () => {
-    const { path, disk: bare } = await newPlace();
+    const { path, disk: bare } = await newLocation();
     await bare.makeDirectory(path);
     const disk = spyDisk(bare);
     disk.before = ({ operation }) => {

@@ -18,7 +18,7 @@ for (const code of ["EIO", "EUCLEAN", "EACCES"])
       const harness = await blobHarness({ disk, onFatal: (error) => fatal.push(error) });
       const bad = blobOf(sizeBytes);
       await harness.store.store([bad]);
-      const { path: badPath } = await harness.whereLies(bad.info.blobId);
+      const { path: badPath } = await harness.locate(bad.info.blobId);
       const { sizeAt } = disk;
       disk.sizeAt = (path) => (path === badPath ? Promise.reject(systemError(code)) : sizeAt(path));
       disk.before = ({ operation, path }) => {

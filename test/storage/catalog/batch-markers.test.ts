@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { markerWrites } from "../../../node/storage/catalog/batch-markers.ts";
 import type { LevelDbHandle } from "../../../node/storage/disk/storage-disk.ts";
 import { layout, withStores } from "../support.ts";
-import { simulatedPlace } from "../test-disks.ts";
-import { key, put, there } from "./catalog-rows.ts";
+import { simulatedLocation } from "../test-disks.ts";
+import { key, put, requireCatalog } from "./catalog-rows.ts";
 
 const memory = { writeBufferBytes: 1 << 16, cacheBytes: 1 << 16 };
 
@@ -16,7 +16,7 @@ function markOf(number: number): Buffer {
 }
 
 test("write marks: only the latest 65,536 stay, and a catalog that lacks the first of those is not used", async () => {
-  const { path, disk } = simulatedPlace();
+  const { path, disk } = simulatedLocation();
   const folder = layout(path).catalog(1);
   const total = 66_000;
   await withStores({ path, disk }, async () => undefined);
@@ -24,8 +24,8 @@ test("write marks: only the latest 65,536 stay, and a catalog that lacks the fir
   const marks = Array.from({ length: total - 12 }, (_, at) => markerWrites(at + 2));
   await behind((level) => level.write(marks.flat(), { sync: true }));
   await withStores({ path, disk }, async ({ catalog }) => {
-    for (let turn = total - 10; turn < total; turn += 1) await there(catalog).write([], { sync: false });
-    await there(catalog).write([put("k", "last")], { sync: true });
+    for (let turn = total - 10; turn < total; turn += 1) await requireCatalog(catalog).write([], { sync: false });
+    await requireCatalog(catalog).write([put("k", "last")], { sync: true });
   });
   const oldest = total - 65_536 + 1;
   await behind(async (level) => {
@@ -34,7 +34,7 @@ test("write marks: only the latest 65,536 stay, and a catalog that lacks the fir
     assert.notEqual(level.get(markOf(total)), undefined);
   });
   await withStores({ path, disk }, async ({ catalog }) =>
-    assert.equal(there(catalog).get(key("k"))?.toString(), "last"),
+    assert.equal(requireCatalog(catalog).get(key("k"))?.toString(), "last"),
   );
   await behind((level) => level.write([{ key: markOf(oldest), value: undefined }], { sync: true }));
   await withStores({ path, disk }, async ({ catalog }) => assert.equal(catalog, undefined));
@@ -51,9 +51,10 @@ test("write marks: one that does not match its number, or has another length, co
     [markOf(3), Buffer.of(1, 2, 3, 4)],
     [Buffer.concat([markOf(3), Buffer.of(0)]), Buffer.of(1, 2, 3, 4)],
   ] as const) {
-    const { path, disk } = simulatedPlace();
+    const { path, disk } = simulatedLocation();
     await withStores({ path, disk }, async ({ catalog }) => {
-      for (let turn = 1; turn < 5; turn += 1) await there(catalog).write([put("k", `${turn}`)], { sync: true });
+      for (let turn = 1; turn < 5; turn += 1)
+        await requireCatalog(catalog).write([put("k", `${turn}`)], { sync: true });
     });
     const level = await disk.openLevelDb(layout(path).catalog(1), memory);
     await level.write([{ key: mark, value }], { sync: true });

@@ -5,13 +5,13 @@ import { test } from "node:test";
 import { Level } from "level";
 import { hasCode } from "../../../node/base/errors.ts";
 import type { CatalogStore } from "../../../node/storage/types.ts";
-import { cut, filesOf, flipBit } from "../damage.ts";
-import { appliedRow, layout, position, temporaryDirectory, use, withStores } from "../support.ts";
-import { everything, key, put, rows, there } from "./catalog-rows.ts";
+import { filesOf, flipBit, truncateFile } from "../damage.ts";
+import { appliedRow, layout, openStores, position, temporaryDirectory, withStores } from "../support.ts";
+import { everything, key, put, requireCatalog, rows } from "./catalog-rows.ts";
 
 test("catalog damage: with CURRENT emptied there is none, it is never created empty, and the log stays whole", async () => {
   const path = await temporaryDirectory();
-  await withStores(path, async ({ catalog }) => there(catalog).write(rows(1, 10), { sync: true }));
+  await withStores(path, async ({ catalog }) => requireCatalog(catalog).write(rows(1, 10), { sync: true }));
   await writeFile(join(layout(path).catalog(1), "CURRENT"), "");
   for (let start = 1; start <= 2; start += 1) {
     await withStores(path, async ({ catalog, log }) => {
@@ -28,9 +28,9 @@ test("catalog damage: no flipped bit in a table file makes it serve a wrong valu
   const expected = new Map(written.map((row) => [row.key.toString(), row.value?.toString()]));
   await withStores({ path, tuning }, async ({ catalog }) => {
     for (let at = 0; at < written.length; at += 50)
-      await there(catalog).write(written.slice(at, at + 50), { sync: true });
+      await requireCatalog(catalog).write(written.slice(at, at + 50), { sync: true });
   });
-  await (await use(path)).directory.close();
+  await (await openStores(path)).directory.close();
   const count = { noticed: 0, missing: 0, harmless: 0 };
   for (const file of await filesOf(layout(path).catalog(1), ".ldb")) {
     for (let offset = 3; offset < file.sizeBytes; offset += Math.floor(file.sizeBytes / 5)) {
@@ -47,7 +47,9 @@ test("catalog damage: no flipped bit in a table file makes it serve a wrong valu
 test("catalog damage: a value that goes bad while running, or lies under another's key, is not served", async () => {
   const path = await temporaryDirectory();
   const tuning = { catalogWriteBufferBytes: 16 * 1024 };
-  await withStores({ path, tuning }, async ({ catalog }) => there(catalog).write(rows(1, 800), { sync: true }));
+  await withStores({ path, tuning }, async ({ catalog }) =>
+    requireCatalog(catalog).write(rows(1, 800), { sync: true }),
+  );
   const damaged = { code: "catalog-damaged" };
   const swapped = new Level<Uint8Array, Uint8Array>(layout(path).catalog(1), {
     keyEncoding: "view",
@@ -57,16 +59,16 @@ test("catalog damage: a value that goes bad while running, or lies under another
   await swapped.put(key("k000003"), (await swapped.get(key("k000004"))) ?? assert.fail());
   await swapped.close();
   await withStores(path, async ({ catalog }) => {
-    assert.throws(() => there(catalog).get(key("k000003")), damaged);
-    assert.notEqual(there(catalog).get(key("k000004")), undefined);
+    assert.throws(() => requireCatalog(catalog).get(key("k000003")), damaged);
+    assert.notEqual(requireCatalog(catalog).get(key("k000004")), undefined);
     for (const file of await filesOf(layout(path).catalog(1), ".ldb")) {
       const table = await readFile(file.path);
       const at = table.indexOf("value of k000400");
       if (at >= 0) await flipBit(file.path, at, 0);
     }
-    assert.throws(() => there(catalog).get(key("k000400")), damaged);
-    await assert.rejects(there(catalog).range(everything), damaged);
-    assert.notEqual(there(catalog).get(key("k000402")), undefined);
+    assert.throws(() => requireCatalog(catalog).get(key("k000400")), damaged);
+    await assert.rejects(requireCatalog(catalog).range(everything), damaged);
+    assert.notEqual(requireCatalog(catalog).get(key("k000402")), undefined);
   });
 });
 
@@ -99,7 +101,7 @@ test("catalog damage: a flipped bit in the write-ahead log, or a lost tail, leav
   await withStores(path, async ({ catalog }) => {
     // Overwritten again and again, so that a later write behind a missing one would be seen.
     for (let turn = 1; turn <= 400; turn += 1) {
-      await there(catalog).write([put("k", String(turn)), put(`k${turn % 7}`, `${turn} ${"x".repeat(200)}`)], {
+      await requireCatalog(catalog).write([put("k", String(turn)), put(`k${turn % 7}`, `${turn} ${"x".repeat(200)}`)], {
         sync: false,
       });
     }
@@ -109,10 +111,10 @@ test("catalog damage: a flipped bit in the write-ahead log, or a lost tail, leav
   const turnAt = (offset: number) => Math.floor((400 * offset) / wal.sizeBytes);
   const check = async (copy: string, offset: number) =>
     withStores(copy, async ({ catalog }) => {
-      const turn = Number(there(catalog).get(key("k"))?.toString() ?? 0);
+      const turn = Number(requireCatalog(catalog).get(key("k"))?.toString() ?? 0);
       assert.ok(Math.abs(turn - turnAt(offset)) <= 3, `turn ${turn} where ${turnAt(offset)} was hit`);
       for (let before = turn; before > Math.max(0, turn - 7); before -= 1) {
-        const value = there(catalog).get(key(`k${before % 7}`));
+        const value = requireCatalog(catalog).get(key(`k${before % 7}`));
         assert.equal(value?.toString().split(" ")[0], String(before));
       }
     });
@@ -124,7 +126,7 @@ test("catalog damage: a flipped bit in the write-ahead log, or a lost tail, leav
   for (const part of [0.3, 0.6, 0.99]) {
     const offset = Math.floor(wal.sizeBytes * part);
     const shorter = await copyOf(path);
-    await cut(wal.path.replace(path, shorter), offset);
+    await truncateFile(wal.path.replace(path, shorter), offset);
     await check(shorter, offset);
   }
 });
@@ -142,7 +144,7 @@ test("catalog damage: one that has forgotten what the log was trimmed for is not
   });
   await cp(layout(path).catalog(1), saved, { recursive: true });
   await withStores(path, async ({ log, catalog }) => {
-    await there(catalog).write([appliedRow(position(15, 1))], { sync: true });
+    await requireCatalog(catalog).write([appliedRow(position(15, 1))], { sync: true });
     await log.trim(position(15, 1));
   });
   await withStores(path, async ({ catalog }) => assert.notEqual(catalog, undefined));

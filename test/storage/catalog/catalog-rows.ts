@@ -22,6 +22,6 @@ export async function textOf(catalog: CatalogReader, bounds = everything): Promi
   return (await catalog.range(bounds)).map((row) => `${text(row.key)}=${text(row.value)}`);
 }
 
-export function there(catalog: CatalogStore | undefined): CatalogStore {
+export function requireCatalog(catalog: CatalogStore | undefined): CatalogStore {
   return catalog ?? assert.fail("no catalog");
 }

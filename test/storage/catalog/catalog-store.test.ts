@@ -7,49 +7,53 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { CatalogReader } from "../../../node/catalog/model/types.ts";
 import { isJournalKey } from "../../../node/catalog/tables/keys.ts";
 import { ann, remove, TestCatalog } from "../../catalog/support/fixture.ts";
-import { appliedRow, base, layout, openDirectory, position, use, withStores } from "../support.ts";
+import { appliedRow, base, layout, openDirectory, openStores, position, withStores } from "../support.ts";
 import { onEachDisk } from "../test-disks.ts";
-import { everything, key, put, rows, textOf, there } from "./catalog-rows.ts";
+import { everything, key, put, requireCatalog, rows, textOf } from "./catalog-rows.ts";
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   test("catalog: puts and removals are all there after a restart, in key order by bytes", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await withStores(place, async ({ catalog }) => {
-      await there(catalog).write([put("kb", "2"), put("ka", ""), put("kab", "1"), put("k\u00ff", "3")], {
+      await requireCatalog(catalog).write([put("kb", "2"), put("ka", ""), put("kab", "1"), put("k\u00ff", "3")], {
         sync: false,
       });
-      await there(catalog).write([{ key: key("kb"), value: undefined }], { sync: true });
+      await requireCatalog(catalog).write([{ key: key("kb"), value: undefined }], { sync: true });
     });
     await withStores(place, async ({ catalog }) => {
-      assert.deepEqual(await textOf(there(catalog)), ["ka=", "kab=1", "k\u00ff=3"]);
-      assert.equal(there(catalog).get(key("kb")), undefined);
-      assert.equal(there(catalog).get(key("kab"))?.toString(), "1");
+      assert.deepEqual(await textOf(requireCatalog(catalog)), ["ka=", "kab=1", "k\u00ff=3"]);
+      assert.equal(requireCatalog(catalog).get(key("kb")), undefined);
+      assert.equal(requireCatalog(catalog).get(key("kab"))?.toString(), "1");
     });
   });
 
   test("catalog: a range honours its bounds and limit, and never shows the store's own rows", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await withStores(place, async ({ catalog }) => {
-      await there(catalog).write([put("a", "1"), put("b", "2"), put("c", "3")], { sync: false });
-      assert.deepEqual(await textOf(there(catalog), { from: key("a"), before: key("c"), limit: 9 }), [
+      await requireCatalog(catalog).write([put("a", "1"), put("b", "2"), put("c", "3")], { sync: false });
+      assert.deepEqual(await textOf(requireCatalog(catalog), { from: key("a"), before: key("c"), limit: 9 }), [
         "a=1",
         "applied=" + JSON.stringify(base),
         "b=2",
       ]);
-      assert.deepEqual(await textOf(there(catalog), { from: key("b"), before: key("z"), limit: 1 }), ["b=2"]);
-      assert.deepEqual(await textOf(there(catalog), { from: key("c"), before: key("b"), limit: 5 }), []);
-      assert.deepEqual(await textOf(there(catalog), { from: key("a"), before: key("z"), limit: 0 }), []);
-      const all = await there(catalog).range({ from: Buffer.alloc(0), before: Buffer.alloc(9, 0xff), limit: 100 });
+      assert.deepEqual(await textOf(requireCatalog(catalog), { from: key("b"), before: key("z"), limit: 1 }), ["b=2"]);
+      assert.deepEqual(await textOf(requireCatalog(catalog), { from: key("c"), before: key("b"), limit: 5 }), []);
+      assert.deepEqual(await textOf(requireCatalog(catalog), { from: key("a"), before: key("z"), limit: 0 }), []);
+      const all = await requireCatalog(catalog).range({
+        from: Buffer.alloc(0),
+        before: Buffer.alloc(9, 0xff),
+        limit: 100,
+      });
       assert.equal(all.length, 4);
       await assert.rejects(
-        there(catalog).write([{ key: Buffer.of(0xff, 1), value: key("x") }], { sync: false }),
+        requireCatalog(catalog).write([{ key: Buffer.of(0xff, 1), value: key("x") }], { sync: false }),
         InvariantError,
       );
     });
   });
 
   test("catalog: recent commands and their answers are found as soon as they are put, and after a restart", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     const model = new TestCatalog();
     const founded = [...model.rows.values()];
     const decided = Array.from({ length: 100 }, () => {
@@ -62,23 +66,23 @@ onEachDisk((newPlace) => {
       assert.equal(readStoredResponse(catalog, index, { clientId: ann, name: parseFileName("a") })?.type, "refused");
     };
     await withStores(place, async ({ catalog }) => {
-      there(catalog).put(founded.filter((row) => isJournalKey(row.key)));
+      requireCatalog(catalog).put(founded.filter((row) => isJournalKey(row.key)));
       for (const each of decided) {
-        there(catalog).put(each.writes);
-        check(there(catalog), each);
-        if (each.index % 7 === 0) await there(catalog).write([], { sync: false });
+        requireCatalog(catalog).put(each.writes);
+        check(requireCatalog(catalog), each);
+        if (each.index % 7 === 0) await requireCatalog(catalog).write([], { sync: false });
       }
     });
     await withStores(place, async ({ catalog }) => {
-      for (const each of decided) check(there(catalog), each);
-      assert.equal(there(catalog).commands?.find(newCommandId(), 16), undefined);
+      for (const each of decided) check(requireCatalog(catalog), each);
+      assert.equal(requireCatalog(catalog).commands?.find(newCommandId(), 16), undefined);
     });
   });
 
   test("catalog: a row that was read before is read as it was written last", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await withStores(place, async (stores) => {
-      const catalog = there(stores.catalog);
+      const catalog = requireCatalog(stores.catalog);
       const read = () => catalog.get(key("k"))?.toString();
       for (const value of ["1", "2", undefined, "3"]) {
         const written = catalog.write([value === undefined ? { key: key("k"), value } : put("k", value)], {
@@ -92,9 +96,9 @@ onEachDisk((newPlace) => {
   });
 
   test("catalog: what was put is shown at once by every read, the last of each row, and is there after a restart", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await withStores(place, async (stores) => {
-      const catalog = there(stores.catalog);
+      const catalog = requireCatalog(stores.catalog);
       await catalog.write([put("k1", "old"), put("k2", "old")], { sync: false });
       catalog.put([put("k1", "new"), { key: key("k2"), value: undefined }, { ...put("k3", "new"), isNew: true }]);
       catalog.put([put("k3", "newer")]);
@@ -110,33 +114,33 @@ onEachDisk((newPlace) => {
       catalog.put([put("k5", "last")]);
     });
     await withStores(place, async ({ catalog }) => {
-      assert.deepEqual(await textOf(there(catalog)), ["k1=new", "k3=newer", "k4=new", "k5=last"]);
+      assert.deepEqual(await textOf(requireCatalog(catalog)), ["k1=new", "k3=newer", "k4=new", "k5=last"]);
     });
   });
 
   test("catalog: a snapshot does not move, whatever is written after it", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await withStores(place, async ({ catalog }) => {
-      await there(catalog).write(rows(1, 2500), { sync: false });
-      const snapshot = await there(catalog).snapshot();
-      await there(catalog).write(
+      await requireCatalog(catalog).write(rows(1, 2500), { sync: false });
+      const snapshot = await requireCatalog(catalog).snapshot();
+      await requireCatalog(catalog).write(
         [put("k000001", "changed"), { key: key("k000002"), value: undefined }, ...rows(3000, 3100)],
         { sync: false },
       );
       assert.equal(snapshot.get(key("k000001"))?.toString().startsWith("value of"), true);
       assert.equal((await snapshot.range(everything)).length, 2500);
-      assert.equal((await there(catalog).range(everything)).length, 2600);
+      assert.equal((await requireCatalog(catalog).range(everything)).length, 2600);
       await snapshot.close();
     });
   });
 
   test("catalog: an installed one replaces the former at once, and the former goes away", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await withStores({ path, disk }, async ({ catalog, installCatalog }) => {
-      await there(catalog).write(rows(1, 10), { sync: true });
+      await requireCatalog(catalog).write(rows(1, 10), { sync: true });
       const installer = await installCatalog();
       await installer.write([...rows(50, 60), appliedRow(position(9, 2))]);
-      assert.equal(there(catalog).get(key("k000050")), undefined);
+      assert.equal(requireCatalog(catalog).get(key("k000050")), undefined);
       const installed = await installer.complete();
       assert.equal((await installed.range(everything)).length, 11);
       await installed.write(rows(61, 61), { sync: true });
@@ -147,15 +151,15 @@ onEachDisk((newPlace) => {
       );
     });
     await withStores({ path, disk }, async ({ catalog, log }) => {
-      assert.equal((await there(catalog).range(everything)).length, 12);
+      assert.equal((await requireCatalog(catalog).range(everything)).length, 12);
       assert.deepEqual(log.recovered.base, position(9, 2));
     });
   });
 
   test("catalog: an installation that was cancelled or cut off leaves the former, and nothing else", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await withStores({ path, disk }, async ({ catalog, installCatalog }) => {
-      await there(catalog).write(rows(1, 10), { sync: true });
+      await requireCatalog(catalog).write(rows(1, 10), { sync: true });
       const cancelled = await installCatalog();
       await cancelled.write(rows(50, 60));
       await cancelled.cancel();
@@ -164,7 +168,7 @@ onEachDisk((newPlace) => {
       await cutOff.write(rows(50, 60));
     });
     await withStores({ path, disk }, async ({ catalog }) => {
-      assert.equal((await there(catalog).range(everything)).length, 10);
+      assert.equal((await requireCatalog(catalog).range(everything)).length, 10);
       assert.deepEqual(
         (await disk.names(path)).filter((name) => name.startsWith("catalog")),
         ["catalog-1"],
@@ -173,7 +177,7 @@ onEachDisk((newPlace) => {
   });
 
   test("catalog: a condemned one is not opened again; the one installed after it is", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await withStores(place, ({ markCatalogDamaged }) => markCatalogDamaged());
     await withStores(place, async ({ catalog, installCatalog }) => {
       assert.equal(catalog, undefined);
@@ -185,19 +189,20 @@ onEachDisk((newPlace) => {
   });
 
   test("catalog: reads after the directory was closed say so, and are not called damage", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     const directory = await openDirectory(place);
     await directory.close();
-    const { catalog, directory: used } = await use(place);
+    const { catalog, directory: used } = await openStores(place);
     await used.close();
-    await assert.rejects(there(catalog).range(everything), { code: "no-quorum" });
-    assert.throws(() => there(catalog).get(key("k")), { code: "no-quorum" });
+    await assert.rejects(requireCatalog(catalog).range(everything), { code: "no-quorum" });
+    assert.throws(() => requireCatalog(catalog).get(key("k")), { code: "no-quorum" });
   });
 
   test("catalog damage: one that lacks a write before its last is not used, whatever else is right", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await withStores({ path, disk }, async ({ catalog }) => {
-      for (let turn = 1; turn <= 20; turn += 1) await there(catalog).write([put("k", String(turn))], { sync: false });
+      for (let turn = 1; turn <= 20; turn += 1)
+        await requireCatalog(catalog).write([put("k", String(turn))], { sync: false });
     });
     const memory = { writeBufferBytes: 1 << 16, cacheBytes: 1 << 16 };
     const behind = await disk.openLevelDb(layout(path).catalog(1), memory);

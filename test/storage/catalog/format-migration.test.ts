@@ -13,20 +13,20 @@ import type { DataDirectory } from "../../../node/storage/types.ts";
 import { count, deposit, founding, n1, n2, n3, nodes, remove, TestCatalog } from "../../catalog/support/fixture.ts";
 import { rowsOfFirstFormat } from "../../support/first-format.ts";
 import { isChange, spyDisk } from "../spy-disk.ts";
-import { type DiskPlace, onEachDisk } from "../test-disks.ts";
+import { type DiskLocation, onEachDisk } from "../test-disks.ts";
 
 const catalog = new TestCatalog();
 for (let file = 1; file <= 40; file++) catalog.apply(deposit("x", file, [n1, n2, n3], { name: `f${file}` }));
 catalog.apply(deposit("y", 99, [n1, n2], { name: "short", replicas: count(3) }));
 catalog.apply(remove({ name: "f1" }));
 
-function open({ path, disk }: DiskPlace): Promise<DataDirectory> {
+function open({ path, disk }: DiskLocation): Promise<DataDirectory> {
   const readApplied = (view: Parameters<typeof readMeta>[0]) => readMeta(view).applied;
   return openDataDirectory({ path, nodeId: n1, disk, logger: silentLogger, readApplied });
 }
 
 /** A data directory as the first release left it. */
-async function leaveFirstFormat(place: DiskPlace): Promise<void> {
+async function leaveFirstFormat(place: DiskLocation): Promise<void> {
   const directory = await open(place);
   await directory.claim(newIncarnation());
   await directory.bootstrap(founding(nodes(3)), rowsOfFirstFormat([...catalog.rows.values()]), catalog.meta.applied);
@@ -35,7 +35,7 @@ async function leaveFirstFormat(place: DiskPlace): Promise<void> {
 
 /** What a start finds in the end, and how far it said to be; `begins` is called when the stores are open, and `ends` before they are closed. */
 async function start(
-  place: DiskPlace,
+  place: DiskLocation,
   { begins, ends }: { begins(): void; ends(): void } = { begins: () => undefined, ends: () => undefined },
 ): Promise<{ readonly rows: readonly Row[]; readonly told: readonly number[] }> {
   const directory = await open(place);
@@ -58,7 +58,7 @@ async function start(
 }
 
 /** Starts on a disk that does nothing more from its change number `moment` on. Whether it came to that. */
-async function dieAt(place: DiskPlace, moment: number): Promise<boolean> {
+async function dieAt(place: DiskLocation, moment: number): Promise<boolean> {
   const disk = spyDisk(place.disk);
   let [touched, isArmed, hasDied] = [0, false, false];
   disk.before = (call) => {
@@ -77,11 +77,11 @@ async function dieAt(place: DiskPlace, moment: number): Promise<boolean> {
   return hasDied;
 }
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   test("Format: data of the first release is taken over whole, at whatever moment the process died before", async () => {
     const expected = catalog.range(allRowsRange).map(({ key, value }) => [Buffer.from(key), Buffer.from(value)]);
     for (let moment = 1; ; moment += 1) {
-      const place = await newPlace();
+      const place = await newLocation();
       await leaveFirstFormat(place);
       const hasDied = await dieAt(place, moment);
       const { rows, told } = await start(place);
@@ -98,7 +98,7 @@ onEachDisk((newPlace) => {
   });
 
   test("Format: a node that is stopped meanwhile ends at once, and takes the data over at its next start", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await leaveFirstFormat(place);
     const directory = await open(place);
     const stores = await directory.open();
@@ -111,7 +111,7 @@ onEachDisk((newPlace) => {
   });
 
   test("Format: where there is no room for a second catalog, none is begun, and the refusal says how much it takes", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await leaveFirstFormat(place);
     const disk = spyDisk(place.disk);
     disk.space = async () => ({ freeBytes: 0, totalBytes: 1 << 30 });

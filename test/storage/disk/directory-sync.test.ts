@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { newIncarnation } from "../../../node/base/ids.ts";
 import type { StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
 import { seeded } from "../../raft/support/fixtures.ts";
-import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../simulator/disk/self-winding-clock.ts";
 import { SimulatedDisk } from "../../simulator/disk/simulated-disk.ts";
 import { systemError } from "../spy-disk.ts";
 import { openDirectory } from "../support.ts";
@@ -12,7 +12,7 @@ const path = "/mnt/cluster/n1";
 const hardState = `${path}/hard-state`;
 
 function newDisk(seed = 7): SimulatedDisk {
-  return new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(seed), walBytes: 20_000 });
+  return new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(seed), walBytes: 20_000 });
 }
 
 /** The disk, of which directories cannot be synced as `fail` says: it throws what then comes of it. */

@@ -9,7 +9,7 @@ import {
   type LevelDbReader,
 } from "../../../node/storage/disk/storage-disk.ts";
 import { freeBytesOf } from "../../../node/storage/system/system-files.ts";
-import { bytesOf, type DiskPlace, onEachDisk, putFile } from "../test-disks.ts";
+import { bytesOf, type DiskLocation, onEachDisk, putFile } from "../test-disks.ts";
 
 // What every disk must do, the simulated one like the real one.
 
@@ -28,9 +28,9 @@ async function textOf(reader: LevelDbReader): Promise<string> {
   return rows.join();
 }
 
-onEachDisk((newPlace) => {
-  async function place(): Promise<DiskPlace> {
-    const { path, disk } = await newPlace();
+onEachDisk((newLocation) => {
+  async function place(): Promise<DiskLocation> {
+    const { path, disk } = await newLocation();
     await disk.makeDirectory(path);
     return { path, disk };
   }
@@ -130,7 +130,7 @@ onEachDisk((newPlace) => {
   });
 
   test("disk: a lock makes its folder, has one holder, and is free when it was released", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     const folder = join(path, "deep", "lock");
     const lock = await disk.lock(folder);
     await assert.rejects(disk.lock(folder), LevelDbLockedError);

@@ -15,13 +15,13 @@ import {
   entries,
   entry,
   lineOf,
+  openStores,
   position,
   temporaryDirectory,
-  use,
   vote,
   withStores,
 } from "../support.ts";
-import { type DiskPlace, onEachDisk } from "../test-disks.ts";
+import { type DiskLocation, onEachDisk } from "../test-disks.ts";
 
 /** What a log must hold, as the one who uses it knows. */
 interface Model {
@@ -66,11 +66,11 @@ const scenario: readonly Step[] = [
   { type: "persist", append: entries(44, 44, 4) },
 ];
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   test("crash: at whatever moment the process dies, the log holds what was acknowledged or what was under way, whole", async (t) => {
     let windows = 0;
     for (let dieAt = 1; ; dieAt += examples(9, 1)) {
-      const place = await newPlace();
+      const place = await newLocation();
       const { acknowledged, inFlight, moment } = await runUntil(place, dieAt);
       await withStores(place, async ({ log }) => {
         const { lostAcks, lastIndex, hardState } = log.recovered;
@@ -107,8 +107,8 @@ onEachDisk((newPlace) => {
 
   test("crash: a condemned or installed catalog is one or the other, at whatever moment the process dies", async () => {
     for (let dieAt = 1; ; dieAt += examples(4, 1)) {
-      const { path, disk } = await newPlace();
-      await (await use({ path, disk })).directory.close();
+      const { path, disk } = await newLocation();
+      await (await openStores({ path, disk })).directory.close();
       let touched = 0;
       let armed = false;
       let died = false;
@@ -118,7 +118,7 @@ onEachDisk((newPlace) => {
         died = true;
         throw new Error("the process died");
       };
-      const { directory, installCatalog } = await use({ path, disk: dying });
+      const { directory, installCatalog } = await openStores({ path, disk: dying });
       armed = true;
       try {
         const installer = await installCatalog();
@@ -148,7 +148,7 @@ function voteOnly(model: Model, step: Step): Model {
 }
 
 /** Runs the scenario until the disk has been touched `dieAt` times, then leaves everything as it is. */
-async function runUntil({ path, disk }: DiskPlace, dieAt: number) {
+async function runUntil({ path, disk }: DiskLocation, dieAt: number) {
   await withStores({ path, disk }, async ({ catalog }) => catalog?.write([appliedRow(base)], { sync: true }));
   let touched = 0;
   let armed = false;
@@ -159,7 +159,7 @@ async function runUntil({ path, disk }: DiskPlace, dieAt: number) {
     if (moment === "the end") moment = `${call.operation} of ${basename(call.path)}`;
     throw new Error("the process died");
   };
-  const { log, directory } = await use({ path, disk: dying });
+  const { log, directory } = await openStores({ path, disk: dying });
   armed = true;
   let acknowledged: Model = { hardState: log.recovered.hardState, base, entries: [] };
   let inFlight: Step = { type: "persist", append: [] };
@@ -184,7 +184,7 @@ async function runUntil({ path, disk }: DiskPlace, dieAt: number) {
 
 test("crash: everything that a killed process acknowledged is there, kill after kill, and its vote", async (t) => {
   const path = await temporaryDirectory();
-  await (await use(path)).directory.close();
+  await (await openStores(path)).directory.close();
   let acked = { index: 1, term: 1 };
   for (let kill = 1; kill <= examples(2, 6); kill += 1) {
     const child = spawn(process.execPath, [join(import.meta.dirname, "persist-child.ts"), path], {

@@ -6,20 +6,20 @@ import { logIndex, term } from "../../../node/base/ids.ts";
 import { InvariantError } from "../../../node/base/invariant.ts";
 import { decodeSlot, encodeSlot } from "../../../node/storage/log/hard-state-slot.ts";
 import { type DiskCall, spyDisk, systemError } from "../spy-disk.ts";
-import { entries, type InUse, layout, node, openDirectory, vote, withStores } from "../support.ts";
+import { entries, layout, node, type OpenDirectory, openDirectory, vote, withStores } from "../support.ts";
 import { bytesOf, flipByte, onEachDisk, putFile } from "../test-disks.ts";
 
 const isHardState = ({ path }: DiskCall) => basename(path) === "hard-state";
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   test("hard state: a vote is there after a restart", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await withStores(place, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
     await withStores(place, async ({ log }) => assert.deepEqual(log.recovered.hardState, vote(7, "n3")));
   });
 
   test("hard state: a second vote in one term, or an older term, is a bug and never written", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await withStores(place, async ({ log }) => {
       await log.persist({ hardState: vote(7, "n3"), append: [] });
       await assert.rejects(log.persist({ hardState: vote(7, "n2"), append: [] }), InvariantError);
@@ -36,7 +36,7 @@ onEachDisk((newPlace) => {
     { slot: 1, last: 4 },
   ]) {
     test(`hard state: with slot ${slot} damaged after entry ${last} the vote is kept, but promises count as lost until the core says otherwise`, async () => {
-      const { path, disk } = await newPlace();
+      const { path, disk } = await newLocation();
       await withStores({ path, disk }, async ({ log }) => {
         await log.persist({ hardState: vote(7, "n3"), append: [] });
         for (let index = 2; index <= last; index += 1) {
@@ -59,7 +59,7 @@ onEachDisk((newPlace) => {
   }
 
   test("hard state: every single flipped bit of a slot is noticed", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
     const slot = await bytesOf(disk, layout(path).hardState, 512);
     const decoded = decodeSlot(slot);
@@ -73,7 +73,7 @@ onEachDisk((newPlace) => {
   });
 
   test("hard state: a slot of zeros is damage too, and a truncated file", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
     await putFile(disk, layout(path).hardState, await bytesOf(disk, layout(path).hardState, 4096));
     await withStores({ path, disk }, async ({ log }) => {
@@ -83,7 +83,7 @@ onEachDisk((newPlace) => {
   });
 
   test("hard state: a write that the disk puts in the place of the other slot costs no vote, however often it starts again", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
     for (const target of [0, 1]) {
       // Both slots have the vote; of the second write, which made that so, the other place got everything.
@@ -106,7 +106,7 @@ onEachDisk((newPlace) => {
 
   test("hard state: entries that are lost stay promised with their term, or the newest possible where an earlier build kept none", async () => {
     for (const isOfEarlierBuild of [false, true]) {
-      const { path, disk } = await newPlace();
+      const { path, disk } = await newLocation();
       await withStores({ path, disk }, ({ log }) =>
         log.persist({ hardState: vote(7, "n3"), append: entries(2, 5, 3) }),
       );
@@ -132,7 +132,7 @@ onEachDisk((newPlace) => {
 
   test("hard state: whichever slot is damaged, as many votes and acknowledgements are found as there were", async () => {
     for (const damaged of [undefined, 100, 4196]) {
-      const { path, disk } = await newPlace();
+      const { path, disk } = await newLocation();
       const writesAfter = (voted: number) =>
         withStores({ path, disk }, async ({ directory, log }) => {
           await log.persist({ hardState: vote(voted, "n3"), append: [] });
@@ -146,8 +146,8 @@ onEachDisk((newPlace) => {
   });
 
   test("hard state: a start counts once it is reported, and its writes once they promise something", async () => {
-    const place = await newPlace();
-    const start = (work: (stores: InUse) => Promise<void> = async () => undefined) =>
+    const place = await newLocation();
+    const start = (work: (stores: OpenDirectory) => Promise<void> = async () => undefined) =>
       withStores(place, async (stores) => {
         const { starts, hardStateWrites } = stores.directory;
         await work(stores);
@@ -164,8 +164,8 @@ onEachDisk((newPlace) => {
   });
 
   test("hard state: the commit index is written with entries, or alone, and is not believed of another log", async () => {
-    const { path, disk } = await newPlace();
-    const found = (work: (log: InUse["log"]) => Promise<void> = async () => undefined) =>
+    const { path, disk } = await newLocation();
+    const found = (work: (log: OpenDirectory["log"]) => Promise<void> = async () => undefined) =>
       withStores({ path, disk }, async ({ log }) => {
         await work(log);
         return log.recovered.commitIndex;
@@ -182,7 +182,7 @@ onEachDisk((newPlace) => {
   });
 
   test("hard state: what a start writes that peers refused does not count for the next one", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     const written = await withStores(place, async ({ directory }) => directory.hardStateWrites.now);
     for (const start of [1, 2, 3])
       await withStores(place, async ({ directory, log }) => {
@@ -193,7 +193,7 @@ onEachDisk((newPlace) => {
   });
 
   test("hard state: with both slots damaged the node is refused and told what to do, never a fresh voter", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
     await flipByte(disk, layout(path).hardState, 100);
     await flipByte(disk, layout(path).hardState, 4196);
@@ -206,7 +206,7 @@ onEachDisk((newPlace) => {
   test("hard state: the loss of either slot write leaves the vote before or after it, and nothing between", async () => {
     for (const failing of [1, 2]) {
       for (const operation of ["write", "sync-file"]) {
-        const { path, disk } = await newPlace();
+        const { path, disk } = await newLocation();
         await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
         const failingDisk = spyDisk(disk);
         await withStores({ path, disk: failingDisk }, async ({ log }) => {
@@ -229,7 +229,7 @@ onEachDisk((newPlace) => {
   });
 
   test("hard state: after a failed sync nothing is written any more, by any store of the directory", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     const failingDisk = spyDisk(disk);
     await withStores({ path, disk: failingDisk }, async ({ log, catalog, markCatalogDamaged, installCatalog }) => {
       await log.persist({ hardState: undefined, append: entries(2, 5, 1) });

@@ -6,7 +6,7 @@ import { Level } from "level";
 import { logIndex } from "../../../node/base/ids.ts";
 import { entryKey } from "../../../node/storage/log/entry-codec.ts";
 import type { LogStore } from "../../../node/storage/types.ts";
-import { cut, filesOf, flipBit } from "../damage.ts";
+import { filesOf, flipBit, truncateFile } from "../damage.ts";
 import { spyDisk } from "../spy-disk.ts";
 import {
   appliedRow,
@@ -15,9 +15,9 @@ import {
   entry,
   layout,
   lineOf,
+  openStores,
   position,
   temporaryDirectory,
-  use,
   vote,
   withStores,
 } from "../support.ts";
@@ -32,7 +32,7 @@ async function filled(flushed: boolean): Promise<string> {
       await log.persist({ hardState: vote(2, "n3"), append: held.slice(from, from + 20) });
     }
   });
-  if (flushed) await (await use(path)).directory.close();
+  if (flushed) await (await openStores(path)).directory.close();
   return path;
 }
 
@@ -125,7 +125,7 @@ test("log damage: a tail that vanished is missed, wherever it was cut", async ()
   for (const part of [0, 0.2, 0.5, 0.9, 0.999]) {
     const copy = await copyOf(path);
     const [file] = await filesOf(layout(copy).log(1), ".log");
-    await cut(file?.path ?? "", Math.floor(wal.sizeBytes * part));
+    await truncateFile(file?.path ?? "", Math.floor(wal.sizeBytes * part));
     await withStores(copy, async ({ log }) => assert.equal(await assertHonest(log), "lost"));
   }
 });

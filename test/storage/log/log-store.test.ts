@@ -3,12 +3,12 @@ import { test } from "node:test";
 import { logIndex } from "../../../node/base/ids.ts";
 import { InvariantError } from "../../../node/base/invariant.ts";
 import type { LogStore } from "../../../node/storage/types.ts";
-import { appliedRow, contentOf, entries, entry, lineOf, position, use, vote, withStores } from "../support.ts";
+import { appliedRow, contentOf, entries, entry, lineOf, openStores, position, vote, withStores } from "../support.ts";
 import { onEachDisk } from "../test-disks.ts";
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   test("log: entries of every kind and size come back as they were, before and after a restart", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     const written = [
       entry(2, 1, ""),
       entry(3, 1, Buffer.alloc(300_000, 7)),
@@ -29,7 +29,7 @@ onEachDisk((newPlace) => {
   });
 
   test("log: a read gives at least one entry, about as many bytes as asked, and nothing outside the log", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await withStores(place, async ({ log }) => {
       const data = Buffer.alloc(1000, 1);
       await log.persist({ hardState: undefined, append: [2, 3, 4, 5, 6].map((index) => entry(index, 1, data)) });
@@ -45,7 +45,7 @@ onEachDisk((newPlace) => {
   });
 
   test("log: an append replaces everything from its first index on", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     const expected = [...entries(2, 5, 1), ...entries(6, 8, 2)].map(lineOf);
     await withStores(place, async ({ log }) => {
       await log.persist({ hardState: undefined, append: entries(2, 20, 1) });
@@ -60,7 +60,7 @@ onEachDisk((newPlace) => {
   });
 
   test("log: a gap, an entry before the base, a term that goes back or is ahead of the node's are bugs", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await withStores(place, async ({ log }) => {
       await log.persist({ hardState: vote(3), append: entries(2, 5, 3) });
       const refused = (append: ReturnType<typeof entries>) =>
@@ -75,7 +75,7 @@ onEachDisk((newPlace) => {
   });
 
   test("log: a trimmed log goes on after its new base, through restarts and in several steps", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await withStores(place, async ({ log }) => {
       await log.persist({ hardState: undefined, append: entries(2, 10_000, 1) });
       await log.persist({ hardState: vote(2), append: entries(10_001, 10_010, 2) });
@@ -105,7 +105,7 @@ onEachDisk((newPlace) => {
 
   test("log: after a reset it is empty and goes on after the snapshot, also one that lies before its former end", async () => {
     for (const to of [position(500, 4), position(10, 4)]) {
-      const { path, disk } = await newPlace();
+      const { path, disk } = await newLocation();
       await withStores({ path, disk }, async ({ log, catalog }) => {
         await log.persist({ hardState: vote(4, "n2"), append: entries(2, 20, 1) });
         await catalog?.write([appliedRow(to)], { sync: true });
@@ -127,7 +127,7 @@ onEachDisk((newPlace) => {
   });
 
   test("log: a snapshot installed just before the process died is what the log goes on after", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     await withStores(place, async ({ log, installCatalog }) => {
       await log.persist({ hardState: undefined, append: entries(2, 20, 1) });
       const installer = await installCatalog();
@@ -142,7 +142,7 @@ onEachDisk((newPlace) => {
   });
 
   test("log: its size is that of what is held: after appends, replacements, trims, resets and restarts", async () => {
-    const place = await newPlace();
+    const place = await newLocation();
     const held = async (log: LogStore, from: number, through: number) => {
       const overheadBytes = 49;
       const read = await log.read(logIndex(from), 1 << 20);
@@ -171,8 +171,8 @@ onEachDisk((newPlace) => {
   });
 
   test("log: reads beside appends, truncations and trims give whole, connected pieces or nothing", async () => {
-    const { path, disk } = await newPlace();
-    const { log, directory } = await use({ path, disk, tuning: { logWriteBufferBytes: 64 * 1024 } });
+    const { path, disk } = await newLocation();
+    const { log, directory } = await openStores({ path, disk, tuning: { logWriteBufferBytes: 64 * 1024 } });
     let stop = false;
     let pieces = 0;
     const reader = async (seed: number) => {

@@ -9,10 +9,10 @@ import type { StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
 import type { UploadRecord } from "../../../node/storage/uploads/upload-record.ts";
 import { UploadStore } from "../../../node/storage/uploads/upload-store.ts";
 import { seeded } from "../../raft/support/fixtures.ts";
-import { SelfWindingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../simulator/disk/self-winding-clock.ts";
 import { SimulatedDisk } from "../../simulator/disk/simulated-disk.ts";
 import { spyDisk, systemError } from "../spy-disk.ts";
-import { flipByte, onEachDisk, putFile, simulatedPlace } from "../test-disks.ts";
+import { flipByte, onEachDisk, putFile, simulatedLocation } from "../test-disks.ts";
 
 const self = parseNodeId("n1");
 assert.ok(self !== undefined);
@@ -49,9 +49,9 @@ async function readAll(files: UploadStore): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   test("Uploads on disk: what was kept is found again, with everything that was said; what was not, is not", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     const files = await openFiles(path, disk);
     await files.put(uploadId, begun);
     const blobIds = [newBlobId()];
@@ -70,7 +70,7 @@ onEachDisk((newPlace) => {
   });
 
   test("Uploads on disk: what was forgotten is written over", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     const files = await openFiles(path, disk);
     await files.put(uploadId, begun);
     {
@@ -86,7 +86,7 @@ onEachDisk((newPlace) => {
   });
 
   test("Uploads on disk: a flipped bit is met before the last byte is handed out, and a damaged record is the other one", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     const files = await openFiles(path, disk);
     await files.put(uploadId, begun);
     {
@@ -105,7 +105,7 @@ onEachDisk((newPlace) => {
   });
 
   test("Uploads on disk: an end takes the place of the bytes, and orphaned files go", async () => {
-    const { path, disk } = await newPlace();
+    const { path, disk } = await newLocation();
     const files = await openFiles(path, disk);
     await files.put(uploadId, begun);
     const end = { type: "refused", code: "digest-mismatch", detail: "other bytes" } as const;
@@ -120,7 +120,7 @@ onEachDisk((newPlace) => {
 });
 
 test("Uploads on disk: one that the disk has no room for is refused, and leaves nothing", async () => {
-  const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(1) });
+  const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(1) });
   const disk = machine.boot();
   const files = await openFiles("/data", disk);
   machine.fill(1000);
@@ -131,7 +131,7 @@ test("Uploads on disk: one that the disk has no room for is refused, and leaves 
 });
 
 test("Uploads on disk: a want of descriptors fails one call only, and changes nothing", async () => {
-  const { path, disk: inner } = simulatedPlace();
+  const { path, disk: inner } = simulatedLocation();
   const disk = spyDisk(inner);
   const files = await openFiles(path, disk);
   await files.put(uploadId, begun);
@@ -147,7 +147,7 @@ test("Uploads on disk: a want of descriptors fails one call only, and changes no
 });
 
 test("Uploads on disk: a failed sync ends all writing, also one that was not awaited; bytes that cannot be read now are no damage", async () => {
-  const { path, disk: inner } = simulatedPlace();
+  const { path, disk: inner } = simulatedLocation();
   const disk = spyDisk(inner);
   const files = await openFiles(path, disk);
   await files.put(uploadId, begun);
@@ -172,7 +172,7 @@ test("Uploads on disk: a failed sync ends all writing, also one that was not awa
 });
 
 test("Uploads on disk: one that the disk does not show now stays, and keeps no start from the others", async () => {
-  const { path, disk: inner } = simulatedPlace();
+  const { path, disk: inner } = simulatedLocation();
   const disk = spyDisk(inner);
   const files = await openFiles(path, disk);
   const other = newUploadId(self);
@@ -195,7 +195,7 @@ test("Uploads on disk: whenever the power is cut, what was told to be kept is th
   let cutInTheMiddle = 0;
   for (let seed = 1; seed <= 60; seed += 1) {
     const random = seeded(seed);
-    const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random });
+    const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random });
     const files = await openFiles("/data", machine.boot());
     await files.put(uploadId, begun);
     let told = 0;

@@ -10,8 +10,8 @@ import { startApi } from "../../support/running-api.ts";
 
 describe("/console", async () => {
   const api = await startApi();
-  const { http, doors } = api;
-  api.doors = [];
+  const { http, endpoints } = api;
+  api.endpoints = [];
   const folder = temporaryFolder({ after });
   const script = "const text = 'as it was built';";
   const integrity = `sha256-${createHash("sha256").update(script).digest("base64")}`;
@@ -72,7 +72,11 @@ describe("/console", async () => {
       { host: "127.0.0.1", port: 5 },
       { host: "::2", port: 6 },
     ];
-    api.doors = doors.map((door, at) => ({ ...door, api: addresses[at] ?? door.api, isSecure: at === 2 }));
+    api.endpoints = endpoints.map((endpoint, at) => ({
+      ...endpoint,
+      api: addresses[at] ?? endpoint.api,
+      isSecure: at === 2,
+    }));
     const allowed = async (host: string) => {
       const { headers } = await http.get("/console").set("Host", host);
       return /connect-src ([^;]*)/.exec(headers["content-security-policy"] ?? "")?.[1];
@@ -85,7 +89,7 @@ describe("/console", async () => {
         .set({ Host: `depot.test:${port}`, Origin: origin, "Access-Control-Request-Method": "PUT" });
     assert.equal((await ask("http://depot.test:5")).headers["access-control-allow-origin"], "http://depot.test:5");
     assert.equal((await ask("http://depot.test:7")).headers["access-control-allow-origin"], undefined);
-    api.doors = [];
+    api.endpoints = [];
   });
 
   test("is asked for anew each time and mostly not sent again; its parts are kept for ever", async () => {

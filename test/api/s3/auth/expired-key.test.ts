@@ -6,15 +6,15 @@ import { signPolicy } from "../../../../node/api/s3/auth/signature-v4.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { cluster, door } = await startS3Server();
+const { cluster, s3 } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
-await door.ask("PUT", "/photos");
+await s3.request("PUT", "/photos");
 
 const lastsMs = 500;
 
 async function briefKey(): Promise<{ readonly clientId: string; readonly secret: string }> {
   const body = JSON.stringify({ can: "write", endsAt: new Date(cluster.clock.wallMs() + lastsMs).toISOString() });
-  const { text } = await api.ask("POST", "/v1/keys", { headers: { "content-type": "application/json" }, body });
+  const { text } = await api.request("POST", "/v1/keys", { headers: { "content-type": "application/json" }, body });
   const { keyId, secret } = JSON.parse(text) as { keyId: string; secret: string };
   return { clientId: keyId, secret };
 }
@@ -22,11 +22,11 @@ async function briefKey(): Promise<{ readonly clientId: string; readonly secret:
 /** Sends the last bytes of a body only when its key has ended. */
 async function postSlowly(path: string, headers: Readonly<Record<string, string>>, body: string): Promise<number> {
   const fields = { ...headers, "content-length": body.length, expect: "100-continue" };
-  const sent = request({ host: "127.0.0.1", port: door.port, method: "POST", path, headers: fields, agent: false });
+  const sent = request({ host: "127.0.0.1", port: s3.port, method: "POST", path, headers: fields, agent: false });
   await once(sent, "continue");
   sent.write(body.slice(0, -20));
   // The door has let the request in once it has answered a later one.
-  await door.ask("PUT", "/photos/later", { body: "later" });
+  await s3.request("PUT", "/photos/later", { body: "later" });
   cluster.clock.advance(lastsMs);
   sent.end(body.slice(-20));
   const [answer] = (await once(sent, "response")) as [IncomingMessage];
@@ -34,11 +34,11 @@ async function postSlowly(path: string, headers: Readonly<Record<string, string>
 }
 
 test("S3: a key that ends while a document comes deletes nothing by it", async () => {
-  await door.ask("PUT", "/photos/kept", { body: "kept" });
+  await s3.request("PUT", "/photos/kept", { body: "kept" });
   const body = "<Delete><Object><Key>kept</Key></Object></Delete>";
-  const headers = door.sign("POST", "/photos?delete", { as: await briefKey(), body });
+  const headers = s3.sign("POST", "/photos?delete", { as: await briefKey(), body });
   assert.equal(await postSlowly("/photos?delete", headers, body), 403);
-  assert.equal((await door.ask("HEAD", "/photos/kept")).status, 200);
+  assert.equal((await s3.request("HEAD", "/photos/kept")).status, 200);
 });
 
 test("S3: a key that ends while a form comes deposits nothing by it", async () => {
@@ -54,5 +54,5 @@ test("S3: a key that ends while a form comes deposits nothing by it", async () =
   );
   const headers = { "content-type": "multipart/form-data; boundary=b" };
   assert.equal(await postSlowly("/photos", headers, `${parts.join("")}--b--\r\n`), 403);
-  assert.equal((await door.ask("HEAD", "/photos/late")).status, 404);
+  assert.equal((await s3.request("HEAD", "/photos/late")).status, 404);
 });

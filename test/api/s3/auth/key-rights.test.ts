@@ -16,13 +16,13 @@ interface Key {
   readonly secret: string;
 }
 
-const { cluster, door: s3 } = await startS3Server(2);
+const { cluster, s3 } = await startS3Server(2);
 const api = await HttpClient.open(cluster, 0);
-for (const bucket of ["/photos", "/private"]) assert.equal((await s3.ask("PUT", bucket)).status, 200);
+for (const bucket of ["/photos", "/private"]) assert.equal((await s3.request("PUT", bucket)).status, 200);
 
 async function makeKey(terms: NewKey, as?: Key): Promise<Key> {
   const headers = { "content-type": "application/json" };
-  const { status, bytes } = await api.ask("POST", "/v1/keys", {
+  const { status, bytes } = await api.request("POST", "/v1/keys", {
     headers,
     body: JSON.stringify(terms),
     ...(as && { as }),
@@ -41,27 +41,27 @@ const slashed = (name: string) => `/${name}`;
 type Operation = (as: Key, name: string) => Promise<number>;
 
 const reading: Readonly<Record<string, Operation>> = {
-  "GET of a file": async (as, name) => (await api.ask("GET", `/v1/files/${name}`, { as })).status,
-  "HEAD of a file": async (as, name) => (await api.ask("HEAD", `/v1/files/${name}`, { as })).status,
-  "GET of a record": async (as, name) => (await api.ask("GET", `/v1/records/${name}`, { as })).status,
+  "GET of a file": async (as, name) => (await api.request("GET", `/v1/files/${name}`, { as })).status,
+  "HEAD of a file": async (as, name) => (await api.request("HEAD", `/v1/files/${name}`, { as })).status,
+  "GET of a record": async (as, name) => (await api.request("GET", `/v1/records/${name}`, { as })).status,
   "an archive of what begins with its name": async (as, name) => {
-    const { status, text } = await api.ask("GET", `/v1/archive?prefix=${name}`, { as });
+    const { status, text } = await api.request("GET", `/v1/archive?prefix=${name}`, { as });
     return status === 200 && !text.includes(name.slice(name.lastIndexOf("/") + 1)) ? 404 : status;
   },
   "an archive of chosen files": async (as, name) => {
     const body = JSON.stringify({ names: [name] });
-    return (await api.ask("POST", "/v1/archive/selection", { as, headers: json, body })).status;
+    return (await api.request("POST", "/v1/archive/selection", { as, headers: json, body })).status;
   },
   verification: async (as, name) =>
-    (await cluster.during(api.ask("GET", `/v1/records/${name}?verify=true`, { as }))).status,
-  GetObject: async (as, name) => (await s3.ask("GET", slashed(name), { as })).status,
+    (await cluster.advanceUntilSettled(api.request("GET", `/v1/records/${name}?verify=true`, { as }))).status,
+  GetObject: async (as, name) => (await s3.request("GET", slashed(name), { as })).status,
   "GetObject by the bucket of all files": async (as, name) =>
-    (await s3.ask("GET", `/all-files/${name}`, { as })).status,
-  HeadObject: async (as, name) => (await s3.ask("HEAD", slashed(name), { as })).status,
-  GetObjectTagging: async (as, name) => (await s3.ask("GET", `/${name}?tagging`, { as })).status,
-  GetObjectAcl: async (as, name) => (await s3.ask("GET", `/${name}?acl`, { as })).status,
+    (await s3.request("GET", `/all-files/${name}`, { as })).status,
+  HeadObject: async (as, name) => (await s3.request("HEAD", slashed(name), { as })).status,
+  GetObjectTagging: async (as, name) => (await s3.request("GET", `/${name}?tagging`, { as })).status,
+  GetObjectAcl: async (as, name) => (await s3.request("GET", `/${name}?acl`, { as })).status,
   GetObjectAttributes: async (as, name) =>
-    (await s3.ask("GET", `/${name}?attributes`, { as, headers: { "x-amz-object-attributes": "ETag" } })).status,
+    (await s3.request("GET", `/${name}?attributes`, { as, headers: { "x-amz-object-attributes": "ETag" } })).status,
   "presigned link": async ({ clientId, secret }, name) => {
     const file = { s3: `http://127.0.0.1:${s3.port}`, clientId, secret, name, seconds: 60 };
     return (await fetch(shareLink({ ...file, now: new Date(cluster.clock.wallMs()) }))).status;
@@ -79,48 +79,51 @@ function statusOfOne({ status, text }: { readonly status: number; readonly text:
 
 async function changeAsOneOfMany(as: Key, name: string, change: object): Promise<number> {
   const body = JSON.stringify({ changes: [{ name, ...change }] });
-  return statusOfOne(await api.ask("POST", "/v1/changes", { as, headers: json, body }));
+  return statusOfOne(await api.request("POST", "/v1/changes", { as, headers: json, body }));
 }
 
 const depositing: Readonly<Record<string, Operation>> = {
-  "PUT of a file": async (as, name) => (await api.ask("PUT", `/v1/files/${name}`, { as, body: anyText() })).status,
-  "PUT of the same bytes": async (as, name) => (await api.ask("PUT", `/v1/files/${name}`, { as, body: name })).status,
+  "PUT of a file": async (as, name) => (await api.request("PUT", `/v1/files/${name}`, { as, body: anyText() })).status,
+  "PUT of the same bytes": async (as, name) =>
+    (await api.request("PUT", `/v1/files/${name}`, { as, body: name })).status,
   "PUT with another count": async (as, name) =>
-    (await api.ask("PUT", `/v1/files/${name}`, { as, body: name, headers: { "deposito-replicas": "1" } })).status,
+    (await api.request("PUT", `/v1/files/${name}`, { as, body: name, headers: { "deposito-replicas": "1" } })).status,
   "PUT with If-Match": async (as, name) => {
     const known = await cluster.record(0, name).catch(() => undefined);
     const headers: Record<string, string> = known === undefined ? {} : { "if-match": `"${known.blob.sha256}"` };
-    return (await api.ask("PUT", `/v1/files/${name}`, { as, body: anyText(), headers })).status;
+    return (await api.request("PUT", `/v1/files/${name}`, { as, body: anyText(), headers })).status;
   },
   "tar archive": async (as, asked) => {
     const [name, bytes] = [asked.replace(/\/$/, ""), anyText()]; // in an archive it would be a folder
     const head = tarHead({ name, sizeBytes: bytes.length, modifiedMs: 0, mode: 0o644, records: new Map() });
     const parts = [head, Buffer.from(bytes), tarEnd.subarray(0, paddingOf(bytes.length)), tarEnd];
     const headers = { "content-type": "application/x-tar" };
-    return statusOfOne(await api.ask("POST", "/v1/archive", { as, headers, body: Buffer.concat(parts).toString() }));
+    return statusOfOne(
+      await api.request("POST", "/v1/archive", { as, headers, body: Buffer.concat(parts).toString() }),
+    );
   },
   tus: async (as, name) => {
     const metadata = { "upload-length": "4", "upload-metadata": `name ${base64(name)}` };
-    const begun = await api.ask("POST", "/v1/uploads", { as, headers: { ...tus, ...metadata } });
+    const begun = await api.request("POST", "/v1/uploads", { as, headers: { ...tus, ...metadata } });
     if (begun.status !== 201) return begun.status;
     const part = { ...tus, "upload-offset": "0", "content-type": "application/offset+octet-stream" };
     const body = anyText().slice(-4);
-    return (await api.ask("PATCH", String(begun.headers["location"]), { as, headers: part, body })).status;
+    return (await api.request("PATCH", String(begun.headers["location"]), { as, headers: part, body })).status;
   },
-  PutObject: async (as, name) => (await s3.ask("PUT", slashed(name), { as, body: anyText() })).status,
+  PutObject: async (as, name) => (await s3.request("PUT", slashed(name), { as, body: anyText() })).status,
   CopyObject: async (as, name) => {
     const headers = { "x-amz-copy-source": "/photos/source" };
-    const { status, text } = await s3.ask("PUT", slashed(name), { as, headers });
+    const { status, text } = await s3.request("PUT", slashed(name), { as, headers });
     return status === 200 && text.includes("<Error>") ? 403 : status;
   },
   "multipart upload": async (as, name) => {
-    const begun = await s3.ask("POST", `/${name}?uploads`, { as });
+    const begun = await s3.request("POST", `/${name}?uploads`, { as });
     if (begun.status !== 200) return begun.status;
     const id = uploadIdOf(begun);
-    const part = await s3.ask("PUT", `/${name}?partNumber=1&uploadId=${id}`, { as, body: anyText() });
+    const part = await s3.request("PUT", `/${name}?partNumber=1&uploadId=${id}`, { as, body: anyText() });
     const named = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;
     const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
-    return (await s3.ask("POST", `/${name}?uploadId=${id}`, { as, body })).status;
+    return (await s3.request("POST", `/${name}?uploadId=${id}`, { as, body })).status;
   },
   form: async ({ clientId, secret }, name) => {
     const [, bucket = "", key = ""] = /^(.*?)\/(.*)$/.exec(name) ?? [];
@@ -142,34 +145,36 @@ const tags = "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet><
 
 const changing: Readonly<Record<string, Operation>> = {
   "lower count": async (as, name) =>
-    (await api.ask("PATCH", `/v1/records/${name}`, { as, headers: json, body: '{"replicas":1}' })).status,
+    (await api.request("PATCH", `/v1/records/${name}`, { as, headers: json, body: '{"replicas":1}' })).status,
   "lower count, among many changes": (as, name) => changeAsOneOfMany(as, name, { edit: { replicas: 1 } }),
   "new name, among many changes": (as, name) => changeAsOneOfMany(as, name, { edit: { name: `${name}-${anyText()}` } }),
   "removal among many changes": (as, name) => changeAsOneOfMany(as, name, { remove: true }),
   "dry run of a count": async (as, name) =>
-    (await api.ask("PATCH", `/v1/records/${name}?dryRun=true`, { as, headers: json, body: '{"replicas":1}' })).status,
+    (await api.request("PATCH", `/v1/records/${name}?dryRun=true`, { as, headers: json, body: '{"replicas":1}' }))
+      .status,
   "other type": async (as, name) =>
-    (await api.ask("PATCH", `/v1/records/${name}`, { as, headers: json, body: '{"contentType":"text/x-a"}' })).status,
+    (await api.request("PATCH", `/v1/records/${name}`, { as, headers: json, body: '{"contentType":"text/x-a"}' }))
+      .status,
   "new name": async (as, name) => {
     const body = JSON.stringify({ name: `${name}-${anyText()}` });
-    return (await api.ask("PATCH", `/v1/records/${name}`, { as, headers: json, body })).status;
+    return (await api.request("PATCH", `/v1/records/${name}`, { as, headers: json, body })).status;
   },
   "dry run of a new name": async (as, name) => {
     const body = JSON.stringify({ name: `${name}-${anyText()}` });
-    return (await api.ask("PATCH", `/v1/records/${name}?dryRun=true`, { as, headers: json, body })).status;
+    return (await api.request("PATCH", `/v1/records/${name}?dryRun=true`, { as, headers: json, body })).status;
   },
-  PutObjectTagging: async (as, name) => (await s3.ask("PUT", `/${name}?tagging`, { as, body: tags })).status,
-  DeleteObjectTagging: async (as, name) => (await s3.ask("DELETE", `/${name}?tagging`, { as })).status,
+  PutObjectTagging: async (as, name) => (await s3.request("PUT", `/${name}?tagging`, { as, body: tags })).status,
+  DeleteObjectTagging: async (as, name) => (await s3.request("DELETE", `/${name}?tagging`, { as })).status,
   "copy onto itself": async (as, name) => {
     const headers = { "x-amz-copy-source": `/${name}`, "x-amz-metadata-directive": "REPLACE", "x-amz-meta-a": "b" };
-    return (await s3.ask("PUT", slashed(name), { as, headers })).status;
+    return (await s3.request("PUT", slashed(name), { as, headers })).status;
   },
-  "DELETE of a file": async (as, name) => (await api.ask("DELETE", `/v1/files/${name}`, { as })).status,
-  DeleteObject: async (as, name) => (await s3.ask("DELETE", slashed(name), { as })).status,
+  "DELETE of a file": async (as, name) => (await api.request("DELETE", `/v1/files/${name}`, { as })).status,
+  DeleteObject: async (as, name) => (await s3.request("DELETE", slashed(name), { as })).status,
   DeleteObjects: async (as, name) => {
     const [, bucket = "", key = ""] = /^(.*?)\/(.*)$/.exec(name) ?? [];
     const body = `<Delete><Object><Key>${key}</Key></Object></Delete>`;
-    const { status, text } = await s3.ask("POST", `/${bucket}?delete`, { as, body });
+    const { status, text } = await s3.request("POST", `/${bucket}?delete`, { as, body });
     return text.includes("<Code>AccessDenied") ? 403 : status;
   },
 };
@@ -250,7 +255,7 @@ test("Keys: lists, counts and unsafe files show the folder alone, also from behi
   const as = await makeKey({ can: "write", folder: "photos/2026/" });
   const listed = async (query: string) => {
     const { records, prefixes, next } = JSON.parse(
-      (await api.ask("GET", `/v1/records${query}`, { as })).bytes.toString(),
+      (await api.request("GET", `/v1/records${query}`, { as })).bytes.toString(),
     );
     return [...records.map(({ name }: { name: string }) => name), ...prefixes, next];
   };
@@ -262,25 +267,25 @@ test("Keys: lists, counts and unsafe files show the folder alone, also from behi
   assert.deepEqual(await listed("?delimiter=/&prefix=photos/"), ["photos/2026/", null]);
   assert.deepEqual(await listed("?prefix=photos/2027/"), [null]);
   assert.deepEqual(await listed("?prefix=pri"), [null]);
-  const account = JSON.parse((await api.ask("GET", "/v1/clients/me", { as })).bytes.toString());
+  const account = JSON.parse((await api.request("GET", "/v1/clients/me", { as })).bytes.toString());
   assert.deepEqual([account.files, account.bytes], [1, 10]);
-  const usage = JSON.parse((await api.ask("GET", "/v1/usage?delimiter=/", { as })).bytes.toString());
+  const usage = JSON.parse((await api.request("GET", "/v1/usage?delimiter=/", { as })).bytes.toString());
   assert.deepEqual([usage.files, usage.folders.map(({ prefix }: { prefix: string }) => prefix)], [1, ["photos/"]]);
   const grant = await cluster.node(0).service.authenticate(as);
   const left = cluster.node(0).service.account(grant, { isAborted: () => true });
   await assert.rejects(left, { code: "upload-aborted" }, "nothing is counted for nobody");
-  const buckets = (await s3.ask("GET", "/", { as })).text;
+  const buckets = (await s3.request("GET", "/", { as })).text;
   assert.deepEqual(buckets.match(/<Name>.*?<\/Name>/g), ["<Name>photos</Name>"]);
-  assert.equal((await s3.ask("GET", "/private", { as })).status, 404);
-  const objects = (await s3.ask("GET", "/photos?list-type=2", { as })).text;
+  assert.equal((await s3.request("GET", "/private", { as })).status, 404);
+  const objects = (await s3.request("GET", "/photos?list-type=2", { as })).text;
   assert.deepEqual(objects.match(/<Key>.*?<\/Key>/g), ["<Key>2026/a</Key>"]);
 });
 
 test("Keys: a folder that is still empty is a bucket to its key, and takes files", async () => {
   const as = await makeKey({ can: "add", folder: "backups/phone/" });
-  assert.equal((await s3.ask("HEAD", "/backups", { as })).status, 200);
-  assert.equal((await s3.ask("PUT", "/backups/phone/1", { as, body: "1" })).status, 200);
-  assert.equal((await s3.ask("PUT", "/backups/other", { as, body: "1" })).status, 403);
+  assert.equal((await s3.request("HEAD", "/backups", { as })).status, 200);
+  assert.equal((await s3.request("PUT", "/backups/phone/1", { as, body: "1" })).status, 200);
+  assert.equal((await s3.request("PUT", "/backups/other", { as, body: "1" })).status, 403);
 });
 
 test("Keys: an unfinished upload is open to the key that began it and to the client, and to no other", async () => {
@@ -288,26 +293,27 @@ test("Keys: an unfinished upload is open to the key that began it and to the cli
     await makeKey({ can: "write", folder: "photos/" }),
     await makeKey({ can: "write", folder: "photos/" }),
   ];
-  const begun = await s3.ask("POST", "/photos/parts?uploads", { as: one });
+  const begun = await s3.request("POST", "/photos/parts?uploads", { as: one });
   const id = uploadIdOf(begun);
-  const uploads = async (as?: Key) => (await s3.ask("GET", "/photos?uploads", as && { as })).text.includes(String(id));
+  const uploads = async (as?: Key) =>
+    (await s3.request("GET", "/photos?uploads", as && { as })).text.includes(String(id));
   assert.deepEqual([await uploads(one), await uploads(other), await uploads()], [true, false, true]);
   const part = `/photos/parts?partNumber=1&uploadId=${id}`;
-  assert.equal((await s3.ask("PUT", part, { as: other, body: "a" })).status, 404);
-  assert.equal((await s3.ask("DELETE", `/photos/parts?uploadId=${id}`, { as: other })).status, 404);
-  assert.equal((await s3.ask("DELETE", `/photos/parts?uploadId=${id}`)).status, 204);
+  assert.equal((await s3.request("PUT", part, { as: other, body: "a" })).status, 404);
+  assert.equal((await s3.request("DELETE", `/photos/parts?uploadId=${id}`, { as: other })).status, 404);
+  assert.equal((await s3.request("DELETE", `/photos/parts?uploadId=${id}`)).status, 204);
 
   const headers = { ...tus, "upload-length": "4", "upload-metadata": `name ${base64("photos/tus")}` };
-  const upload = String((await api.ask("POST", "/v1/uploads", { as: one, headers })).headers["location"]);
-  assert.equal((await api.ask("HEAD", upload, { as: one, headers: tus })).status, 200);
+  const upload = String((await api.request("POST", "/v1/uploads", { as: one, headers })).headers["location"]);
+  assert.equal((await api.request("HEAD", upload, { as: one, headers: tus })).status, 200);
   for (const method of ["HEAD", "DELETE"])
-    assert.equal((await api.ask(method, upload, { as: other, headers: tus })).status, 404);
+    assert.equal((await api.request(method, upload, { as: other, headers: tus })).status, 404);
 });
 
 test("Keys: an upload that could not be completed by its key is not begun", async () => {
   await depositAll();
   const as = await makeKey({ can: "add", folder: "photos/2026/" });
-  const begin = async (name: string) => (await s3.ask("POST", `/${name}?uploads`, { as })).status;
+  const begin = async (name: string) => (await s3.request("POST", `/${name}?uploads`, { as })).status;
   await cluster.deposit(0, "photos/2026/there", Buffer.from("there"));
   assert.deepEqual(
     [await begin("photos/elsewhere"), await begin("photos/2026/there"), await begin("photos/2026/new")],
@@ -319,8 +325,8 @@ test("Keys: a copy, of a part too, needs a source that is open to the key", asyn
   await depositAll();
   const as = await makeKey({ can: "write", folder: "photos/" });
   const copy = async (source: string, to = "/photos/copied") =>
-    (await s3.ask("PUT", to, { as, headers: { "x-amz-copy-source": source } })).text;
-  const begun = await s3.ask("POST", "/photos/copied?uploads", { as });
+    (await s3.request("PUT", to, { as, headers: { "x-amz-copy-source": source } })).text;
+  const begun = await s3.request("POST", "/photos/copied?uploads", { as });
   const part = `/photos/copied?partNumber=1&uploadId=${uploadIdOf(begun)}`;
   for (const to of [undefined, part]) {
     assert.match(await copy(names.there, to), /<ETag>/);
@@ -333,9 +339,9 @@ test("Keys: a refusal by the client's quota does not tell a key for a folder wha
   t.after(() => service.editClient(cluster.client, { quotaBytes: 0 }));
   await service.editClient(cluster.client, { quotaBytes: 1 });
   const as = await makeKey({ can: "write", folder: "photos/" });
-  const refused = await api.ask("PUT", "/v1/files/photos/large", { as, body: "too large" });
+  const refused = await api.request("PUT", "/v1/files/photos/large", { as, body: "too large" });
   const headers = { ...tus, "upload-length": "9", "upload-metadata": `name ${base64("photos/large")}` };
-  for (const { status, bytes } of [refused, await api.ask("POST", "/v1/uploads", { as, headers })]) {
+  for (const { status, bytes } of [refused, await api.request("POST", "/v1/uploads", { as, headers })]) {
     assert.equal(status, 507);
     assert.ok(!/\d/.test(JSON.parse(bytes.toString()).detail), bytes.toString());
   }
@@ -348,28 +354,28 @@ test("Keys: unfinished uploads of all keys take no more together than the client
   await service.editClient(cluster.client, { quotaBytes: bytes + 1000 });
   const begin = (as: Key, name: string) => {
     const headers = { ...tus, "upload-length": "900", "upload-metadata": `name ${base64(name)}` };
-    return api.ask("POST", "/v1/uploads", { as, headers });
+    return api.request("POST", "/v1/uploads", { as, headers });
   };
   const [one, other] = [await makeKey({ can: "add" }), await makeKey({ can: "add" })];
   const upload = String((await begin(one, "first")).headers["location"]);
   const part = { ...tus, "upload-offset": "0", "content-type": "application/offset+octet-stream" };
-  assert.equal((await api.ask("PATCH", upload, { as: one, headers: part, body: "a".repeat(800) })).status, 204);
+  assert.equal((await api.request("PATCH", upload, { as: one, headers: part, body: "a".repeat(800) })).status, 204);
   assert.equal((await begin(other, "second")).status, 507);
-  assert.equal((await api.ask("DELETE", `/v1/keys/${one.clientId}`)).status, 204);
+  assert.equal((await api.request("DELETE", `/v1/keys/${one.clientId}`)).status, 204);
   assert.equal((await begin(other, "second")).status, 201);
 });
 
 test("Keys: a bucket of which a key may not see all is not deleted by it", async () => {
   const as = await makeKey({ can: "write", folder: "photos/none/" });
-  assert.equal((await s3.ask("DELETE", "/photos", { as })).status, 403);
+  assert.equal((await s3.request("DELETE", "/photos", { as })).status, 403);
 });
 
 test("Keys: a bucket that a key may not delete keeps the key's unfinished uploads", async () => {
-  assert.equal((await s3.ask("PUT", "/empty")).status, 200);
+  assert.equal((await s3.request("PUT", "/empty")).status, 200);
   const as = await makeKey({ can: "add" });
-  assert.equal((await s3.ask("POST", "/empty/begun?uploads", { as })).status, 200);
-  assert.equal((await s3.ask("DELETE", "/empty", { as })).status, 403);
-  assert.match((await s3.ask("GET", "/empty?uploads", { as })).text, /<Key>begun</);
+  assert.equal((await s3.request("POST", "/empty/begun?uploads", { as })).status, 200);
+  assert.equal((await s3.request("DELETE", "/empty", { as })).status, 403);
+  assert.match((await s3.request("GET", "/empty?uploads", { as })).text, /<Key>begun</);
 });
 
 test("Keys: no file is moved out of the folder, or over one elsewhere", async () => {
@@ -378,7 +384,7 @@ test("Keys: no file is moved out of the folder, or over one elsewhere", async ()
   const before = await stateOf(names.foreign);
   for (const name of [names.foreign, names.missing]) {
     const body = JSON.stringify({ name, overwrite: true });
-    assert.equal((await api.ask("PATCH", `/v1/records/${names.there}`, { as, headers: json, body })).status, 403);
+    assert.equal((await api.request("PATCH", `/v1/records/${names.there}`, { as, headers: json, body })).status, 403);
   }
   assert.deepEqual([await stateOf(names.foreign), (await cluster.record(0, names.there)).name], [before, names.there]);
 });
@@ -388,16 +394,16 @@ test("Keys: a bucket's rules for pages of other origins hold for a key for a fol
   const as = await makeKey({ can: "read", folder: "photos/2026/" });
   const rule = "<AllowedMethod>GET</AllowedMethod><AllowedOrigin>https://example.org</AllowedOrigin>";
   const body = `<CORSConfiguration><CORSRule>${rule}</CORSRule></CORSConfiguration>`;
-  assert.equal((await s3.ask("PUT", "/photos?cors", { body })).status, 200);
+  assert.equal((await s3.request("PUT", "/photos?cors", { body })).status, 200);
   const readableBy = async (origin: string) =>
-    (await s3.ask("GET", "/photos?list-type=2&prefix=2026/", { as, headers: { origin } })).headers[
+    (await s3.request("GET", "/photos?list-type=2&prefix=2026/", { as, headers: { origin } })).headers[
       "access-control-allow-origin"
     ];
   assert.deepEqual(
     [await readableBy("https://example.org"), await readableBy("https://example.com")],
     ["https://example.org", undefined],
   );
-  assert.equal((await s3.ask("DELETE", "/photos?cors")).status, 204);
+  assert.equal((await s3.request("DELETE", "/photos?cors")).status, 204);
 });
 
 test("Keys: events tell of files in the folder alone", async () => {
@@ -406,24 +412,24 @@ test("Keys: events tell of files in the folder alone", async () => {
   const grant = await service.authenticate(await makeKey({ can: "read", folder: "photos/" }));
   const end = service.fileEvents(grant, ({ name }) => told.push(name));
   await depositAll();
-  for (const name of [names.foreign, names.there]) await cluster.recount(name, 1);
+  for (const name of [names.foreign, names.there]) await cluster.setReplicas(name, 1);
   end();
   assert.deepEqual([...new Set(told)], [names.there]);
 });
 
 test("Keys: an answer to a repeated request is its own", async () => {
   const headers = { "idempotency-key": '"the same"' };
-  assert.equal((await api.ask("PUT", "/v1/files/private/once", { headers, body: "a" })).status, 201);
+  assert.equal((await api.request("PUT", "/v1/files/private/once", { headers, body: "a" })).status, 201);
   const as = await makeKey({ can: "add" });
-  assert.equal((await api.ask("PUT", "/v1/files/private/once", { as, headers, body: "a" })).status, 412);
-  assert.equal((await api.ask("PUT", "/v1/files/private/own", { as, headers, body: "a" })).status, 201);
-  assert.equal((await api.ask("PUT", "/v1/files/private/own", { as, headers, body: "a" })).status, 201);
+  assert.equal((await api.request("PUT", "/v1/files/private/once", { as, headers, body: "a" })).status, 412);
+  assert.equal((await api.request("PUT", "/v1/files/private/own", { as, headers, body: "a" })).status, 201);
+  assert.equal((await api.request("PUT", "/v1/files/private/own", { as, headers, body: "a" })).status, 201);
 });
 
 test("Keys: a repeated request makes one key, and another request with its Idempotency-Key is told so", async () => {
   const headers = { ...json, "idempotency-key": "0f6f4d1c-2b7a-4a71-9a53-0b6c2a3e4a0e" };
   const make = async (can: string) => {
-    const { status, bytes } = await api.ask("POST", "/v1/keys", { headers, body: JSON.stringify({ can }) });
+    const { status, bytes } = await api.request("POST", "/v1/keys", { headers, body: JSON.stringify({ can }) });
     return { status, ...(JSON.parse(bytes.toString()) as { keyId?: string; secret?: string; detail?: string }) };
   };
   const first = await make("read");
@@ -436,7 +442,7 @@ test("Keys: an edit that changes nothing, by which programs wait for replicas, i
   const as = await makeKey({ can: "read", folder: "photos/" });
   const before = await stateOf(names.there);
   const edit = async (name: string) =>
-    (await api.ask("PATCH", `/v1/records/${name}`, { as, headers: json, body: "{}" })).status;
+    (await api.request("PATCH", `/v1/records/${name}`, { as, headers: json, body: "{}" })).status;
   assert.equal(await edit(names.there), 200);
   assert.deepEqual(await stateOf(names.there), before);
   assert.deepEqual([await edit(names.foreign), await edit(names.missing)], [404, 404]);
@@ -447,14 +453,14 @@ test("Keys: one that only adds is told so where a file is in its way, and nothin
   const as = await makeKey({ can: "add" });
   const headers = { ...tus, "upload-length": "4", "upload-metadata": `name ${base64(names.there)}` };
   const told = [
-    (await api.ask("PUT", `/v1/files/${names.there}`, { as, body: "a" })).bytes.toString(),
-    (await api.ask("POST", "/v1/uploads", { as, headers })).bytes.toString(),
-    (await s3.ask("PUT", slashed(names.there), { as, body: "a" })).text,
+    (await api.request("PUT", `/v1/files/${names.there}`, { as, body: "a" })).bytes.toString(),
+    (await api.request("POST", "/v1/uploads", { as, headers })).bytes.toString(),
+    (await s3.request("PUT", slashed(names.there), { as, body: "a" })).text,
   ];
   for (const text of told) assert.match(text, /this key only adds new ones/);
   const count = async (replicas: string) => {
     const fields = { "idempotency-key": "counted", "deposito-replicas": replicas };
-    return (await api.ask("PUT", "/v1/files/photos/counted", { as, headers: fields, body: "a" })).bytes.toString();
+    return (await api.request("PUT", "/v1/files/photos/counted", { as, headers: fields, body: "a" })).bytes.toString();
   };
   await count("1");
   assert.match(await count("2"), /Idempotency-Key/);
@@ -462,11 +468,11 @@ test("Keys: one that only adds is told so where a file is in its way, and nothin
 
 test("Keys: only a whole key makes and removes keys, others see themselves alone, and none replaces the client's secret", async () => {
   const ask = async (method: string, path: string, as: Key, body = "") =>
-    (await api.ask(method, path, { as, body, headers: body === "" ? {} : json })).status;
+    (await api.request(method, path, { as, body, headers: body === "" ? {} : json })).status;
   const endsAt = new Date(cluster.clock.wallMs() + 60_000).toISOString();
   for (const terms of [{ can: "add" }, { can: "write", folder: "photos/" }, { can: "write", endsAt }] as const) {
     const as = await makeKey(terms);
-    const { keys } = JSON.parse((await api.ask("GET", "/v1/keys", { as })).bytes.toString());
+    const { keys } = JSON.parse((await api.request("GET", "/v1/keys", { as })).bytes.toString());
     const [{ keyId, can, folder }, ...others] = keys;
     assert.deepEqual([keyId, can, folder, others], [as.clientId, terms.can, "folder" in terms ? terms.folder : "", []]);
     assert.equal(await ask("POST", "/v1/keys", as, '{"can":"write"}'), 403);
@@ -476,11 +482,11 @@ test("Keys: only a whole key makes and removes keys, others see themselves alone
   const whole = await makeKey({ can: "write" });
   const made = await makeKey({ can: "read", label: "phone" }, whole);
   assert.equal(await ask("POST", "/v1/clients/me/secret", whole), 403);
-  const { keys } = JSON.parse((await api.ask("GET", "/v1/keys", { as: whole })).bytes.toString());
+  const { keys } = JSON.parse((await api.request("GET", "/v1/keys", { as: whole })).bytes.toString());
   assert.equal(keys.find(({ keyId }: { keyId: string }) => keyId === made.clientId)?.label, "phone");
   const remove = async (key: string) => {
     const headers = { "idempotency-key": key };
-    return (await api.ask("DELETE", `/v1/keys/${made.clientId}`, { as: whole, headers })).status;
+    return (await api.request("DELETE", `/v1/keys/${made.clientId}`, { as: whole, headers })).status;
   };
   assert.deepEqual([await remove("first"), await remove("first"), await remove("second")], [204, 204, 404]);
 });
@@ -495,13 +501,15 @@ test("Keys: one that is removed or has ended opens nothing at any node, and what
   await depositAll();
   for (const link of links) assert.equal((await fetch(link)).status, 200);
   const grants = await Promise.all([removed, ended].map((key) => cluster.node(1).service.authenticate(key)));
-  const streams = await Promise.all([removed, ended].map((as) => api.begin("GET", "/v1/cluster/events", { as })));
-  assert.equal((await api.ask("DELETE", `/v1/keys/${removed.clientId}`)).status, 204);
+  const streams = await Promise.all(
+    [removed, ended].map((as) => api.openResponse("GET", "/v1/cluster/events", { as })),
+  );
+  assert.equal((await api.request("DELETE", `/v1/keys/${removed.clientId}`)).status, 204);
   cluster.clock.advance(5000);
   for (const stream of streams) for await (const _ of stream); // until the node ends it
   for (const [at, as] of [removed, ended].entries()) {
     assert.equal((await fetch(String(links[at]))).status, 403);
-    assert.equal((await api.ask("GET", `/v1/files/${names.there}`, { as })).status, 401);
+    assert.equal((await api.request("GET", `/v1/files/${names.there}`, { as })).status, 401);
     for (const { service } of cluster.nodes) {
       await assert.rejects(service.authenticate(as), { code: "unauthenticated" });
       assert.equal(

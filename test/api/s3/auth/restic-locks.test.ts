@@ -5,29 +5,29 @@ import { parseFileName } from "../../../../node/catalog/model/names.ts";
 import { remove } from "../../../../node/service/modify/remove.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { elements } from "../support/responses.ts";
-import type { RequestContext } from "../support/s3-client.ts";
+import type { S3RequestOptions } from "../support/s3-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { cluster, door } = await startS3Server();
+const { cluster, s3 } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
 const json = { "content-type": "application/json" };
-await door.ask("PUT", "/repo");
+await s3.request("PUT", "/repo");
 
-async function makeKey(can: string, folder = ""): Promise<NonNullable<RequestContext["as"]>> {
-  const { text } = await api.ask("POST", "/v1/keys", { headers: json, body: JSON.stringify({ can, folder }) });
+async function makeKey(can: string, folder = ""): Promise<NonNullable<S3RequestOptions["as"]>> {
+  const { text } = await api.request("POST", "/v1/keys", { headers: json, body: JSON.stringify({ can, folder }) });
   const { keyId, secret } = JSON.parse(text) as { keyId: string; secret: string };
   return { clientId: keyId, secret };
 }
 const as = await makeKey("add");
 
 /** Stores a file as restic names it, and returns its name. */
-async function store(folder: string, body: string, headers: RequestContext["headers"] = {}): Promise<string> {
+async function store(folder: string, body: string, headers: S3RequestOptions["headers"] = {}): Promise<string> {
   const name = `${folder}${hash("sha256", body)}`;
-  assert.equal((await door.ask("PUT", `/${name}`, { body, headers })).status, 200);
+  assert.equal((await s3.request("PUT", `/${name}`, { body, headers })).status, 200);
   return name;
 }
-const statusOf = async (method: string, name: string, asked: RequestContext = {}) =>
-  (await door.ask(method, `/${name}`, asked)).status;
+const statusOf = async (method: string, name: string, asked: S3RequestOptions = {}) =>
+  (await s3.request(method, `/${name}`, asked)).status;
 const versioning = (status: string) => `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
 
 test("Add-only key: it deletes a lock file of restic, by each route", async () => {
@@ -36,20 +36,20 @@ test("Add-only key: it deletes a lock file of restic, by each route", async () =
   assert.equal(await statusOf("DELETE", one, { as, headers: { "if-match": '"other"' } }), 412);
   assert.equal(await statusOf("DELETE", one, { as }), 204);
   assert.equal(await statusOf("DELETE", one, { as }), 204, "what is gone is deleted already");
-  assert.equal((await api.ask("DELETE", `/v1/files/${two}`, { as })).status, 204);
+  assert.equal((await api.request("DELETE", `/v1/files/${two}`, { as })).status, 204);
   const body = `<Delete><Object><Key>${three.slice("repo/".length)}</Key></Object></Delete>`;
-  assert.deepEqual(elements((await door.ask("POST", "/repo?delete", { as, body })).text, "Code"), []);
+  assert.deepEqual(elements((await s3.request("POST", "/repo?delete", { as, body })).text, "Code"), []);
   for (const name of names) assert.equal(await statusOf("HEAD", name), 404);
 });
 
 test("Add-only key: it deletes nothing else, and a key that only reads deletes no lock file", async () => {
   const misnamed = `repo/locks/${hash("sha256", "other bytes")}`;
-  await door.ask("PUT", `/${misnamed}`, { body: "a backup" });
+  await s3.request("PUT", `/${misnamed}`, { body: "a backup" });
   const others = await Promise.all(["snapshots/", "blocks/", "locks/deeper/"].map((to) => store(`repo/${to}`, "4")));
   for (const name of [misnamed, ...others]) assert.equal(await statusOf("DELETE", name, { as }), 403, name);
   const lock = await store("repo/locks/", "5");
   assert.equal(await statusOf("DELETE", lock, { as: await makeKey("read") }), 403);
-  await door.ask("DELETE", `/${lock}`, { as: await makeKey("add", "elsewhere/") });
+  await s3.request("DELETE", `/${lock}`, { as: await makeKey("add", "elsewhere/") });
   for (const name of [misnamed, ...others, lock]) assert.equal(await statusOf("HEAD", name), 200, name);
 });
 
@@ -60,7 +60,7 @@ test("Add-only key: a file that replaces the lock before the log decides is not 
     catalog: { value: replication.catalog },
     propose: {
       async value(command: Parameters<typeof replication.propose>[0]) {
-        await door.ask("PUT", `/${name}`, { body: "a backup" });
+        await s3.request("PUT", `/${name}`, { body: "a backup" });
         return await replication.propose(command);
       },
     },
@@ -68,29 +68,29 @@ test("Add-only key: a file that replaces the lock before the log decides is not 
   const terms = { grant: await service.authenticate(as), ifMatch: undefined, ifNoneMatch: undefined };
   const removal = remove({ replication: overtaken, clock: cluster.clock }, name, { ...terms, isAborted: () => false });
   await assert.rejects(removal, { code: "precondition-failed" });
-  assert.equal((await door.ask("GET", `/${name}`)).text, "a backup");
+  assert.equal((await s3.request("GET", `/${name}`)).text, "a backup");
 });
 
 test("Add-only key: it deletes no version of a lock file, and object lock keeps one", async () => {
-  await door.ask("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
+  await s3.request("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
   const name = await store("vault/locks/", "7", { "x-amz-object-lock-legal-hold": "ON" });
-  const version = `${name}?versionId=${String((await door.ask("HEAD", `/${name}`)).headers["x-amz-version-id"])}`;
+  const version = `${name}?versionId=${String((await s3.request("HEAD", `/${name}`)).headers["x-amz-version-id"])}`;
   assert.equal(await statusOf("DELETE", version, { as }), 403);
   assert.equal(await statusOf("DELETE", name, { as }), 204);
-  assert.equal((await door.ask("GET", `/${version}`)).text, "7");
+  assert.equal((await s3.request("GET", `/${version}`)).text, "7");
 });
 
 test("Add-only key: while versioning is suspended, deleting a lock file spares an older version null", async () => {
-  await door.ask("PUT", "/paused");
+  await s3.request("PUT", "/paused");
   const name = `paused/locks/${hash("sha256", "8")}`;
-  await door.ask("PUT", `/${name}`, { body: "a backup" });
-  await door.ask("PUT", "/paused?versioning", { body: versioning("Enabled") });
+  await s3.request("PUT", `/${name}`, { body: "a backup" });
+  await s3.request("PUT", "/paused?versioning", { body: versioning("Enabled") });
   await store("paused/locks/", "8");
-  await door.ask("PUT", "/paused?versioning", { body: versioning("Suspended") });
+  await s3.request("PUT", "/paused?versioning", { body: versioning("Suspended") });
   for (const _ of ["the lock", "nothing"]) assert.equal(await statusOf("DELETE", name, { as }), 204);
   // The delete marker is `null`, so the older version has an id of its own.
-  const { text } = await door.ask("GET", "/paused?versions");
+  const { text } = await s3.request("GET", "/paused?versions");
   const ids = [...text.matchAll(/<Version>.*?<VersionId>([^<]+)</g)].map(([, id]) => id);
-  const versions = await Promise.all(ids.map(async (id) => (await door.ask("GET", `/${name}?versionId=${id}`)).text));
+  const versions = await Promise.all(ids.map(async (id) => (await s3.request("GET", `/${name}?versionId=${id}`)).text));
   assert.deepEqual(versions, ["8", "a backup"]);
 });

@@ -4,14 +4,14 @@ import { test } from "node:test";
 import { uploadIdOf } from "../support/responses.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { door } = await startS3Server();
-await door.ask("PUT", "/photos");
+const { s3 } = await startS3Server();
+await s3.request("PUT", "/photos");
 
 const hashed = (algorithm: string, text: string) => createHash(algorithm).update(text).digest("base64");
 
 test("S3: the digests of RFC 9530 are checked, of objects, parts and documents", async () => {
   const tagging = "<Tagging><TagSet/></Tagging>";
-  const id = uploadIdOf(await door.ask("POST", "/photos/film?uploads"));
+  const id = uploadIdOf(await s3.request("POST", "/photos/film?uploads"));
   const part = `/photos/film?partNumber=1&uploadId=${id}`;
   for (const field of ["repr-digest", "content-digest"])
     for (const [path, body] of [
@@ -20,7 +20,7 @@ test("S3: the digests of RFC 9530 are checked, of objects, parts and documents",
       ["/photos?tagging", tagging],
     ] as const) {
       const put = (stated: string) =>
-        door.ask("PUT", path, { headers: { [field]: `sha-256=:${hashed("sha256", stated)}:` }, body });
+        s3.request("PUT", path, { headers: { [field]: `sha-256=:${hashed("sha256", stated)}:` }, body });
       assert.equal((await put("other")).status, 400, `${field} of ${path}`);
       assert.equal((await put(body)).status, 200);
     }
@@ -28,13 +28,13 @@ test("S3: the digests of RFC 9530 are checked, of objects, parts and documents",
 
 test("S3: every checksum that completes an upload is compared, or refused where nothing is there to compare it with", async () => {
   const part = async (headers: Readonly<Record<string, string>>) => {
-    const id = uploadIdOf(await door.ask("POST", "/photos/film?uploads"));
+    const id = uploadIdOf(await s3.request("POST", "/photos/film?uploads"));
     const upload = `/photos/film?uploadId=${id}`;
-    const { headers: told } = await door.ask("PUT", `${upload}&partNumber=1`, { headers, body: "film" });
+    const { headers: told } = await s3.request("PUT", `${upload}&partNumber=1`, { headers, body: "film" });
     return async (checksum: string, whole: Readonly<Record<string, string>> = {}) => {
       const named = `<PartNumber>1</PartNumber><ETag>${told["etag"]}</ETag>${checksum}`;
       const body = `<CompleteMultipartUpload><Part>${named}</Part></CompleteMultipartUpload>`;
-      return (await door.ask("POST", upload, { headers: whole, body })).status;
+      return (await s3.request("POST", upload, { headers: whole, body })).status;
     };
   };
   const sha1 = (text: string) => `<ChecksumSHA1>${hashed("sha1", text)}</ChecksumSHA1>`;
@@ -52,6 +52,6 @@ test("S3: every checksum that completes an upload is compared, or refused where 
   const whole = await part({});
   const sha256 = (text: string) => ({ "x-amz-checksum-sha256": hashed("sha256", text) });
   assert.deepEqual([await whole("", sha256("other")), await whole("", sha256("film"))], [400, 200]);
-  const { headers } = await door.ask("HEAD", "/photos/film", { headers: { "x-amz-checksum-mode": "ENABLED" } });
+  const { headers } = await s3.request("HEAD", "/photos/film", { headers: { "x-amz-checksum-mode": "ENABLED" } });
   assert.equal(headers["x-amz-checksum-sha256"], hashed("sha256", "film"));
 });

@@ -7,8 +7,8 @@ import { countHashedBytes } from "../../../support/hashed-bytes.ts";
 import { uploadIdOf } from "../support/responses.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { door } = await startS3Server();
-await door.ask("PUT", "/photos");
+const { s3 } = await startS3Server();
+await s3.request("PUT", "/photos");
 const body = randomBytes(1_500_001);
 const unsigned = { "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
 
@@ -19,12 +19,12 @@ function digestOf(algorithm: ChecksumAlgorithm, bytes: Buffer): Buffer {
 }
 
 test("S3: no digest of a large object or part is computed on the event loop", async (t) => {
-  const id = uploadIdOf(await door.ask("POST", "/photos/film?uploads"));
+  const id = uploadIdOf(await s3.request("POST", "/photos/film?uploads"));
   const headers = { ...unsigned, "x-amz-checksum-sha256": digestOf("sha256", body).toString("base64") };
   const etag = `"${digestOf("md5", body).toString("hex")}"`;
   const hashedBytes = countHashedBytes(t);
   for (const path of ["/photos/large", `/photos/film?partNumber=1&uploadId=${id}`])
-    assert.equal((await door.ask("PUT", path, { headers, body })).headers["etag"], etag);
+    assert.equal((await s3.request("PUT", path, { headers, body })).headers["etag"], etag);
   assert.ok(hashedBytes() < 20_000, `${hashedBytes()} bytes were hashed`);
 });
 
@@ -36,14 +36,14 @@ test("S3: a large object with a wrong checksum is refused and not stored, whatev
   for (const [field, algorithm] of fields) {
     const path = `/photos/${field}`;
     const put = (stated: Buffer) =>
-      door.ask("PUT", path, {
+      s3.request("PUT", path, {
         headers: { ...unsigned, [field]: digestOf(algorithm, stated).toString("base64") },
         body,
       });
     const refused = await put(body.subarray(1));
     assert.equal(refused.status, 400, field);
     assert.match(refused.text, /BadDigest/);
-    assert.equal((await door.ask("HEAD", path)).status, 404);
+    assert.equal((await s3.request("HEAD", path)).status, 404);
     assert.equal((await put(body)).status, 200, field);
   }
 });
@@ -57,7 +57,7 @@ test("S3: the trailing checksum of a large object is compared", async () => {
       "x-amz-trailer": "x-amz-checksum-crc32",
     };
     const framed = Buffer.concat([Buffer.from(`${body.length.toString(16)}\r\n`), body, Buffer.from(trailer)]);
-    return door.ask("PUT", "/photos/trailer", { headers, body: framed });
+    return s3.request("PUT", "/photos/trailer", { headers, body: framed });
   };
   assert.deepEqual([(await put(body.subarray(1))).status, (await put(body)).status], [400, 200]);
 });

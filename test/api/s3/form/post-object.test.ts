@@ -8,8 +8,8 @@ import { refusedWith, uploadIdOf } from "../support/responses.ts";
 import { type S3Response } from "../support/s3-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { cluster, door } = await startS3Server();
-assert.equal((await door.ask("PUT", "/photos")).status, 200);
+const { cluster, s3 } = await startS3Server();
+assert.equal((await s3.request("PUT", "/photos")).status, 200);
 
 const boundary = "a-boundary";
 
@@ -38,13 +38,13 @@ function post(
   const file = `; name="file"; filename="${fileName}"\r\nContent-Type: text/plain\r\n\r\na cat`;
   const body = [...parts, file].map((part) => `--${boundary}\r\nContent-Disposition: form-data${part}`).join("\r\n");
   const headers = { "content-type": `multipart/form-data; boundary=${boundary}` };
-  return door.ask("POST", "/photos", { headers, body: body + end });
+  return s3.request("POST", "/photos", { headers, body: body + end });
 }
 
 test("S3 form: a page brings a file, with what it says of it in any script", async () => {
   const sent = await post({ key: "posted/${filename}", "x-amz-meta-title": "Férias 猫" }, { fileName: "$&.txt" });
   assert.equal(sent.status, 204, sent.text);
-  const got = await door.ask("GET", "/photos/posted/%24%26.txt");
+  const got = await s3.request("GET", "/photos/posted/%24%26.txt");
   assert.deepEqual([got.status, got.text], [200, "a cat"]);
   assert.equal(Buffer.from(String(got.headers["x-amz-meta-title"]), "latin1").toString(), "Férias 猫");
 });
@@ -54,9 +54,9 @@ test("S3 form: each field may name the file, whose folder does not count", async
   for (const fileName of ["holidays/sea.txt", "C:\\holidays\\sea.txt"]) {
     const sent = await post({ key: "flat/${filename}", "content-disposition": disposition }, { fileName });
     assert.equal(sent.status, 204, sent.text);
-    const { status, headers } = await door.ask("GET", "/photos/flat/sea.txt");
+    const { status, headers } = await s3.request("GET", "/photos/flat/sea.txt");
     assert.deepEqual([status, headers["content-disposition"]], [200, 'attachment; filename="sea.txt"'], fileName);
-    await door.ask("DELETE", "/photos/flat/sea.txt");
+    await s3.request("DELETE", "/photos/flat/sea.txt");
   }
   const told = await post({ key: "flat/told", success_action_status: "201" });
   assert.match(
@@ -79,9 +79,9 @@ test("S3 form: a file is held against the checksum that its page says, of which 
   const sent = (value: string) => post({ key: "summed" }, { unspoken: { "x-amz-checksum-sha256": value } });
   for (const wrong of ["sailorjerry", createHash("sha256").update("a dog").digest("base64")])
     assert.equal((await sent(wrong)).status, 400);
-  assert.equal((await door.ask("HEAD", "/photos/summed")).status, 404);
+  assert.equal((await s3.request("HEAD", "/photos/summed")).status, 404);
   assert.equal((await sent(sum)).status, 204);
-  const { headers } = await door.ask("HEAD", "/photos/summed", { headers: { "x-amz-checksum-mode": "ENABLED" } });
+  const { headers } = await s3.request("HEAD", "/photos/summed", { headers: { "x-amz-checksum-mode": "ENABLED" } });
   assert.equal(headers["x-amz-checksum-sha256"], sum);
 });
 
@@ -90,13 +90,13 @@ test("S3 form: what no header field takes is refused, before it is kept with a f
     const sent = await post({ key: "broken", ...field });
     assert.equal(sent.status, 400, sent.text);
   }
-  assert.equal((await door.ask("HEAD", "/photos/broken")).status, 404);
+  assert.equal((await s3.request("HEAD", "/photos/broken")).status, 404);
 });
 
 test("S3 form: one that ends early is refused, and makes no file", async () => {
   const cut = await post({ key: "cut" }, { end: "" });
   assert.equal(cut.status, 400, cut.text);
-  assert.equal((await door.ask("HEAD", "/photos/cut")).status, 404);
+  assert.equal((await s3.request("HEAD", "/photos/cut")).status, 404);
 });
 
 test("S3 form: a policy that names no bucket opens none", async () => {
@@ -106,20 +106,20 @@ test("S3 form: a policy that names no bucket opens none", async () => {
 test("S3 form: one that ends early while its file is not read is refused all the same", async () => {
   const headers = { "content-type": `multipart/form-data; boundary=${boundary}` };
   const body = `--${boundary}\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\na c`;
-  assert.equal((await door.ask("POST", "/photos", { headers, body })).status, 403);
+  assert.equal((await s3.request("POST", "/photos", { headers, body })).status, 403);
 });
 
 test("S3: a form and an upload in parts count among the deposits, and their bytes among those that came", async () => {
-  const deposits = () => door.tally.report().deposits.reduce((sum, count) => sum + count);
-  const bytes = async () => Number(/file_bytes_total\{direction="in"\} (\d+)/.exec(await door.metrics.metrics())?.[1]);
-  await door.ask("PUT", "/photos/counted", { body: "a cat" });
+  const deposits = () => s3.tally.report().deposits.reduce((sum, count) => sum + count);
+  const bytes = async () => Number(/file_bytes_total\{direction="in"\} (\d+)/.exec(await s3.metrics.metrics())?.[1]);
+  await s3.request("PUT", "/photos/counted", { body: "a cat" });
   const [depositsBefore, bytesBefore] = [deposits(), await bytes()];
   await post({ key: "counted" });
   assert.deepEqual([deposits(), (await bytes()) > bytesBefore], [depositsBefore + 1, true]);
-  const url = `/photos/counted?uploadId=${uploadIdOf(await door.ask("POST", "/photos/counted?uploads"))}`;
-  const { headers } = await door.ask("PUT", `${url}&partNumber=1`, { body: "a part" });
+  const url = `/photos/counted?uploadId=${uploadIdOf(await s3.request("POST", "/photos/counted?uploads"))}`;
+  const { headers } = await s3.request("PUT", `${url}&partNumber=1`, { body: "a part" });
   const part = `<Part><PartNumber>1</PartNumber><ETag>${headers.etag}</ETag></Part>`;
-  await door.ask("POST", url, { body: `<CompleteMultipartUpload>${part}</CompleteMultipartUpload>` });
+  await s3.request("POST", url, { body: `<CompleteMultipartUpload>${part}</CompleteMultipartUpload>` });
   assert.equal(deposits(), depositsBefore + 2);
 });
 
@@ -139,7 +139,7 @@ test("S3 form: one whose file does not begin is not read to its end, since its s
 test("S3 form: its file may be longer than what may come before it", async () => {
   const answer = await post({ key: "long" }, { end: `${"a".repeat(3_000_000)}\r\n--${boundary}--\r\n` });
   assert.equal(answer.status, 204, answer.text);
-  assert.ok(Number((await door.ask("HEAD", "/photos/long")).headers["content-length"]) > 3_000_000);
+  assert.ok(Number((await s3.request("HEAD", "/photos/long")).headers["content-length"]) > 3_000_000);
 });
 
 test("S3 form: a condition whose value is no text or number is refused", async () => {

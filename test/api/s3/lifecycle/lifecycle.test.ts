@@ -187,114 +187,117 @@ test("S3: a lifecycle that asks for what is not there is refused, and one that i
 });
 
 test("S3: a lifecycle is read as it was put through every node, says when objects end, and ends with its bucket", async () => {
-  const { cluster, door } = await startS3Server(3);
+  const { cluster, s3 } = await startS3Server(3);
   const other = await S3Client.open(cluster, 1);
-  await door.ask("PUT", "/photos");
+  await s3.request("PUT", "/photos");
   const lifecycle = "/photos?lifecycle";
-  assert.equal((await door.ask("GET", lifecycle)).status, 404);
-  assert.equal((await door.ask("DELETE", lifecycle)).status, 204);
+  assert.equal((await s3.request("GET", lifecycle)).status, 404);
+  assert.equal((await s3.request("DELETE", lifecycle)).status, 204);
   const size = { "x-amz-transition-default-minimum-object-size": "all_storage_classes_128K" };
   const body = documentOf(rule("logs/", days(3), "three days"), rule("", to2, "cheaper"));
-  assert.equal((await door.ask("PUT", lifecycle, { body, headers: size })).status, 200);
-  const read = await other.ask("GET", lifecycle);
+  assert.equal((await s3.request("PUT", lifecycle, { body, headers: size })).status, 200);
+  const read = await other.request("GET", lifecycle);
   assert.ok(read.text.includes(body.slice("<LifecycleConfiguration>".length)), read.text);
   assert.equal(read.headers["x-amz-transition-default-minimum-object-size"], "all_storage_classes_128K");
   const endsAt = new Date(Math.ceil(cluster.clock.wallMs() / dayMs + 3) * dayMs).toUTCString(); // the next midnight
   const said = `expiry-date="${endsAt}", rule-id="three%20days"`;
-  const answers = [await door.ask("PUT", "/photos/logs/1", { body: "1" }), await door.ask("HEAD", "/photos/logs/1")];
+  const answers = [
+    await s3.request("PUT", "/photos/logs/1", { body: "1" }),
+    await s3.request("HEAD", "/photos/logs/1"),
+  ];
   assert.deepEqual(
     answers.map(({ headers }) => headers["x-amz-expiration"]),
     [said, said],
   );
-  assert.equal((await door.ask("PUT", "/photos/other", { body: "1" })).headers["x-amz-expiration"], undefined);
-  for (const name of ["logs/1", "other"]) await door.ask("DELETE", `/photos/${name}`);
+  assert.equal((await s3.request("PUT", "/photos/other", { body: "1" })).headers["x-amz-expiration"], undefined);
+  for (const name of ["logs/1", "other"]) await s3.request("DELETE", `/photos/${name}`);
   assert.deepEqual(
-    [(await door.ask("DELETE", "/photos")).status, (await door.ask("PUT", "/photos")).status],
+    [(await s3.request("DELETE", "/photos")).status, (await s3.request("PUT", "/photos")).status],
     [204, 200],
   );
-  assert.equal((await door.ask("GET", lifecycle)).status, 404);
+  assert.equal((await s3.request("GET", lifecycle)).status, 404);
 });
 
 test("S3: with a bucket go the rules of its folders, whoever has set them", async () => {
-  const { cluster, door } = await startS3Server();
+  const { cluster, s3 } = await startS3Server();
   const { rules } = cluster.node(0).service;
   const others = [
     { folder: "", keepFormerMs: 7 * dayMs },
     { folder: "logs-old/", removeAfterMs: dayMs },
   ];
   for (const { folder, ...change } of others) await rules.set(cluster.grant, folder, change);
-  await door.ask("PUT", "/logs");
+  await s3.request("PUT", "/logs");
   await rules.set(cluster.grant, "logs/", { removeAfterMs: dayMs, replicas: 1 as ReplicaCount });
   await rules.set(cluster.grant, "logs/a/", { keepFormerMs: 90 * dayMs, endUploadsMs: dayMs });
   const body = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
-  assert.equal((await door.ask("PUT", "/logs?versioning", { body })).status, 200);
-  assert.equal((await door.ask("DELETE", "/logs")).status, 204);
+  assert.equal((await s3.request("PUT", "/logs?versioning", { body })).status, 200);
+  assert.equal((await s3.request("DELETE", "/logs")).status, 204);
   assert.deepEqual(await rules.list(cluster.grant), others);
 });
 
 test("S3: an upload that is unfinished for longer than the lifecycle says is given up with its parts", async () => {
-  const { cluster, door } = await startS3Server();
-  await door.ask("PUT", "/photos");
+  const { cluster, s3 } = await startS3Server();
+  await s3.request("PUT", "/photos");
   const begin = async (key: string) => {
-    const id = uploadIdOf(await door.ask("POST", `/photos/${key}?uploads`));
+    const id = uploadIdOf(await s3.request("POST", `/photos/${key}?uploads`));
     const part = `/photos/${key}?partNumber=1&uploadId=${id}`;
-    assert.equal((await door.ask("PUT", part, { body: "part" })).status, 200);
+    assert.equal((await s3.request("PUT", part, { body: "part" })).status, 200);
     return part;
   };
   const [old, other] = [await begin("logs/1"), await begin("other/1")];
   const aborted =
     "<AbortIncompleteMultipartUpload><DaysAfterInitiation>2</DaysAfterInitiation></AbortIncompleteMultipartUpload>";
-  await door.ask("PUT", "/photos?lifecycle", { body: documentOf(rule("logs/", aborted)) });
+  await s3.request("PUT", "/photos?lifecycle", { body: documentOf(rule("logs/", aborted)) });
   cluster.clock.advance(2 * dayMs);
   const { replication } = cluster.node(0);
   const limits = { minFreeBytes: 0 };
   const walk = new LifecycleScanner({ cluster: replication, gossipOf: () => undefined, limits, clock: cluster.clock });
   while (await walk.step());
-  const { text } = await door.ask("GET", "/photos?uploads");
+  const { text } = await s3.request("GET", "/photos?uploads");
   assert.deepEqual(elements(text, "Key"), ["other/1"]);
-  const statuses = [old, other].map(async (part) => (await door.ask("PUT", part, { body: "again" })).status);
+  const statuses = [old, other].map(async (part) => (await s3.request("PUT", part, { body: "again" })).status);
   assert.deepEqual(await Promise.all(statuses), [404, 200]);
 });
 
 test("S3: a bucket stays with its settings when the lifecycle has ended all objects in it", async () => {
-  const { cluster, door } = await startS3Server();
-  await door.ask("PUT", "/cache");
+  const { cluster, s3 } = await startS3Server();
+  await s3.request("PUT", "/cache");
   const tags = "<Tagging><TagSet><Tag><Key>team</Key><Value>web</Value></Tag></TagSet></Tagging>";
-  assert.equal((await door.ask("PUT", "/cache?tagging", { body: tags })).status, 200);
-  await door.ask("PUT", "/cache/old", { body: "1" });
-  await door.ask("PUT", "/cache/folder/", { body: "" });
+  assert.equal((await s3.request("PUT", "/cache?tagging", { body: tags })).status, 200);
+  await s3.request("PUT", "/cache/old", { body: "1" });
+  await s3.request("PUT", "/cache/folder/", { body: "" });
   await cluster.deposit(0, "unmarked/old", Buffer.from("1"));
   for (const bucket of ["cache", "unmarked"])
-    await door.ask("PUT", `/${bucket}?lifecycle`, { body: documentOf(rule("", days(1))) });
+    await s3.request("PUT", `/${bucket}?lifecycle`, { body: documentOf(rule("", days(1))) });
   cluster.clock.advance(2 * dayMs);
   const { replication } = cluster.node(0);
   const limits = { minFreeBytes: 0 };
   const walk = new LifecycleScanner({ cluster: replication, gossipOf: () => undefined, limits, clock: cluster.clock });
   while (await walk.step());
-  assert.doesNotMatch((await door.ask("GET", "/cache")).text, /<Key>/);
-  assert.match((await door.ask("GET", "/cache?tagging")).text, /web/);
+  assert.doesNotMatch((await s3.request("GET", "/cache")).text, /<Key>/);
+  assert.match((await s3.request("GET", "/cache?tagging")).text, /web/);
   for (const bucket of ["cache", "unmarked"])
-    assert.equal((await door.ask("PUT", `/${bucket}/new`, { body: "2" })).status, 200, bucket);
+    assert.equal((await s3.request("PUT", `/${bucket}/new`, { body: "2" })).status, 200, bucket);
 });
 
 test("S3: the HTTP API shows the rules of a lifecycle, and changes those for other prefixes than folders, too", async () => {
-  const { cluster, door } = await startS3Server();
+  const { cluster, s3 } = await startS3Server();
   const api = await HttpClient.open(cluster, 0);
-  await door.ask("PUT", "/photos");
-  await door.ask("PUT", "/photos?lifecycle", { body: documentOf(rule("img-", days(3)), rule("tmp/", days(1))) });
-  const folders = async () => (JSON.parse((await api.ask("GET", "/v1/rules")).text) as AllRules).folders;
+  await s3.request("PUT", "/photos");
+  await s3.request("PUT", "/photos?lifecycle", { body: documentOf(rule("img-", days(3)), rule("tmp/", days(1))) });
+  const folders = async () => (JSON.parse((await api.request("GET", "/v1/rules")).text) as AllRules).folders;
   assert.deepEqual(await folders(), [
     { folder: "photos/img-", deleteAfterDays: 3 },
     { folder: "photos/tmp/", deleteAfterDays: 1 },
   ]);
   const remove = (folder: string) =>
-    api.ask("PATCH", "/v1/rules", {
+    api.request("PATCH", "/v1/rules", {
       body: JSON.stringify({ folder, deleteAfterDays: null }),
       headers: { "content-type": "application/json" },
     });
   assert.deepEqual([(await remove("photos/im")).status, (await remove("photos/img-")).status], [400, 200]);
   assert.deepEqual(await folders(), [{ folder: "photos/tmp/", deleteAfterDays: 1 }]);
-  assert.doesNotMatch((await door.ask("GET", "/photos?lifecycle")).text, /img-/);
+  assert.doesNotMatch((await s3.request("GET", "/photos?lifecycle")).text, /img-/);
 });
 
 test("S3: a rule that was cut short by a wider one tells the time that holds, once others have taken the wider one away", () => {

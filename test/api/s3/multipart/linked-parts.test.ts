@@ -7,9 +7,9 @@ import { DepositoError } from "../../../../node/base/errors.ts";
 import type { NodeId, ReplicaCount } from "../../../../node/base/ids.ts";
 import { partName } from "../../../../node/catalog/model/multipart-names.ts";
 import type { FileRecord } from "../../../../node/catalog/model/types.ts";
-import { DepotCluster, minFreeBytes } from "../../../support/depot-cluster.ts";
+import { InProcessCluster, minFreeBytes } from "../../../support/depot-cluster.ts";
 import { damage } from "../../../support/disk-faults.ts";
-import { replicaFilesIn, replicasIn, whereLies } from "../../../support/replicas-on-disk.ts";
+import { locateBlob, replicaFilesIn, replicasIn } from "../../../support/replicas-on-disk.ts";
 import { sha256Of } from "../../../support/sha256.ts";
 import { codeOf, elements, uploadIdOf } from "../support/responses.ts";
 import { S3Client, type S3Response } from "../support/s3-client.ts";
@@ -17,14 +17,14 @@ import { S3Client, type S3Response } from "../support/s3-client.ts";
 type Headers = Readonly<Record<string, string>>;
 
 const clusterSecret = "the secret of the cluster";
-const cluster = await DepotCluster.start({ nodes: 4, clusterSecret });
-const doors = await Promise.all([0, 1, 2, 3].map((at) => S3Client.open(cluster, at)));
-const door = doors[0]!;
-await door.ask("PUT", "/films");
+const cluster = await InProcessCluster.start({ nodes: 4, clusterSecret });
+const s3Clients = await Promise.all([0, 1, 2, 3].map((at) => S3Client.open(cluster, at)));
+const s3 = s3Clients[0]!;
+await s3.request("PUT", "/films");
 afterEach(() => {
   cluster.onCall = () => undefined;
   cluster.freeBytes.clear();
-  for (const at of [0, 1, 2, 3]) cluster.bringBack(at);
+  for (const at of [0, 1, 2, 3]) cluster.bringUp(at);
 });
 
 const textOf = (sizeBytes: number) => randomBytes(sizeBytes).toString("base64").slice(0, sizeBytes);
@@ -43,8 +43,13 @@ class Upload {
     this.#doors = through;
   }
 
-  static async begin(key: string, parts: readonly string[], headers: Headers = {}, through = doors): Promise<Upload> {
-    const id = uploadIdOf(await through[0]!.ask("POST", `/films/${key}?uploads`, { headers }));
+  static async begin(
+    key: string,
+    parts: readonly string[],
+    headers: Headers = {},
+    through = s3Clients,
+  ): Promise<Upload> {
+    const id = uploadIdOf(await through[0]!.request("POST", `/films/${key}?uploads`, { headers }));
     const upload = new Upload(key, id, through);
     for (const [at, body] of parts.entries()) await upload.put(at + 1, { body });
     return upload;
@@ -56,7 +61,7 @@ class Upload {
 
   async put(number: number, request: { readonly body?: string; readonly headers?: Headers }): Promise<void> {
     const through = this.#doors[number % this.#doors.length]!;
-    const answer = await through.ask("PUT", `${this.url}&partNumber=${number}`, request);
+    const answer = await through.request("PUT", `${this.url}&partNumber=${number}`, request);
     assert.equal(answer.status, 200, answer.text);
     this.#tags.set(number, answer.headers.etag ?? elements(answer.text, "ETag")[0] ?? "");
   }
@@ -65,7 +70,7 @@ class Upload {
     const parts = numbers.map((n) => `<Part><PartNumber>${n}</PartNumber><ETag>${this.#tags.get(n)}</ETag></Part>`);
     const body = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
     cluster.calls.length = 0;
-    return this.#doors.at(-1)!.ask("POST", this.url, { headers, body });
+    return this.#doors.at(-1)!.request("POST", this.url, { headers, body });
   }
 
   part(number: number): Promise<FileRecord> {
@@ -82,7 +87,7 @@ async function assertStored(key: string, text: string, replicas = 2): Promise<vo
   assert.equal(blob.sha256, sha256Of(Buffer.from(text)));
   assert.equal(holders.filter(({ state }) => state === "present").length, replicas);
   for (const { node } of holders) {
-    const { path } = await whereLies(dataDirOf(node), blob.blobId);
+    const { path } = await locateBlob(dataDirOf(node), blob.blobId);
     const chunks = await cluster.holder(node).read(blob.blobId, { start: 0, end: blob.sizeBytes });
     assert.ok(Buffer.concat(await Array.fromAsync(chunks)).toString() === text, path);
   }
@@ -101,10 +106,10 @@ test("S3 parts: completion sends no bytes and needs no space for them, whichever
   assert.equal(codeOf(completed), undefined);
   assert.equal(didSendBytes(), false);
   await assertStored("linked", first + second + last);
-  assert.ok((await door.ask("GET", "/films/linked?partNumber=2")).text === second);
+  assert.ok((await s3.request("GET", "/films/linked?partNumber=2")).text === second);
   const across = { range: `bytes=${first.length - 2}-${first.length + 1}` };
   assert.equal(
-    (await door.ask("GET", "/films/linked", { headers: across })).text,
+    (await s3.request("GET", "/films/linked", { headers: across })).text,
     first.slice(-2) + second.slice(0, 2),
   );
   assert.deepEqual(elements((await upload.complete({}, [1, 2, 4])).text, "ETag"), elements(completed.text, "ETag"));
@@ -113,7 +118,7 @@ test("S3 parts: completion sends no bytes and needs no space for them, whichever
 
 test("S3 parts: a linked object is copied, and pulled by another node, like any other", async () => {
   await (await Upload.begin("source", [first, last])).complete();
-  await door.ask("PUT", "/films/copy", { headers: { "x-amz-copy-source": "films/source" } });
+  await s3.request("PUT", "/films/copy", { headers: { "x-amz-copy-source": "films/source" } });
   await assertStored("copy", first + last);
   const { blob, holders } = await cluster.record(0, "films/source");
   const other = cluster.nodes.find(({ id }) => holders.every(({ node }) => node !== id))!;
@@ -122,7 +127,7 @@ test("S3 parts: a linked object is copied, and pulled by another node, like any 
 });
 
 test("S3 parts: parts that are copied ranges are linked, too", async () => {
-  await doors[2]!.ask("PUT", "/films/whole", { body: first });
+  await s3Clients[2]!.request("PUT", "/films/whole", { body: first });
   const upload = await Upload.begin("of-copies", []);
   const source = { "x-amz-copy-source": "films/whole" };
   await upload.put(1, { headers: { ...source, "x-amz-copy-source-range": `bytes=1-${first.length - 1}` } });
@@ -133,7 +138,10 @@ test("S3 parts: parts that are copied ranges are linked, too", async () => {
 });
 
 test("S3 parts: a whole object that its own holders copy as a part is joined with parts on other nodes", async () => {
-  await doors[2]!.ask("PUT", "/films/single", { body: first, headers: { "x-amz-storage-class": "REPLICAS_1" } });
+  await s3Clients[2]!.request("PUT", "/films/single", {
+    body: first,
+    headers: { "x-amz-storage-class": "REPLICAS_1" },
+  });
   const upload = await Upload.begin("of-whole", []);
   await upload.put(1, { headers: { "x-amz-copy-source": "films/single" } });
   await upload.put(2, { body: last });
@@ -187,19 +195,19 @@ for (const which of [0, 1])
     const before = await linkFolders();
     const upload = await Upload.begin(`damaged-${which}`, [first, last]);
     const { blob, holders } = await upload.part(1);
-    damage((await whereLies(dataDirOf(holders[which]!.node), blob.blobId)).path, 3_000_000);
+    damage((await locateBlob(dataDirOf(holders[which]!.node), blob.blobId)).path, 3_000_000);
     assert.equal(codeOf(await upload.complete()), undefined);
     await assertStored(upload.key, first + last);
     assert.deepEqual(await linkFolders(), before);
   });
 
 test("S3 parts: where a holder was down for a part, the object is written to as many nodes as usual", async () => {
-  const upload = await Upload.begin("interrupted", [first], {}, [door]);
+  const upload = await Upload.begin("interrupted", [first], {}, [s3]);
   const { holders } = await upload.part(1);
   const down = cluster.ids.indexOf(holders.find(({ node }) => node !== cluster.ids[0])!.node);
   cluster.takeDown(down);
   await upload.put(2, { body: last });
-  cluster.bringBack(down);
+  cluster.bringUp(down);
   await upload.complete();
   await assertStored("interrupted", first + last);
 });
@@ -219,19 +227,19 @@ test("S3 parts: an abort that overtakes the completion leaves no object and no l
   const upload = await Upload.begin("aborted", [first, last]);
   let aborted: Promise<S3Response> | undefined;
   cluster.onCall = async ({ type }) => {
-    if (type === "commit") await (aborted ??= door.ask("DELETE", upload.url));
+    if (type === "commit") await (aborted ??= s3.request("DELETE", upload.url));
   };
   assert.equal(codeOf(await upload.complete()), "NoSuchUpload");
-  assert.equal((await door.ask("HEAD", "/films/aborted")).status, 404);
+  assert.equal((await s3.request("HEAD", "/films/aborted")).status, 404);
   assert.deepEqual(await linkFolders(), before);
 });
 
 test("S3 parts: below level 4 the object is a plain file, which the last release can read", async () => {
-  const older = await DepotCluster.start({ nodes: 1, clusterSecret, level: 3 });
+  const older = await InProcessCluster.start({ nodes: 1, clusterSecret, level: 3 });
   const olderDoor = await S3Client.open(older, 0);
-  await olderDoor.ask("PUT", "/films");
+  await olderDoor.request("PUT", "/films");
   await (await Upload.begin("plain", [first, last], {}, [olderDoor])).complete();
   const { blob } = await older.record(0, "films/plain");
-  const { path, lengthBytes } = await whereLies(older.node(0).dataDir, blob.blobId);
+  const { path, lengthBytes } = await locateBlob(older.node(0).dataDir, blob.blobId);
   assert.deepEqual([lengthBytes > blob.sizeBytes, existsSync(`${path}.links`)], [true, false]);
 });

@@ -4,12 +4,12 @@ import { uploadIdOf } from "../support/responses.ts";
 import { startS3Server } from "../support/start-server.ts";
 
 test("S3: a depot of one node takes uploads in parts, and refuses a count that it cannot have before the first one", async () => {
-  const { door } = await startS3Server();
-  await door.ask("PUT", "/photos");
-  const begun = await door.ask("POST", "/photos/film?uploads");
+  const { s3 } = await startS3Server();
+  await s3.request("PUT", "/photos");
+  const begun = await s3.request("POST", "/photos/film?uploads");
   const id = uploadIdOf(begun);
-  const part = await door.ask("PUT", `/photos/film?partNumber=1&uploadId=${id}`, { body: "a part" });
+  const part = await s3.request("PUT", `/photos/film?partNumber=1&uploadId=${id}`, { body: "a part" });
   assert.equal(part.status, 200, part.text);
   const headers = { "x-amz-storage-class": "REPLICAS_3" };
-  assert.equal((await door.ask("POST", "/photos/film?uploads", { headers })).status, 400);
+  assert.equal((await s3.request("POST", "/photos/film?uploads", { headers })).status, 400);
 });

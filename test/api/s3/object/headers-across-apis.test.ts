@@ -8,13 +8,13 @@ import { HttpClient } from "../support/http-client.ts";
 import { elements, uploadIdOf } from "../support/responses.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { cluster, door: s3 } = await startS3Server();
+const { cluster, s3 } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
-await s3.ask("PUT", "/photos");
+await s3.request("PUT", "/photos");
 
 /** What the HTTP API answers. */
 async function ask(method: string, path: string, fields: Readonly<Record<string, string>> = {}, body = "") {
-  return await api.ask(method, path, { headers: fields, body });
+  return await api.request(method, path, { headers: fields, body });
 }
 
 const said = {
@@ -27,8 +27,11 @@ const said = {
 const alike = [...Object.keys(said), "repr-digest", "deposito-version", "deposito-replicas", "accept-ranges"];
 
 test("Door: a file says the same of itself by S3 and by the HTTP API", async () => {
-  await s3.ask("PUT", "/photos/page.html", { headers: said, body: "<p>" });
-  const [byS3, byHttp] = [await s3.ask("HEAD", "/photos/page.html"), await ask("HEAD", "/v1/files/photos/page.html")];
+  await s3.request("PUT", "/photos/page.html", { headers: said, body: "<p>" });
+  const [byS3, byHttp] = [
+    await s3.request("HEAD", "/photos/page.html"),
+    await ask("HEAD", "/v1/files/photos/page.html"),
+  ];
   const told = (headers: IncomingMessage["headers"]) => Object.fromEntries(alike.map((name) => [name, headers[name]]));
   assert.deepEqual(told(byHttp.headers), told(byS3.headers));
   assert.deepEqual({ ...told(byHttp.headers), ...said }, told(byHttp.headers));
@@ -38,12 +41,14 @@ test("Door: a file says the same of itself by S3 and by the HTTP API", async () 
 });
 
 test("Door: S3 tells caches that what they may keep is one client's, and for how long it goes on", async () => {
-  await s3.ask("PUT", "/photos/kept.html", { headers: said, body: "<p>" });
-  const got = await s3.ask("GET", "/photos/kept.html");
-  const known = await s3.ask("GET", "/photos/kept.html", { headers: { "if-none-match": String(got.headers.etag) } });
+  await s3.request("PUT", "/photos/kept.html", { headers: said, body: "<p>" });
+  const got = await s3.request("GET", "/photos/kept.html");
+  const known = await s3.request("GET", "/photos/kept.html", {
+    headers: { "if-none-match": String(got.headers.etag) },
+  });
   assert.equal(known.status, 304);
-  await s3.ask("PUT", "/photos/plain.html", { body: "<p>" });
-  const overridden = await s3.ask("GET", "/photos/plain.html?response-cache-control=public");
+  await s3.request("PUT", "/photos/plain.html", { body: "<p>" });
+  const overridden = await s3.request("GET", "/photos/plain.html?response-cache-control=public");
   for (const { headers } of [got, known, overridden]) assert.match(headers.vary ?? "", /Authorization/);
   assert.deepEqual([known.headers["cache-control"], known.headers.expires], [said["cache-control"], said.expires]);
 });
@@ -51,7 +56,7 @@ test("Door: S3 tells caches that what they may keep is one client's, and for how
 test("Door: what was stored as gzip is called so to whoever can decode it, and others get the same bytes", async () => {
   const gzipped = gzipSync("a page");
   const headers = { "content-encoding": "gzip", "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
-  await s3.ask("PUT", "/photos/page.gz", { headers, body: gzipped as unknown as string });
+  await s3.request("PUT", "/photos/page.gz", { headers, body: gzipped as unknown as string });
   for (const [accepted, coding] of [
     [{}, "gzip"],
     [{ "accept-encoding": "gzip, br" }, "gzip"],
@@ -64,8 +69,8 @@ test("Door: what was stored as gzip is called so to whoever can decode it, and o
 });
 
 test("Door: a page that is shared runs in an origin of its own, also where its link says what type it has", async () => {
-  await s3.ask("PUT", "/photos/cat.png", { headers: { "content-type": "image/png" }, body: "a cat" });
-  const policy = async (url: string) => String((await s3.ask("GET", url)).headers["content-security-policy"]);
+  await s3.request("PUT", "/photos/cat.png", { headers: { "content-type": "image/png" }, body: "a cat" });
+  const policy = async (url: string) => String((await s3.request("GET", url)).headers["content-security-policy"]);
   const isSandboxed = /^sandbox (?!.*same-origin)/;
   assert.match(await policy("/photos/page.html"), isSandboxed);
   assert.match(await policy("/photos/cat.png?response-content-type=image%2Fsvg%2Bxml"), isSandboxed);
@@ -74,7 +79,7 @@ test("Door: a page that is shared runs in an origin of its own, also where its l
 });
 
 test("Door: other pages may embed a file by a link, and none with the stored login of a person", async () => {
-  const byLink = await s3.ask("GET", "/photos/cat.png");
+  const byLink = await s3.request("GET", "/photos/cat.png");
   assert.deepEqual(
     [byLink.headers["cross-origin-resource-policy"], byLink.headers["x-content-type-options"]],
     ["cross-origin", "nosniff"],
@@ -89,29 +94,29 @@ const utc = (ms: number) => new Date(ms).toUTCString().replace("GMT", "UTC");
 test("Door: dates count in every condition, by either protocol, as clients write them", async () => {
   const past = { "if-unmodified-since": utc(cluster.clock.wallMs() - 3_600_000) };
   const path = "/photos/plan";
-  assert.equal((await s3.ask("PUT", path, { body: "newer" })).status, 200);
-  assert.equal((await s3.ask("GET", path, { headers: past })).status, 412);
-  assert.equal((await s3.ask("PUT", path, { headers: past, body: "other" })).status, 412);
-  assert.equal((await s3.ask("DELETE", path, { headers: past })).status, 412);
+  assert.equal((await s3.request("PUT", path, { body: "newer" })).status, 200);
+  assert.equal((await s3.request("GET", path, { headers: past })).status, 412);
+  assert.equal((await s3.request("PUT", path, { headers: past, body: "other" })).status, 412);
+  assert.equal((await s3.request("DELETE", path, { headers: past })).status, 412);
   const copy = { "x-amz-copy-source": path, "x-amz-copy-source-if-unmodified-since": past["if-unmodified-since"] };
-  assert.equal((await s3.ask("PUT", "/photos/copy", { headers: copy })).status, 412);
+  assert.equal((await s3.request("PUT", "/photos/copy", { headers: copy })).status, 412);
   assert.equal((await ask("DELETE", `/v1/files${path}`, past)).status, 412);
-  assert.equal((await s3.ask("GET", path)).text, "newer");
+  assert.equal((await s3.request("GET", path)).text, "newer");
   const now = { "if-unmodified-since": utc(cluster.clock.wallMs() + 1000) };
-  assert.equal((await s3.ask("PUT", path, { headers: now, body: "other" })).status, 200);
+  assert.equal((await s3.request("PUT", path, { headers: now, body: "other" })).status, 200);
 });
 
 test("Door: a condition that is no date is refused, and protects nothing in silence", async () => {
   const headers = { "if-unmodified-since": "yesterday" };
-  await s3.ask("PUT", "/photos/kept", { body: "kept" });
-  assert.equal((await s3.ask("DELETE", "/photos/kept", { headers })).status, 400);
+  await s3.request("PUT", "/photos/kept", { body: "kept" });
+  assert.equal((await s3.request("DELETE", "/photos/kept", { headers })).status, 400);
   assert.equal((await ask("DELETE", "/v1/files/photos/kept", headers)).status, 400);
   assert.equal((await ask("GET", "/v1/files/photos/kept", headers)).status, 400);
-  assert.equal((await s3.ask("GET", "/photos/kept")).text, "kept");
+  assert.equal((await s3.request("GET", "/photos/kept")).text, "kept");
 });
 
 test("Door: a name with control characters is the same by either protocol, and breaks no header field and no list", async () => {
-  await s3.ask("PUT", "/photos/odd/Icon%0D%0Ax:%20y", { body: "an icon" });
+  await s3.request("PUT", "/photos/odd/Icon%0D%0Ax:%20y", { body: "an icon" });
   const got = await ask("GET", "/v1/files/photos/odd/Icon%0D%0Ax:%20y?download");
   assert.deepEqual([got.status, got.bytes.toString(), got.headers["x"]], [200, "an icon", undefined]);
   assert.match(got.headers["content-disposition"] ?? "", /^attachment; filename=.*Icon%0D%0Ax/);
@@ -160,8 +165,8 @@ test("API: a key that came with a rename which may replace a file is not for one
 
 test("Door: a type that S3 took with other letters than ASCII is given back as it came", async () => {
   const type = Buffer.from('application/pdf; name="Müller.pdf"').toString("latin1");
-  await s3.ask("PUT", "/photos/letter", { headers: { "content-type": type }, body: "a letter" });
-  for (const { headers } of [await s3.ask("HEAD", "/photos/letter"), await ask("HEAD", "/v1/files/photos/letter")])
+  await s3.request("PUT", "/photos/letter", { headers: { "content-type": type }, body: "a letter" });
+  for (const { headers } of [await s3.request("HEAD", "/photos/letter"), await ask("HEAD", "/v1/files/photos/letter")])
     assert.equal(headers["content-type"], type);
 });
 
@@ -171,7 +176,7 @@ test("S3: a header field that is too long to be kept is refused by its name, bef
       ["PUT", "/photos/long"],
       ["POST", "/photos/long?uploads"],
     ] as const) {
-      const { status, text } = await s3.ask(method, url, {
+      const { status, text } = await s3.request(method, url, {
         headers: { [field.toLowerCase()]: `a/${"b".repeat(5000)}` },
       });
       assert.deepEqual([status, text.includes(field)], [400, true], `${method}: ${text}`);
@@ -179,11 +184,11 @@ test("S3: a header field that is too long to be kept is refused by its name, bef
 });
 
 test("S3: metadata that a former release kept under a name that no header field has does not keep the object from being read", async () => {
-  await s3.ask("PUT", "/photos/named", { body: "bytes" });
+  await s3.request("PUT", "/photos/named", { body: "bytes" });
   const metadata = { attributes: { metadata: { "my title": "lost", title: "kept" } } };
   const name = parseFileName("photos/named");
   await cluster.node(0).service.edit({ grant: cluster.grant, name, metadata, preconditions: noPreconditions });
-  const { status, headers } = await s3.ask("GET", "/photos/named");
+  const { status, headers } = await s3.request("GET", "/photos/named");
   assert.deepEqual([status, headers["x-amz-meta-title"], headers["x-amz-missing-meta"]], [200, "kept", "1"]);
 });
 
@@ -195,11 +200,16 @@ test("Door: the tag that a browser was shown is a condition wherever a file is c
   const changes = [{ name: "photos/shown", remove: true, ifMatch: await shownTag() }];
   const many = await ask("POST", "/v1/changes", { "content-type": "application/json" }, JSON.stringify({ changes }));
   assert.match(many.text, /"removed"/);
-  assert.equal((await s3.ask("DELETE", "/photos/shown", { headers: { "if-match": await shownTag() } })).status, 204);
+  assert.equal(
+    (await s3.request("DELETE", "/photos/shown", { headers: { "if-match": await shownTag() } })).status,
+    204,
+  );
 });
 
 test("S3: an unfinished upload is listed with the class that it began with", async () => {
-  const begun = await s3.ask("POST", "/photos/classed?uploads", { headers: { "x-amz-storage-class": "REPLICAS_1" } });
+  const begun = await s3.request("POST", "/photos/classed?uploads", {
+    headers: { "x-amz-storage-class": "REPLICAS_1" },
+  });
   for (const url of ["/photos?uploads&prefix=classed", `/photos/classed?uploadId=${uploadIdOf(begun)}`])
-    assert.deepEqual(elements((await s3.ask("GET", url)).text, "StorageClass"), ["REPLICAS_1"], url);
+    assert.deepEqual(elements((await s3.request("GET", url)).text, "StorageClass"), ["REPLICAS_1"], url);
 });

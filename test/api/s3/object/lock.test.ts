@@ -6,9 +6,9 @@ import { startS3Server } from "../support/start-server.ts";
 
 const dayMs = 86_400_000;
 
-const { cluster, door: s3 } = await startS3Server(2);
+const { cluster, s3 } = await startS3Server(2);
 
-const ask = (...asked: Parameters<S3Client["ask"]>): Promise<S3Response> => s3.ask(...asked);
+const ask = (...asked: Parameters<S3Client["request"]>): Promise<S3Response> => s3.request(...asked);
 const idOf = ({ headers }: S3Response) => String(headers["x-amz-version-id"]);
 const inDays = (days: number) => new Date(cluster.clock.wallMs() + days * dayMs).toISOString();
 const bypass = { "x-amz-bypass-governance-retention": "true" };

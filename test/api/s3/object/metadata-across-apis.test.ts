@@ -16,7 +16,7 @@ import { levelOfCommand } from "../../../../node/catalog/commands/command-layout
 import { parseFileName } from "../../../../node/catalog/model/names.ts";
 import { readFile } from "../../../../node/catalog/tables/read-rows.ts";
 import { backupOf, contentOf } from "../../../backup/support.ts";
-import { DepotCluster } from "../../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../../support/depot-cluster.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { S3Client } from "../support/s3-client.ts";
 import { startS3Nodes } from "../support/start-server.ts";
@@ -33,7 +33,7 @@ const fields = Object.fromEntries(Object.entries(metadataHeaders(said)).map(([na
 
 let cluster = await startS3Nodes(2);
 let [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 1)];
-await s3.ask("PUT", "/said");
+await s3.request("PUT", "/said");
 
 type Step = () => Promise<{ readonly status: number; readonly text: string }>;
 
@@ -47,7 +47,7 @@ async function does(...steps: readonly Step[]): Promise<void> {
 const bring =
   (name: string): Step =>
   () =>
-    http.ask("PUT", `/v1/files/said/${name}`, { body: name });
+    http.request("PUT", `/v1/files/said/${name}`, { body: name });
 
 const inParts = (name: string, terms: Readonly<Record<string, unknown>>) => {
   const metadata = Object.entries({ ...terms, name: `said/${name}` });
@@ -57,7 +57,7 @@ const inParts = (name: string, terms: Readonly<Record<string, unknown>>) => {
     "upload-metadata": metadata.map(([key, text]) => `${key} ${Buffer.from(`${text}`).toString("base64")}`).join(),
     "content-type": "application/offset+octet-stream",
   };
-  return http.ask("POST", "/v1/uploads", { headers, body: name });
+  return http.request("POST", "/v1/uploads", { headers, body: name });
 };
 
 const library = () =>
@@ -68,14 +68,14 @@ const library = () =>
   });
 
 /** How a file comes to have its terms, by its name. */
-const doors: Readonly<Record<string, (name: string) => Promise<void>>> = {
-  deposit: (name) => does(() => http.ask("PUT", `/v1/files/said/${name}`, { headers: fields, body: name })),
+const depositByApi: Readonly<Record<string, (name: string) => Promise<void>>> = {
+  deposit: (name) => does(() => http.request("PUT", `/v1/files/said/${name}`, { headers: fields, body: name })),
   "same-bytes": (name) =>
-    does(bring(name), () => http.ask("PUT", `/v1/files/said/${name}`, { headers: fields, body: name })),
+    does(bring(name), () => http.request("PUT", `/v1/files/said/${name}`, { headers: fields, body: name })),
   edit: (name) =>
     does(bring(name), () => {
       const headers = { "content-type": "application/json" };
-      return http.ask("PATCH", `/v1/records/said/${name}`, { headers, body: JSON.stringify(said) });
+      return http.request("PATCH", `/v1/records/said/${name}`, { headers, body: JSON.stringify(said) });
     }),
   "in-parts": (name) =>
     does(() => inParts(name, Object.fromEntries(metadataFields.map((term) => [tusMetadataKeys[term], said[term]])))),
@@ -96,26 +96,26 @@ const doors: Readonly<Record<string, (name: string) => Promise<void>>> = {
     await library().put("said/moved", name, said);
     await library().move("said/moved", `said/${name}`);
   },
-  "s3-put": (name) => does(() => s3.ask("PUT", `/said/${name}`, { headers: fields, body: name })),
+  "s3-put": (name) => does(() => s3.request("PUT", `/said/${name}`, { headers: fields, body: name })),
   "s3-copy": (name) => {
     // A copy has the usual count where its request says none.
     const headers = { "x-amz-copy-source": "/said/copied", "deposito-replicas": String(said.replicas) };
     return does(
-      () => s3.ask("PUT", "/said/copied", { headers: fields, body: name }),
-      () => s3.ask("PUT", `/said/${name}`, { headers }),
+      () => s3.request("PUT", "/said/copied", { headers: fields, body: name }),
+      () => s3.request("PUT", `/said/${name}`, { headers }),
     );
   },
   "s3-replace": (name) => {
     const headers = { ...fields, "x-amz-copy-source": `/said/${name}`, "x-amz-metadata-directive": "REPLACE" };
-    return does(bring(name), () => s3.ask("PUT", `/said/${name}`, { headers }));
+    return does(bring(name), () => s3.request("PUT", `/said/${name}`, { headers }));
   },
   "s3-multipart": async (name) => {
-    const { text } = await s3.ask("POST", `/said/${name}?uploads`, { headers: fields });
+    const { text } = await s3.request("POST", `/said/${name}?uploads`, { headers: fields });
     const url = `/said/${name}?uploadId=${/<UploadId>(.*)<\/UploadId>/.exec(text)?.[1]}`;
-    const { headers } = await s3.ask("PUT", `${url}&partNumber=1`, { body: name });
+    const { headers } = await s3.request("PUT", `${url}&partNumber=1`, { body: name });
     const part = `<Part><PartNumber>1</PartNumber><ETag>${headers.etag}</ETag></Part>`;
     const body = `<CompleteMultipartUpload>${part}</CompleteMultipartUpload>`;
-    await does(() => s3.ask("POST", url, { body }));
+    await does(() => s3.request("POST", url, { body }));
   },
   "s3-form": async (name) => {
     const now = new Date(cluster.clock.wallMs());
@@ -134,30 +134,33 @@ const doors: Readonly<Record<string, (name: string) => Promise<void>>> = {
     const sent = new Response(form);
     const headers = { "content-type": sent.headers.get("content-type") ?? "" };
     const body = await sent.text();
-    await does(() => s3.ask("POST", "/said", { headers, body }));
+    await does(() => s3.request("POST", "/said", { headers, body }));
   },
 };
 
 const termsIn = (record: Partial<FileRecordJson>) =>
   Object.fromEntries(metadataFields.map((name) => [name, record[name]])) as typeof said;
 
-for (const [name, bringTo] of Object.entries(doors))
+for (const [name, bringTo] of Object.entries(depositByApi))
   test(`Said of a file: ${name} passes on each term, and every answer has it`, async () => {
     await bringTo(name);
-    const record = JSON.parse((await http.ask("GET", `/v1/records/said/${name}`)).text) as FileRecordJson;
+    const record = JSON.parse((await http.request("GET", `/v1/records/said/${name}`)).text) as FileRecordJson;
     assert.deepEqual(termsIn(record), said);
-    const { records } = JSON.parse((await http.ask("GET", `/v1/records?prefix=said/${name}`)).text) as RecordPage;
+    const { records } = JSON.parse((await http.request("GET", `/v1/records?prefix=said/${name}`)).text) as RecordPage;
     assert.deepEqual(records, [record]);
-    for (const { headers } of [await http.ask("HEAD", `/v1/files/said/${name}`), await s3.ask("HEAD", `/said/${name}`)])
+    for (const { headers } of [
+      await http.request("HEAD", `/v1/files/said/${name}`),
+      await s3.request("HEAD", `/said/${name}`),
+    ])
       assert.deepEqual({ ...headers, ...fields }, headers);
   });
 
 test("Said of a file: a repeated deposit gets the first answer, and none that says something else", async () => {
   const path = "/v1/files/said/again";
   const ask = (more: Partial<typeof fields>) =>
-    http.ask("PUT", path, { headers: { ...fields, "idempotency-key": "first", ...more }, body: "again" });
+    http.request("PUT", path, { headers: { ...fields, "idempotency-key": "first", ...more }, body: "again" });
   const first = await ask({});
-  await does(() => http.ask("PUT", path, { body: "other bytes" }));
+  await does(() => http.request("PUT", path, { body: "other bytes" }));
   assert.deepEqual(termsIn(JSON.parse((await ask({})).text) as FileRecordJson), said);
   for (const [field, value] of Object.entries(fields)) {
     // Of a number or a time another one.
@@ -183,13 +186,13 @@ test("Said of a file: an empty description removes it, whether the same bytes co
 
 test("Said of a file: a day that there is not is refused, and not taken for one of the next month", async () => {
   const headers = { [metadataHeaderNames.sourceModifiedAt]: "2026-02-30T12:00:00Z" };
-  assert.equal((await http.ask("PUT", "/v1/files/said/day", { headers, body: "a day" })).status, 400);
+  assert.equal((await http.request("PUT", "/v1/files/said/day", { headers, body: "a day" })).status, 400);
   assert.equal(parseIsoTime("2096-02-30T12:00:00Z"), undefined, "the end of a lock");
 });
 
 test("Said of a file: a backup has it", async () => {
   const { catalog } = await contentOf(await backupOf(cluster.node(0).replication.catalog));
-  for (const name of Object.keys(doors)) {
+  for (const name of Object.keys(depositByApi)) {
     const file = readFile(catalog, cluster.client, parseFileName(`said/${name}`));
     assert.ok(file, name);
     assert.deepEqual(termsIn({ ...file.attributes, replicas: file.replicas, contentType: file.contentType }), said);
@@ -198,21 +201,21 @@ test("Said of a file: a backup has it", async () => {
 
 test("Said of a file: a group that does not know a term yet takes no bytes with it, and takes what S3 leaves out", async () => {
   const [former, formerHttp, formerS3] = [cluster, http, s3];
-  cluster = await DepotCluster.start({ nodes: 1, clusterSecret: "another secret", level: 2 });
+  cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: "another secret", level: 2 });
   [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 0)];
   try {
     assert.equal((await inParts("parts", { [tusMetadataKeys.description]: "a cat" })).status, 503);
-    assert.equal((await http.ask("PUT", "/v1/files/whole", { headers: fields, body: "a cat" })).status, 503);
+    assert.equal((await http.request("PUT", "/v1/files/whole", { headers: fields, body: "a cat" })).status, 503);
     assert.deepEqual(await cluster.blobsOn(0), [], "no bytes were taken in vain");
     const own = Object.entries(fields).filter(([name]) => name.includes("-source-"));
     const headers = { ...Object.fromEntries(own), "idempotency-key": "own" };
     for (const _ of ["first", "again"])
-      await does(() => http.ask("PUT", "/v1/files/own", { headers, body: "deposited without its own time" }));
+      await does(() => http.request("PUT", "/v1/files/own", { headers, body: "deposited without its own time" }));
     await does(() => inParts("theirs", { description: "what a program\nkeeps there for itself" }));
-    await does(() => s3.ask("PUT", "/said"));
+    await does(() => s3.request("PUT", "/said"));
     const replaced = { "x-amz-copy-source": "/said/old", "x-amz-metadata-directive": "REPLACE", expires: "never" };
-    await does(bring("old"), () => s3.ask("PUT", "/said/old", { headers: replaced }));
-    assert.equal((await s3.ask("HEAD", "/said/old")).headers.expires, "never");
+    await does(bring("old"), () => s3.request("PUT", "/said/old", { headers: replaced }));
+    assert.equal((await s3.request("HEAD", "/said/old")).headers.expires, "never");
     assert.equal(Math.max(...cluster.node(0).replication.proposed.map(levelOfCommand)), 2);
   } finally {
     [cluster, http, s3] = [former, formerHttp, formerS3];

@@ -9,9 +9,9 @@ import { codeOf, elements } from "../support/responses.ts";
 import type { S3Client, S3Response } from "../support/s3-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { cluster, door: s3 } = await startS3Server(2);
+const { cluster, s3 } = await startS3Server(2);
 
-const ask = (...asked: Parameters<S3Client["ask"]>): Promise<S3Response> => s3.ask(...asked);
+const ask = (...asked: Parameters<S3Client["request"]>): Promise<S3Response> => s3.request(...asked);
 const idOf = ({ headers }: S3Response) => headers["x-amz-version-id"];
 
 function versioning(status: "Enabled" | "Suspended"): string {
@@ -181,7 +181,7 @@ test("S3's versions: what has no id and ends while they are off can be had back,
   const { text } = await ask("GET", `${bucket}?versions`);
   assert.deepEqual(linesIn(text), ["DeleteMarker a null now", `Version a ${id} before`]);
   const api = await HttpClient.open(cluster, 0);
-  const { folders } = JSON.parse((await api.ask("GET", "/v1/rules")).text) as AllRules;
+  const { folders } = JSON.parse((await api.request("GET", "/v1/rules")).text) as AllRules;
   assert.equal(
     folders.find(({ folder }) => folder === "undo/"),
     undefined,

@@ -3,25 +3,25 @@ import { test } from "node:test";
 import { startS3Server } from "../support/start-server.ts";
 
 test("Published: before a page reads a public bucket, a browser is told what the bucket's CORS rules allow", async () => {
-  const { door } = await startS3Server();
+  const { s3 } = await startS3Server();
   const page = "https://shop.example";
   /** The origin that is let in, for a request with these fields; undefined: none is. */
   const allowed = async (origin: string, method: string, fields = "x-trace", path = "/media/a.png") => {
     const asked = { "access-control-request-method": method, "access-control-request-headers": fields };
-    const answer = await fetch(`http://127.0.0.1:${door.port}${path}`, {
+    const answer = await fetch(`http://127.0.0.1:${s3.port}${path}`, {
       method: "OPTIONS",
       headers: { origin, ...asked },
     });
     return answer.ok ? answer.headers.get("access-control-allow-origin") : undefined;
   };
   const headers = { "x-amz-acl": "public-read" };
-  assert.equal((await door.ask("PUT", "/media", { headers })).status, 200);
-  assert.equal((await door.ask("PUT", "/media/a.png", { body: "png", headers })).status, 200);
+  assert.equal((await s3.request("PUT", "/media", { headers })).status, 200);
+  assert.equal((await s3.request("PUT", "/media/a.png", { body: "png", headers })).status, 200);
   assert.equal(await allowed(page, "GET"), "*", "without rules every page may");
 
   const rule = `<AllowedMethod>GET</AllowedMethod><AllowedOrigin>${page}</AllowedOrigin><AllowedHeader>X-Trace*</AllowedHeader>`;
   const body = `<CORSConfiguration><CORSRule>${rule}</CORSRule></CORSConfiguration>`;
-  assert.equal((await door.ask("PUT", "/media?cors", { body })).status, 200);
+  assert.equal((await s3.request("PUT", "/media?cors", { body })).status, 200);
   assert.equal(await allowed(page, "GET"), page);
   assert.equal(await allowed("https://other.example", "GET"), undefined);
   assert.equal(await allowed(page, "HEAD"), undefined);

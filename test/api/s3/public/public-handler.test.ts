@@ -8,12 +8,12 @@ import { HttpClient } from "../support/http-client.ts";
 import { S3Client } from "../support/s3-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { cluster, door } = await startS3Server();
+const { cluster, s3 } = await startS3Server();
 
 /** Without a signature. */
 async function read(
   path: string,
-  { method = "GET", headers = {}, port = door.port }: Pick<RequestOptions, "method" | "headers" | "port"> = {},
+  { method = "GET", headers = {}, port = s3.port }: Pick<RequestOptions, "method" | "headers" | "port"> = {},
 ) {
   const sent = request({ host: "127.0.0.1", port, path, method, headers, agent: false }).end();
   const [answer] = (await once(sent, "response")) as [IncomingMessage];
@@ -23,7 +23,7 @@ async function statuses(...paths: readonly string[]): Promise<readonly (number |
   return await Promise.all(paths.map(async (path) => (await read(path)).status));
 }
 async function put(path: string, body = "", headers: Readonly<Record<string, string>> = {}): Promise<number> {
-  return (await door.ask("PUT", path, { body, headers })).status;
+  return (await s3.request("PUT", path, { body, headers })).status;
 }
 const everyoneMay = (action: string, resource: string) =>
   JSON.stringify({
@@ -56,7 +56,7 @@ test("Published: a bucket policy lets everyone read, with ranges and conditions,
   assert.deepEqual([await put("/policed"), await put("/policed/cat.jpg", "a cat", meta)], [200, 200]);
   const policy = everyoneMay("s3:GetObject", "policed/*");
   assert.equal(await put("/policed?policy", policy), 204);
-  assert.equal((await door.ask("GET", "/policed?policy")).text, policy);
+  assert.equal((await s3.request("GET", "/policed?policy")).text, policy);
   const { status, headers, text: body } = await read("/policed/cat.jpg");
   assert.deepEqual(
     [status, body, headers["content-type"], headers["cache-control"]],
@@ -80,7 +80,7 @@ test("Published: a bucket policy lets everyone read, with ranges and conditions,
   );
   for (const method of ["PUT", "DELETE"])
     assert.equal((await read("/policed/cat.jpg", { method })).status, 403, method);
-  assert.equal((await door.ask("DELETE", "/policed?policy")).status, 204);
+  assert.equal((await s3.request("DELETE", "/policed?policy")).status, 204);
   assert.deepEqual(await statuses("/policed/cat.jpg"), [403]);
 });
 
@@ -119,7 +119,7 @@ test("Published: a cache gives nothing that everyone got to a client, whose buck
     await read("/cached/a.txt", { headers: { "if-none-match": String(shown.headers.etag) } }),
     await read("/cached/missing.txt"),
     await read("/cached?list-type=2"),
-    await door.ask("GET", "/cached/a.txt"),
+    await s3.request("GET", "/cached/a.txt"),
   ];
   assert.deepEqual(
     answers.map(({ status, headers }) => [status, /Authorization/.test(headers.vary ?? "")]),
@@ -134,8 +134,8 @@ test("Published: an ACL makes one object public, and lets everyone list a bucket
     [200, 200, 200],
   );
   assert.deepEqual(await statuses("/shown/one", "/shown/two", "/shown/three", "/shown"), [200, 403, 403, 403]);
-  assert.match((await door.ask("GET", "/shown/one?acl")).text, /AllUsers<\/URI><\/Grantee><Permission>READ</);
-  assert.doesNotMatch((await door.ask("GET", "/shown/two?acl")).text, /AllUsers/);
+  assert.match((await s3.request("GET", "/shown/one?acl")).text, /AllUsers<\/URI><\/Grantee><Permission>READ</);
+  assert.doesNotMatch((await s3.request("GET", "/shown/two?acl")).text, /AllUsers/);
   assert.equal(await put("/shown/copy", "", { "x-amz-copy-source": "/shown/one" }), 200);
   assert.deepEqual([await put("/shown/two?acl", "", isPublic), await put("/shown/one", "new")], [200, 200]);
   assert.deepEqual(
@@ -186,13 +186,13 @@ test("Published: what is blocked stays so for a key that may not publish, and wh
   const terms = { label: undefined, can: "write", folder: "shut/", endsAt: undefined } as const;
   const made = await service.addKey(cluster.grant, terms);
   const as = { clientId: made.key.keyId, secret: made.secret };
-  assert.equal((await door.ask("DELETE", "/shut?publicAccessBlock", { as })).status, 403);
+  assert.equal((await s3.request("DELETE", "/shut?publicAccessBlock", { as })).status, 403);
   const api = await HttpClient.open(cluster, 0);
-  assert.equal((await api.ask("PUT", "/v1/files/shut/", { as })).status, 201);
-  assert.equal((await api.ask("DELETE", "/v1/files/shut/", { as })).status, 204);
+  assert.equal((await api.request("PUT", "/v1/files/shut/", { as })).status, 201);
+  assert.equal((await api.request("DELETE", "/v1/files/shut/", { as })).status, 204);
   assert.deepEqual(await statuses("/shut/one"), [403]);
-  assert.match((await door.ask("GET", "/shut?publicAccessBlock")).text, /<RestrictPublicBuckets>true</);
-  assert.equal((await door.ask("DELETE", "/shut?publicAccessBlock")).status, 204);
+  assert.match((await s3.request("GET", "/shut?publicAccessBlock")).text, /<RestrictPublicBuckets>true</);
+  assert.equal((await s3.request("DELETE", "/shut?publicAccessBlock")).status, 204);
   assert.deepEqual(await statuses("/shut/one"), [200]);
 });
 
@@ -202,7 +202,7 @@ test("Published: a website shows its index page for folders, and its error page 
   const website =
     "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument><ErrorDocument><Key>404.html</Key></ErrorDocument></WebsiteConfiguration>";
   assert.equal(await put("/site?website", website), 200);
-  assert.match((await door.ask("GET", "/site?website")).text, /<Suffix>index.html<.*<Key>404.html</);
+  assert.match((await s3.request("GET", "/site?website")).text, /<Suffix>index.html<.*<Key>404.html</);
   assert.deepEqual(await statuses("/site/"), [403], "it is no more public than before");
   await put("/site?policy", everyoneMay("s3:GetObject", "site/*"));
   const shown = await Promise.all(["/site/", "/site/docs/", "/site/docs/?v=2", "/site/none"].map((path) => read(path)));
@@ -233,11 +233,11 @@ test("Published: only one client has a public name, and a deleted bucket leaves 
   const other = { clientId: client.clientId, secret };
   await put("/wanted");
   assert.equal(await put("/wanted?acl", "", { "x-amz-acl": "public-read" }), 200);
-  await door.ask("PUT", "/wanted", { as: other });
+  await s3.request("PUT", "/wanted", { as: other });
   const publish = async () =>
-    (await door.ask("PUT", "/wanted?policy", { as: other, body: everyoneMay("s3:GetObject", "wanted/*") })).status;
+    (await s3.request("PUT", "/wanted?policy", { as: other, body: everyoneMay("s3:GetObject", "wanted/*") })).status;
   assert.equal(await publish(), 409);
-  assert.equal((await door.ask("DELETE", "/wanted")).status, 204);
+  assert.equal((await s3.request("DELETE", "/wanted")).status, 204);
   assert.equal(await publish(), 204);
 });
 
@@ -248,9 +248,9 @@ test("Published: a key that may not do all makes nothing public, but may say of 
   const made = await service.addKey(cluster.grant, terms);
   const as = { clientId: made.key.keyId, secret: made.secret };
   const headers = { "x-amz-acl": "public-read" };
-  const upload = async () => (await door.ask("PUT", "/shared/cat.jpg", { as, body: "cat", headers })).status;
+  const upload = async () => (await s3.request("PUT", "/shared/cat.jpg", { as, body: "cat", headers })).status;
   const body = everyoneMay("s3:GetObject", "shared/*");
-  assert.deepEqual([await upload(), (await door.ask("PUT", "/shared?policy", { as, body })).status], [403, 403]);
+  assert.deepEqual([await upload(), (await s3.request("PUT", "/shared?policy", { as, body })).status], [403, 403]);
   assert.deepEqual([await put("/shared?policy", body), await upload()], [204, 200]);
   assert.deepEqual(await statuses("/shared/cat.jpg"), [200]);
 });
@@ -261,7 +261,7 @@ test("Published: the HTTP API publishes a folder under a name, and S3 shows the 
   await put("/albums/2026/cat.jpg", "cat");
   const publish = async (folder: string, terms: Publishing) => {
     const headers = { "content-type": "application/json" };
-    const { status, text: json } = await api.ask("PUT", `/v1/public-folders/${folder}`, {
+    const { status, text: json } = await api.request("PUT", `/v1/public-folders/${folder}`, {
       headers,
       body: JSON.stringify(terms),
     });
@@ -274,11 +274,11 @@ test("Published: the HTTP API publishes a folder under a name, and S3 shows the 
   assert.equal((await publish("albums/", { name: "cats" })).status, 409);
   assert.equal((await publish("albums/", {})).status, 200);
   assert.match(
-    (await door.ask("GET", "/albums?policy")).text,
+    (await s3.request("GET", "/albums?policy")).text,
     /"s3:GetObject","Resource":\["arn:aws:s3:::albums\/\*"\]/,
   );
   const foldersNow = async () =>
-    (JSON.parse((await api.ask("GET", "/v1/public-folders")).text) as PublicFolders).folders;
+    (JSON.parse((await api.request("GET", "/v1/public-folders")).text) as PublicFolders).folders;
   const own = (await foldersNow()).filter(({ folder }) => folder.startsWith("albums/"));
   assert.deepEqual(
     own.map(({ name, files, list }) => [name, files, list]),
@@ -289,16 +289,16 @@ test("Published: the HTTP API publishes a folder under a name, and S3 shows the 
   );
   await publish("albums/", { list: true, indexPage: "index.html" });
   const listing = /"Action":\["s3:GetBucketLocation","s3:ListBucket"\],"Resource":"arn:aws:s3:::albums"/;
-  assert.match((await door.ask("GET", "/albums?policy")).text, listing, "mc anonymous wants both");
-  await door.ask("DELETE", "/albums?policy");
+  assert.match((await s3.request("GET", "/albums?policy")).text, listing, "mc anonymous wants both");
+  await s3.request("DELETE", "/albums?policy");
   const [closed] = (await foldersNow()).filter(({ folder }) => folder === "albums/");
   assert.deepEqual([closed?.files, closed?.list, closed?.indexPage], ["none", false, "index.html"]);
   await publish("albums/", {});
-  const child = await api.ask("DELETE", "/v1/public-folders/albums/2026/");
+  const child = await api.request("DELETE", "/v1/public-folders/albums/2026/");
   assert.equal(child.status, 403);
   assert.match(child.text, /public because albums\/ is/);
   assert.deepEqual(await statuses("/cats/cat.jpg", "/albums/2026/cat.jpg"), [200, 200]);
-  assert.equal((await api.ask("DELETE", "/v1/public-folders/albums/")).status, 204);
+  assert.equal((await api.request("DELETE", "/v1/public-folders/albums/")).status, 204);
   assert.deepEqual(await statuses("/cats/cat.jpg", "/albums/2026/cat.jpg"), [403, 403]);
 });
 
@@ -311,5 +311,5 @@ test("Published: one address may ask so often in a minute, and its signed reques
     [403, 403, 503],
   );
   assert.match(String(answers[2]?.headers["retry-after"]), /^\d+$/);
-  assert.equal((await limited.ask("GET", "/")).status, 200);
+  assert.equal((await limited.request("GET", "/")).status, 200);
 });

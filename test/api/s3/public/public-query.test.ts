@@ -3,18 +3,18 @@ import { test } from "node:test";
 import { HttpClient } from "../support/http-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { cluster, door } = await startS3Server();
+const { cluster, s3 } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
 
 for (const [bucket, list] of [
   ["site", false],
   ["listed", true],
 ] as const) {
-  await door.ask("PUT", `/${bucket}`);
-  await door.ask("PUT", `/${bucket}/index.html`, { body: "home" });
-  await door.ask("PUT", `/${bucket}/shop/index.html`, { body: "shop" });
+  await s3.request("PUT", `/${bucket}`);
+  await s3.request("PUT", `/${bucket}/index.html`, { body: "home" });
+  await s3.request("PUT", `/${bucket}/shop/index.html`, { body: "shop" });
   const body = JSON.stringify({ list, indexPage: "index.html" });
-  await api.ask("PUT", `/v1/public-folders/${bucket}/`, { headers: { "content-type": "application/json" }, body });
+  await api.request("PUT", `/v1/public-folders/${bucket}/`, { headers: { "content-type": "application/json" }, body });
 }
 
 test("Public pages: a page is shown whatever its own parameters are", async () => {
@@ -36,12 +36,12 @@ test("Public pages: a page is shown whatever its own parameters are", async () =
   const wrong: string[] = [];
   for (const [path, page] of Object.entries(pages))
     for (const query of queries)
-      if ((await door.send("GET", `${path}?${query}`)).text !== page) wrong.push(`${path}?${query}`);
+      if ((await s3.send("GET", `${path}?${query}`)).text !== page) wrong.push(`${path}?${query}`);
   assert.deepEqual(wrong, []);
 });
 
 test("Public pages: the redirect to a folder keeps the query", async () => {
-  const { status, headers } = await door.send("GET", "/site/shop?brand=a%20b&tag=1&tag=2");
+  const { status, headers } = await s3.send("GET", "/site/shop?brand=a%20b&tag=1&tag=2");
   assert.deepEqual([status, headers.location], [302, "./shop/?brand=a%20b&tag=1&tag=2"]);
 });
 
@@ -59,9 +59,9 @@ test("Public pages: an S3 client never gets a page in place of what it requests"
     "/site/index.html?uploadId=1",
     "/site/index.html?versionId=1",
   ])
-    assert.equal((await door.send("GET", url)).status, 403, url);
+    assert.equal((await s3.send("GET", url)).status, 403, url);
   for (const url of ["/listed?list-type=2", "/listed/?prefix=shop", "/listed?marker=a"])
-    assert.match((await door.send("GET", url)).text, /<Key>shop\/index.html</, url);
-  assert.match((await door.send("GET", "/listed?location")).text, /<LocationConstraint/);
-  assert.equal((await door.send("GET", "/listed/?location=Lisbon")).text, "home");
+    assert.match((await s3.send("GET", url)).text, /<Key>shop\/index.html</, url);
+  assert.match((await s3.send("GET", "/listed?location")).text, /<LocationConstraint/);
+  assert.equal((await s3.send("GET", "/listed/?location=Lisbon")).text, "home");
 });

@@ -4,13 +4,13 @@ import { test } from "node:test";
 import { S3Client } from "../support/s3-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { cluster, door: stranger } = await startS3Server();
+const { cluster, s3: stranger } = await startS3Server();
 const proxy = await S3Client.openAsProxy(cluster, 0);
 
 const publicPage = { "x-amz-acl": "public-read", "content-type": "text/html" };
-for (const bucket of ["/site", "/other"]) await stranger.ask("PUT", bucket);
-await stranger.ask("PUT", "/site/page", { body: "of site", headers: publicPage });
-await stranger.ask("PUT", "/other/site/page", { body: "of other", headers: publicPage });
+for (const bucket of ["/site", "/other"]) await stranger.request("PUT", bucket);
+await stranger.request("PUT", "/site/page", { body: "of site", headers: publicPage });
+await stranger.request("PUT", "/other/site/page", { body: "of other", headers: publicPage });
 const forwarded = { "x-forwarded-host": "other.s3.test" };
 
 test("Forwarded host: an untrusted peer cannot choose the site that an address shows", async () => {
@@ -22,7 +22,7 @@ test("Forwarded host: an untrusted peer cannot choose the site that an address s
 test("Forwarded host: an untrusted peer cannot choose the CORS rules of a preflight", async () => {
   const rule = "<AllowedOrigin>https://a.example</AllowedOrigin><AllowedMethod>GET</AllowedMethod>";
   const body = `<CORSConfiguration><CORSRule>${rule}</CORSRule></CORSConfiguration>`;
-  assert.equal((await stranger.ask("PUT", "/other?cors", { body })).status, 200);
+  assert.equal((await stranger.request("PUT", "/other?cors", { body })).status, 200);
   const headers = { ...forwarded, origin: "https://b.example", "access-control-request-method": "GET" };
   assert.equal((await stranger.send("OPTIONS", "/site/page", { headers })).status, 200);
   assert.equal((await proxy.send("OPTIONS", "/site/page", { headers })).status, 403);

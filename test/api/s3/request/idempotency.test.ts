@@ -8,11 +8,11 @@ import { S3Client } from "../support/s3-client.ts";
 import { startS3Nodes } from "../support/start-server.ts";
 
 const cluster = await startS3Nodes(3);
-const doors = [await S3Client.open(cluster, 0), await S3Client.open(cluster, 1)] as const;
-await doors[0].ask("PUT", "/photos");
+const s3Clients = [await S3Client.open(cluster, 0), await S3Client.open(cluster, 1)] as const;
+await s3Clients[0].request("PUT", "/photos");
 
-async function ask(at: 0 | 1, ...asked: Parameters<S3Client["ask"]>) {
-  const answer = await doors[at].ask(...asked);
+async function ask(at: 0 | 1, ...asked: Parameters<S3Client["request"]>) {
+  const answer = await s3Clients[at].request(...asked);
   assert.equal(answer.status, 200, answer.text);
   return answer;
 }
@@ -47,9 +47,9 @@ test("S3: a copy that an SDK asks for again does not undo what came in between",
 test("S3: a deletion that an SDK asks for again does not delete what came in between", async () => {
   const asked = { headers: { "amz-sdk-invocation-id": randomUUID() } };
   await ask(0, "PUT", "/photos/gone", { body: "first" });
-  assert.equal((await doors[0].ask("DELETE", "/photos/gone", asked)).status, 204);
+  assert.equal((await s3Clients[0].request("DELETE", "/photos/gone", asked)).status, 204);
   await ask(0, "PUT", "/photos/gone", { body: "newer" });
-  assert.equal((await doors[1].ask("DELETE", "/photos/gone", retried(asked))).status, 204);
+  assert.equal((await s3Clients[1].request("DELETE", "/photos/gone", retried(asked))).status, 204);
   assert.equal((await ask(1, "GET", "/photos/gone")).text, "newer");
 });
 
@@ -66,9 +66,13 @@ test("S3: an object that was taken away, and its bucket with it, was deposited a
   await cluster.deposit(0, "queue/first", Buffer.from("first"));
   const asked = { headers: { "amz-sdk-invocation-id": randomUUID() }, body: "job" };
   const first = await ask(0, "PUT", "/queue/job", asked);
-  for (const key of ["first", "job"]) assert.equal((await doors[0].ask("DELETE", `/queue/${key}`)).status, 204);
+  for (const key of ["first", "job"]) assert.equal((await s3Clients[0].request("DELETE", `/queue/${key}`)).status, 204);
   assert.equal((await ask(1, "PUT", "/queue/job", retried(asked))).headers.etag, first.headers.etag);
-  assert.equal((await doors[1].ask("PUT", "/queue/job", { body: "job" })).status, 404, "there is no such bucket");
+  assert.equal(
+    (await s3Clients[1].request("PUT", "/queue/job", { body: "job" })).status,
+    404,
+    "there is no such bucket",
+  );
 });
 
 test("S3: the deletion of a bucket's last object may be asked for again", async () => {
@@ -80,8 +84,8 @@ test("S3: the deletion of a bucket's last object may be asked for again", async 
     await cluster.deposit(0, "unmarked/last", Buffer.from("last"));
     const asked = { headers: { "amz-sdk-invocation-id": randomUUID() }, ...(method === "POST" ? { body } : {}) };
     for (const [at, each] of [asked, retried(asked)].entries())
-      assert.equal((await doors[at]?.ask(method, url, each))?.status, status, method);
-    const anew = await doors[1].ask(method, url, method === "POST" ? { body } : {});
+      assert.equal((await s3Clients[at]?.request(method, url, each))?.status, status, method);
+    const anew = await s3Clients[1].request(method, url, method === "POST" ? { body } : {});
     assert.equal(anew?.status, 404, "there is no such bucket");
   }
 });
@@ -93,7 +97,8 @@ for (const condition of [{}, { "if-none-match": "*" }] as readonly Record<string
     const part = await ask(0, "PUT", `${url}?partNumber=1&uploadId=${id}`, { body: "part" });
     const named = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;
     const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
-    const complete = (at: 0 | 1) => doors[at].ask("POST", `${url}?uploadId=${id}`, { headers: condition, body });
+    const complete = (at: 0 | 1) =>
+      s3Clients[at].request("POST", `${url}?uploadId=${id}`, { headers: condition, body });
     const removal = t.mock.method(cluster.node(0).service, "remove", () =>
       Promise.reject(new DepositoError("no-quorum", "the node was cut off")),
     );
@@ -111,10 +116,10 @@ test("S3: an upload that was refused over another object may be completed once t
   const named = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;
   const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
   const complete = () =>
-    doors[0].ask("POST", `/photos/refused?uploadId=${id}`, { headers: { "if-none-match": "*" }, body });
+    s3Clients[0].request("POST", `/photos/refused?uploadId=${id}`, { headers: { "if-none-match": "*" }, body });
   await ask(0, "PUT", "/photos/refused", { body: "other" });
   assert.equal((await complete())?.status, 412);
-  await doors[0].ask("DELETE", "/photos/refused");
+  await s3Clients[0].request("DELETE", "/photos/refused");
   assert.equal((await complete())?.status, 200);
   assert.equal((await ask(1, "GET", "/photos/refused")).text, "part");
 });
@@ -158,7 +163,7 @@ for (const sizeBytes of sizes)
     await ask(1, "PUT", `/photos/unsigned-${sizeBytes}`, retried(asked));
     assert.equal((await ask(0, "GET", `/photos/unsigned-${sizeBytes}`)).text, "newer");
     const other = retried({ headers, body: "b".repeat(sizeBytes) });
-    assert.equal((await doors[1].ask("PUT", `/photos/unsigned-${sizeBytes}`, other)).status, 412);
+    assert.equal((await s3Clients[1].request("PUT", `/photos/unsigned-${sizeBytes}`, other)).status, 412);
   });
 
 test("S3: deletions, copies and tags count that another process made with the same invocation id", async () => {
@@ -170,8 +175,8 @@ test("S3: deletions, copies and tags count that another process made with the sa
   ] as const)
     for (const content of ["first", "second", "third"]) {
       await ask(0, "PUT", "/photos/lock", { body: content });
-      await doors[1].ask(method, url, asked);
-      assert.equal((await doors[0].ask("GET", "/photos/lock")).status, 404, `${method} of the ${content}`);
+      await s3Clients[1].request(method, url, asked);
+      assert.equal((await s3Clients[0].request("GET", "/photos/lock")).status, 404, `${method} of the ${content}`);
     }
   for (const content of ["first", "second"]) {
     await ask(0, "PUT", "/photos/original", { body: content });
@@ -189,8 +194,8 @@ test("S3: each of seventy equal deletions counts, though all have one invocation
   const asked = { headers: { "amz-sdk-invocation-id": "of a program that never changes it" } };
   for (let at = 0; at < 70; at++) {
     await ask(0, "PUT", "/photos/same", { body: String(at) });
-    await doors[0].ask("DELETE", "/photos/same", asked);
-    assert.equal((await doors[1].ask("GET", "/photos/same")).status, 404, String(at));
+    await s3Clients[0].request("DELETE", "/photos/same", asked);
+    assert.equal((await s3Clients[1].request("GET", "/photos/same")).status, 404, String(at));
   }
 });
 
@@ -202,7 +207,7 @@ test("S3: a completion that names other parts than the one before is no repetiti
   const complete = (number: number) => {
     const named = `<Part><PartNumber>${number}</PartNumber><ETag>${tags[number - 1]}</ETag></Part>`;
     const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
-    return doors[0].ask("POST", `${url}?uploadId=${id}`, { body });
+    return s3Clients[0].request("POST", `${url}?uploadId=${id}`, { body });
   };
   assert.deepEqual([(await complete(1))?.status, (await complete(1))?.status], [200, 200]);
   const other = await complete(2);
@@ -217,9 +222,9 @@ test("S3: a part that arrives after its upload was aborted leaves nothing, even 
     arrived.resolve();
     await goesOn.promise;
   };
-  const sent = doors[0].ask("PUT", `/photos/aborted?partNumber=1&uploadId=${id}`, { body: "late" });
+  const sent = s3Clients[0].request("PUT", `/photos/aborted?partNumber=1&uploadId=${id}`, { body: "late" });
   await arrived.promise;
-  assert.equal((await doors[1].ask("DELETE", `/photos/aborted?uploadId=${id}`)).status, 204);
+  assert.equal((await s3Clients[1].request("DELETE", `/photos/aborted?uploadId=${id}`)).status, 204);
   const cutOff = () => Promise.reject(new DepositoError("no-quorum", "the node was cut off"));
   const removal = t.mock.method(cluster.node(0).service, "remove", cutOff);
   goesOn.resolve();
@@ -279,8 +284,8 @@ test("S3: what an SDK asks again to be set of a bucket does not undo what was se
 test("S3: a deletion of a bucket that an SDK asks for again leaves the one that was made in between", async () => {
   const asked = { headers: { "amz-sdk-invocation-id": randomUUID() } };
   await ask(0, "PUT", "/again");
-  assert.equal((await doors[0].ask("DELETE", "/again", asked)).status, 204);
+  assert.equal((await s3Clients[0].request("DELETE", "/again", asked)).status, 204);
   await ask(0, "PUT", "/again");
-  assert.equal((await doors[1].ask("DELETE", "/again", retried(asked))).status, 204);
+  assert.equal((await s3Clients[1].request("DELETE", "/again", retried(asked))).status, 204);
   await ask(1, "HEAD", "/again");
 });

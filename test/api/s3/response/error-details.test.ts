@@ -3,9 +3,9 @@ import { test } from "node:test";
 import { codeOf, elements, uploadIdOf } from "../support/responses.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { door } = await startS3Server();
-await door.ask("PUT", "/photos");
-const etag = String((await door.ask("PUT", "/photos/cat", { body: "a cat" })).headers.etag);
+const { s3 } = await startS3Server();
+await s3.request("PUT", "/photos");
+const etag = String((await s3.request("PUT", "/photos/cat", { body: "a cat" })).headers.etag);
 const [past, future] = ["Sun, 06 Nov 1994 08:49:37 GMT", "Fri, 01 Jan 2100 00:00:00 GMT"];
 
 test("S3: each 412 names the condition that failed", async () => {
@@ -29,17 +29,17 @@ test("S3: each 412 names the condition that failed", async () => {
     }),
   ] as const;
   for (const [method, key, headers, condition] of cases) {
-    const { status, text } = await door.ask(method, `/photos/${key}`, { headers });
+    const { status, text } = await s3.request(method, `/photos/${key}`, { headers });
     assert.deepEqual([status, elements(text, "Condition")], [412, [condition]], `${method} ${condition}`);
   }
 });
 
 test("S3: the 412 of a multipart upload names the condition with which it began", async () => {
-  const uploadId = uploadIdOf(await door.ask("POST", "/photos/new?uploads", { headers: { "if-none-match": "*" } }));
-  const part = await door.ask("PUT", `/photos/new?partNumber=1&uploadId=${uploadId}`, { body: "part" });
-  await door.ask("PUT", "/photos/new", { body: "faster" });
+  const uploadId = uploadIdOf(await s3.request("POST", "/photos/new?uploads", { headers: { "if-none-match": "*" } }));
+  const part = await s3.request("PUT", `/photos/new?partNumber=1&uploadId=${uploadId}`, { body: "part" });
+  await s3.request("PUT", "/photos/new", { body: "faster" });
   const body = `<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part></CompleteMultipartUpload>`;
-  const { text } = await door.ask("POST", `/photos/new?uploadId=${uploadId}`, { body });
+  const { text } = await s3.request("POST", `/photos/new?uploadId=${uploadId}`, { body });
   assert.deepEqual(elements(text, "Condition"), ["If-None-Match"]);
 });
 
@@ -47,23 +47,24 @@ test("S3: a call of STS is refused in the format of STS, with the next step", as
   const form = { "content-type": "application/x-www-form-urlencoded; charset=utf-8" };
   const query = "Action=GetCallerIdentity&Version=2011-06-15";
   for (const answer of [
-    await door.ask("POST", "/", { headers: form, body: query }),
-    await door.send("POST", "/", { headers: form, body: "Action=AssumeRoleWithWebIdentity" }),
-    await door.send("POST", `/?${query}`),
-    await door.ask("GET", `/?${query}`),
+    await s3.request("POST", "/", { headers: form, body: query }),
+    await s3.send("POST", "/", { headers: form, body: "Action=AssumeRoleWithWebIdentity" }),
+    await s3.send("POST", `/?${query}`),
+    await s3.request("GET", `/?${query}`),
   ]) {
     assert.deepEqual([answer.status, codeOf(answer)], [400, "InvalidAction"]);
     assert.match(answer.text, /<ErrorResponse xmlns="https:\/\/sts.amazonaws.com\/doc\/2011-06-15\/"><Error><Type>/);
     assert.match(answer.text, /<Message>STS is not supported.*deposito key add/);
   }
-  assert.equal(codeOf(await door.ask("POST", "/")), "MethodNotAllowed");
-  const ofBucket = await door.send("GET", `/?${query}`, { headers: { host: "photos.s3.test" } });
+  assert.equal(codeOf(await s3.request("POST", "/")), "MethodNotAllowed");
+  const ofBucket = await s3.send("GET", `/?${query}`, { headers: { host: "photos.s3.test" } });
   assert.equal(codeOf(ofBucket), "AccessDenied");
 });
 
 test("GetObject: a range beside a part number, and a key to decrypt with, are refused and not ignored", async () => {
-  const ranged = await door.ask("GET", "/photos/cat?partNumber=1", { headers: { range: "bytes=0-0" } });
+  const ranged = await s3.request("GET", "/photos/cat?partNumber=1", { headers: { range: "bytes=0-0" } });
   assert.deepEqual([ranged.status, codeOf(ranged)], [400, "InvalidRequest"]);
   const headers = { "x-amz-server-side-encryption-customer-algorithm": "AES256" };
-  for (const method of ["GET", "HEAD"]) assert.equal((await door.ask(method, "/photos/cat", { headers })).status, 400);
+  for (const method of ["GET", "HEAD"])
+    assert.equal((await s3.request(method, "/photos/cat", { headers })).status, 400);
 });

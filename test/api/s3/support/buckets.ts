@@ -3,10 +3,10 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import type { Right } from "../../../../node/catalog/tables/access-keys.ts";
-import { DepotCluster } from "../../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../../support/depot-cluster.ts";
 import { HttpClient } from "./http-client.ts";
 import { elements } from "./responses.ts";
-import { type RequestContext, S3Client } from "./s3-client.ts";
+import { S3Client, type S3RequestOptions } from "./s3-client.ts";
 
 export const publicRead = { "x-amz-acl": "public-read" };
 
@@ -32,34 +32,34 @@ export function versioning(status: "Enabled" | "Suspended"): string {
 
 /** A cluster with both APIs at its first node. */
 export async function openBuckets(level?: number, nodes = 1) {
-  const cluster = await DepotCluster.start({ nodes, clusterSecret: "the secret", ...(level && { level }) });
-  const [door, api] = [await S3Client.open(cluster, 0), await HttpClient.open(cluster, 0)];
+  const cluster = await InProcessCluster.start({ nodes, clusterSecret: "the secret", ...(level && { level }) });
+  const [s3, api] = [await S3Client.open(cluster, 0), await HttpClient.open(cluster, 0)];
   const { service, replication } = cluster.node(0);
-  const status = async (method: string, path: string, asked?: RequestContext) =>
-    (await door.ask(method, path, asked)).status;
+  const status = async (method: string, path: string, options?: S3RequestOptions) =>
+    (await s3.request(method, path, options)).status;
   return {
     cluster,
     service,
     replication,
-    door,
+    s3,
     api,
     status,
     /** A request that must succeed. */
-    async must(method: string, path: string, asked?: RequestContext) {
-      const answer = await door.ask(method, path, asked);
-      assert.ok(answer.status < 300, `${method} ${path}: ${answer.status} ${answer.text}`);
-      return answer;
+    async requestOk(method: string, path: string, options?: S3RequestOptions) {
+      const response = await s3.request(method, path, options);
+      assert.ok(response.status < 300, `${method} ${path}: ${response.status} ${response.text}`);
+      return response;
     },
-    async anonymous(path: string) {
-      const sent = request({ host: "127.0.0.1", port: door.port, path, agent: false }).end();
-      const [answer] = (await once(sent, "response")) as [IncomingMessage];
-      return answer.resume().statusCode;
+    async anonymousStatus(path: string) {
+      const sent = request({ host: "127.0.0.1", port: s3.port, path, agent: false }).end();
+      const [response] = (await once(sent, "response")) as [IncomingMessage];
+      return response.resume().statusCode;
     },
     async key(can: Right, folder = "") {
       const { key, secret } = await service.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
       return { clientId: key.keyId, secret };
     },
-    listed: async () => elements((await door.ask("GET", "/")).text, "Name"),
+    listBuckets: async () => elements((await s3.request("GET", "/")).text, "Name"),
     /** Those of `documents` that the bucket has. */
     async settings(bucket: string) {
       const found: string[] = [];

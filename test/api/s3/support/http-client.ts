@@ -7,19 +7,19 @@ import { defaultApiLimits } from "../../../../node/api/options.ts";
 import { silentLogger } from "../../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
 import { RequestLatencies } from "../../../../node/service/cluster/request-latencies.ts";
-import type { DepotCluster } from "../../../support/depot-cluster.ts";
+import type { InProcessCluster } from "../../../support/depot-cluster.ts";
 import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
 
 export const operatorToken = "the token of an operator, for tests";
 
-export interface HttpAsked {
+export interface HttpRequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   /** Whose request it is; left out: the cluster's client. */
   readonly as?: { readonly clientId: string; readonly secret: string };
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly bytes: Buffer;
@@ -28,16 +28,16 @@ export interface HttpAnswer {
 
 /** The HTTP API of one node beside its S3 door, and a client of it. */
 export class HttpClient {
-  readonly #cluster: DepotCluster;
+  readonly #cluster: InProcessCluster;
   readonly port: number;
 
-  private constructor(cluster: DepotCluster, port: number) {
+  private constructor(cluster: InProcessCluster, port: number) {
     this.#cluster = cluster;
     this.port = port;
   }
 
   /** Closed after the test, suite or file that called this. */
-  static async open(cluster: DepotCluster, at: number): Promise<HttpClient> {
+  static async open(cluster: InProcessCluster, at: number): Promise<HttpClient> {
     const { id, service, replication } = cluster.node(at);
     const { clock } = cluster;
     const unused = () => assert.fail("it is not asked for");
@@ -64,19 +64,23 @@ export class HttpClient {
   }
 
   /** The answer before its body, for one that does not end by itself. */
-  async begin(method: string, path: string, { headers, body = "", as }: HttpAsked = {}): Promise<IncomingMessage> {
+  async openResponse(
+    method: string,
+    path: string,
+    { headers, body = "", as }: HttpRequestOptions = {},
+  ): Promise<IncomingMessage> {
     const { port } = this;
     const { clientId, secret } = as ?? { clientId: this.#cluster.client, secret: this.#cluster.secret };
     const fields = { authorization: `Basic ${btoa(`${clientId}:${secret}`)}`, ...headers };
     const sent = request({ host: "127.0.0.1", port, method, path, headers: fields, agent: false });
     sent.end(Buffer.from(body)); // with text, the header fields would be sent as UTF-8, too
-    const [answer] = (await once(sent, "response")) as [IncomingMessage];
-    return answer;
+    const [response] = (await once(sent, "response")) as [IncomingMessage];
+    return response;
   }
 
-  async ask(method: string, path: string, asked: HttpAsked = {}): Promise<HttpAnswer> {
-    const answer = await this.begin(method, path, asked);
-    const bytes = await buffer(answer);
-    return { status: answer.statusCode ?? 0, headers: answer.headers, bytes, text: bytes.toString() };
+  async request(method: string, path: string, options: HttpRequestOptions = {}): Promise<HttpResponse> {
+    const response = await this.openResponse(method, path, options);
+    const bytes = await buffer(response);
+    return { status: response.statusCode ?? 0, headers: response.headers, bytes, text: bytes.toString() };
   }
 }

@@ -11,7 +11,7 @@ import { systemRandom } from "../../../../node/base/random-source.ts";
 import { silentLogger } from "../../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
 import { RequestLatencies } from "../../../../node/service/cluster/request-latencies.ts";
-import type { DepotCluster } from "../../../support/depot-cluster.ts";
+import type { InProcessCluster } from "../../../support/depot-cluster.ts";
 import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
 import { signRequest } from "./sign-request.ts";
 
@@ -21,7 +21,7 @@ export interface S3Response {
   readonly text: string;
 }
 
-export interface RequestContext {
+export interface S3RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Buffer;
   /** Whose request it is; left out: the cluster's client. */
@@ -30,7 +30,7 @@ export interface RequestContext {
 
 /** The S3 door of one node, and a client that signs what it asks there. */
 export class S3Client {
-  readonly #cluster: DepotCluster;
+  readonly #cluster: InProcessCluster;
   readonly #server: Server;
   readonly fatal: unknown[] = [];
   readonly tally: RequestLatencies;
@@ -38,7 +38,7 @@ export class S3Client {
   port = 0;
 
   private constructor(
-    cluster: DepotCluster,
+    cluster: InProcessCluster,
     at: number,
     limits: Partial<ApiLimits>,
     admission?: AdmissionControl,
@@ -81,17 +81,17 @@ export class S3Client {
 
   /** Closed after the test, suite or file that called this. */
   static async open(
-    cluster: DepotCluster,
+    cluster: InProcessCluster,
     at: number,
     limits: Partial<ApiLimits> = {},
-    shares?: AdmissionControl,
+    admission?: AdmissionControl,
     audit?: AuditLog,
   ): Promise<S3Client> {
-    return await S3Client.#listen(new S3Client(cluster, at, limits, shares, audit));
+    return await S3Client.#listen(new S3Client(cluster, at, limits, admission, audit));
   }
 
   /** The same for a node that takes this client for a trusted proxy. */
-  static async openAsProxy(cluster: DepotCluster, at: number): Promise<S3Client> {
+  static async openAsProxy(cluster: InProcessCluster, at: number): Promise<S3Client> {
     return await S3Client.#listen(new S3Client(cluster, at, {}, undefined, undefined, ["loopback"]));
   }
 
@@ -102,28 +102,28 @@ export class S3Client {
   }
 
   /** `url` is sent as it is. */
-  async ask(method: string, url: string, asked: RequestContext = {}): Promise<S3Response> {
-    return await this.send(method, url, { ...asked, headers: this.sign(method, url, asked) });
+  async request(method: string, url: string, options: S3RequestOptions = {}): Promise<S3Response> {
+    return await this.send(method, url, { ...options, headers: this.sign(method, url, options) });
   }
 
   /** The same without adding a signature. */
   async send(
     method: string,
     url: string,
-    { headers = {}, ...asked }: Omit<RequestContext, "as"> = {},
+    { headers = {}, ...options }: Omit<S3RequestOptions, "as"> = {},
   ): Promise<S3Response> {
     const { port } = this;
     const sent = request({ host: "127.0.0.1", port, method, path: url, headers, agent: false });
-    sent.end(Buffer.from(asked.body ?? "")); // with text, the header fields would be sent as UTF-8, too
-    const [answer] = (await once(sent, "response")) as [IncomingMessage];
-    return { status: answer.statusCode ?? 0, headers: answer.headers, text: await text(answer) };
+    sent.end(Buffer.from(options.body ?? "")); // with text, the header fields would be sent as UTF-8, too
+    const [response] = (await once(sent, "response")) as [IncomingMessage];
+    return { status: response.statusCode ?? 0, headers: response.headers, text: await text(response) };
   }
 
   /** The header fields of a request, with its signature. */
-  sign(method: string, url: string, { as, ...asked }: RequestContext = {}): Readonly<Record<string, string>> {
+  sign(method: string, url: string, { as, ...options }: S3RequestOptions = {}): Readonly<Record<string, string>> {
     const { clientId, secret } = as ?? { clientId: this.#cluster.client, secret: this.#cluster.secret };
     return signRequest({
-      ...asked,
+      ...options,
       method,
       url,
       port: this.port,

@@ -22,19 +22,19 @@ export function signRequest(request: UnsignedRequest): Readonly<Record<string, s
   const signedAt = new Date(nowMs).toISOString().replace(/[-:]|\.\d{3}/g, "");
   const scope = { date: signedAt.slice(0, 8), region: "us-east-1" };
   const payload = headers["x-amz-content-sha256"] ?? sha256Hex(body);
-  const sent: Record<string, string> = {
+  const allHeaders: Record<string, string> = {
     host: `127.0.0.1:${port}`,
     "x-amz-date": signedAt,
     "x-amz-content-sha256": payload,
     ...(body.length === 0 ? {} : { "content-length": String(Buffer.byteLength(body)) }),
     ...headers,
   };
-  const signedHeaders = Object.keys(sent).sort();
-  const rawHeaders = Object.entries(sent).flat();
+  const signedHeaders = Object.keys(allHeaders).sort();
+  const rawHeaders = Object.entries(allHeaders).flat();
   const canonical = canonicalRequest({ method, target: requestTarget(url), rawHeaders, signedHeaders, payload });
   const credential = `${scope.date}/${scope.region}/s3/aws4_request`;
   const toSign = ["AWS4-HMAC-SHA256", signedAt, credential, sha256Hex(Buffer.from(canonical, "latin1"))].join("\n");
   const signature = createHmac("sha256", signingKey(secret, scope)).update(toSign).digest("hex");
   const authorization = `AWS4-HMAC-SHA256 Credential=${clientId}/${credential},SignedHeaders=${signedHeaders.join(";")},Signature=${signature}`;
-  return { ...sent, authorization };
+  return { ...allHeaders, authorization };
 }

@@ -3,22 +3,22 @@ import { test } from "node:test";
 import type { NewKey } from "../../../../client/wire.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { codeOf, elements, uploadIdOf } from "../support/responses.ts";
-import type { RequestContext } from "../support/s3-client.ts";
+import type { S3RequestOptions } from "../support/s3-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { cluster, door } = await startS3Server();
+const { cluster, s3 } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
 
-async function makeKey(key: NewKey): Promise<NonNullable<RequestContext["as"]>> {
+async function makeKey(key: NewKey): Promise<NonNullable<S3RequestOptions["as"]>> {
   const headers = { "content-type": "application/json" };
-  const { text } = await api.ask("POST", "/v1/keys", { headers, body: JSON.stringify(key) });
+  const { text } = await api.request("POST", "/v1/keys", { headers, body: JSON.stringify(key) });
   const { keyId, secret } = JSON.parse(text) as { keyId: string; secret: string };
   return { clientId: keyId, secret };
 }
 
 /** The code of the error, or else the status. */
-async function outcome(method: string, url: string, asked: RequestContext = {}): Promise<string | number> {
-  const answer = await door.ask(method, url, asked);
+async function outcome(method: string, url: string, asked: S3RequestOptions = {}): Promise<string | number> {
+  const answer = await s3.request(method, url, asked);
   return codeOf(answer) ?? answer.status;
 }
 
@@ -28,10 +28,10 @@ function xml(path: string, content = ""): string {
 }
 
 const withLocks = { "x-amz-bucket-object-lock-enabled": "true" };
-await door.ask("PUT", "/vault", { headers: withLocks });
-await door.ask("PUT", "/vault/a", { body: "a" });
-const uploadId = uploadIdOf(await door.ask("POST", "/vault/big?uploads"));
-const part = await door.ask("PUT", `/vault/big?uploadId=${uploadId}&partNumber=1`, { body: "part" });
+await s3.request("PUT", "/vault", { headers: withLocks });
+await s3.request("PUT", "/vault/a", { body: "a" });
+const uploadId = uploadIdOf(await s3.request("POST", "/vault/big?uploads"));
+const part = await s3.request("PUT", `/vault/big?uploadId=${uploadId}&partNumber=1`, { body: "part" });
 
 const until = new Date(cluster.clock.wallMs() + 86_400_000).toISOString();
 const retention = xml("Mode", "GOVERNANCE") + xml("RetainUntilDate", until);
@@ -110,7 +110,7 @@ test("S3 documents: a list is refused at its first element too many, before the 
     ["POST", "/vault/big?uploadId=1", "<CompleteMultipartUpload>", "<Part/>", 10_000],
   ] as const;
   for (const [method, url, start, item, most] of cases) {
-    const { text } = await door.ask(method, url, { body: `${start}${item.repeat(most + 1)}<<<` });
+    const { text } = await s3.request(method, url, { body: `${start}${item.repeat(most + 1)}<<<` });
     assert.match(text, new RegExp(`at most ${most} `));
   }
 });
@@ -141,7 +141,7 @@ test("S3 documents: event holds and MinIO's exceptions to versioning are refused
 });
 
 test("S3 headers: protections and conditions that are not supported are refused by every change", async () => {
-  const id = uploadIdOf(await door.ask("POST", "/vault/b?uploads"));
+  const id = uploadIdOf(await s3.request("POST", "/vault/b?uploads"));
   const cases = [
     ["PUT", "/vault/b", "x-amz-object-lock-event-hold"],
     ["PUT", "/vault/b", "x-amz-object-lock-of-next-year"],
@@ -177,18 +177,18 @@ test("S3 ACL: a grant with thousands of spaces is refused without backtracking o
 test("S3 CORS: text that no header can carry is refused, and is left out where it is already stored", async () => {
   for (const more of [xml("ExposeHeader", "a\nb"), xml("MaxAgeSeconds", "1\n2")]) {
     const body = xml("CORSConfiguration/CORSRule", corsRule + more);
-    assert.equal((await door.ask("PUT", "/vault?cors", { body })).status, 400, more);
+    assert.equal((await s3.request("PUT", "/vault?cors", { body })).status, 400, more);
   }
   const stored = [{ AllowedMethod: ["GET", "\n"], AllowedOrigin: ["https://a.test"], ExposeHeader: ["a\nb", "ETag"] }];
   await cluster.node(0).service.buckets.set(cluster.grant, "pages/", { cors: JSON.stringify(stored) });
-  const { status, headers } = await door.ask("GET", "/pages", { headers: { origin: "https://a.test" } });
+  const { status, headers } = await s3.request("GET", "/pages", { headers: { origin: "https://a.test" } });
   assert.deepEqual([status, headers["access-control-expose-headers"]], [200, "ETag"]);
 });
 
 test("S3 lifecycle: a prefix may end in the dots with which a name begins", async () => {
   const body = xml("LifecycleConfiguration", [".", "tmp/.", "logs/.."].map(lifecycleRule).join(""));
   assert.equal(await outcome("PUT", "/vault?lifecycle", { body }), 200);
-  const expires = async (key: string) => "x-amz-expiration" in (await door.ask("PUT", `/vault/${key}`)).headers;
+  const expires = async (key: string) => "x-amz-expiration" in (await s3.request("PUT", `/vault/${key}`)).headers;
   assert.deepEqual([await expires("tmp/.cache"), await expires("tmp/cache")], [true, false]);
 });
 
@@ -196,7 +196,7 @@ const allow = { Effect: "Allow", Principal: "*", Action: "s3:ListBucket", Resour
 const policyOf = (...Statement: readonly object[]) => JSON.stringify({ Version: "2012-10-17", Statement });
 
 test("S3 policy: one that names nobody, nothing, or a field twice is refused, and publishes nothing", async () => {
-  await door.ask("PUT", "/guarded");
+  await s3.request("PUT", "/guarded");
   const changes = [
     ...[{}, { AWS: [] }, { Service: "*" }, { Federated: "*" }, { AWS: "*", Service: [] }].map((Principal) => ({
       Principal,
@@ -224,7 +224,7 @@ test("S3 policy: the refusal of a restriction warns against removing it", async 
     { ...allow, Condition: { IpAddress: { "aws:SourceIp": "10.0.0.0/8" } } },
   ];
   for (const statement of restrictions) {
-    const { status, text } = await door.ask("PUT", "/guarded?policy", { body: policyOf(allow, statement) });
+    const { status, text } = await s3.request("PUT", "/guarded?policy", { body: policyOf(allow, statement) });
     assert.equal(status, 501);
     assert.match(text, /Do not just remove it/);
   }
@@ -233,21 +233,21 @@ test("S3 policy: the refusal of a restriction warns against removing it", async 
 test("S3 CreateBucket: a new bucket gets the tags of the request", async () => {
   const body = xml("CreateBucketConfiguration/Tags", tag);
   assert.equal(await outcome("PUT", "/labelled", { body }), 200);
-  assert.deepEqual(elements((await door.ask("GET", "/labelled?tagging")).text, "Value"), ["web"]);
+  assert.deepEqual(elements((await s3.request("GET", "/labelled?tagging")).text, "Value"), ["web"]);
   assert.equal(await outcome("PUT", "/labelled", { body }), 200);
 });
 
 test("S3 CreateBucket: an existing bucket stays as it is, and 409 says where that is not as requested", async () => {
-  await door.ask("PUT", "/existing");
+  await s3.request("PUT", "/existing");
   const settings = () =>
     Promise.all(
       ["acl", "object-lock", "versioning", "ownershipControls", "tagging"].map(async (name) => {
-        const answer = await door.ask("GET", `/existing?${name}`);
+        const answer = await s3.request("GET", `/existing?${name}`);
         return codeOf(answer) ?? answer.text;
       }),
     );
   const before = await settings();
-  const requests: readonly RequestContext[] = [
+  const requests: readonly S3RequestOptions[] = [
     { headers: { "x-amz-acl": "public-read" } },
     { headers: withLocks },
     { headers: { "x-amz-object-ownership": "ObjectWriter" } },
@@ -276,6 +276,6 @@ test("S3 CreateBucket: the retry of an SDK succeeds only where its first attempt
   });
   assert.equal(await outcome("PUT", "/retried", attempt("one", 1)), 200);
   assert.equal(await outcome("PUT", "/retried", attempt("one", 2)), 200);
-  await door.ask("PUT", "/older");
+  await s3.request("PUT", "/older");
   assert.equal(await outcome("PUT", "/older", attempt("two", 2)), "BucketAlreadyOwnedByYou");
 });

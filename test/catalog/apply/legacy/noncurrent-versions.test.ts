@@ -21,13 +21,13 @@ import {
   deposit,
   edit,
   holdersText,
-  made,
   n1,
   n2,
   n3,
   refusal,
   remove,
   report,
+  reportMade,
   sha,
   type TestCatalog,
 } from "../../support/fixture.ts";
@@ -135,7 +135,7 @@ test("Former versions: they are repaired like files, and end when their names ar
   catalog.deposited(deposit("one", 1, [n1, n2], { name }));
   catalog.apply(remove({ name }));
   catalog.apply(report(n1, 1, "lost"));
-  catalog.apply(made(n1, 1, 9));
+  catalog.apply(reportMade(n1, 1, 9));
   const [former] = formerFiles(catalog, noncurrentPrefixOf(name));
   assert.ok(former);
   assert.equal(holdersText(former), "n1 n2");

@@ -121,7 +121,7 @@ test("S3's versions: a removal while they are off takes the place of the null ve
   assert.deepEqual(after(behindNull()), [id(2), "over"]);
   assert.deepEqual(after(behindNull({ attributes: { isHeld: true } })), [id(2), "null"]);
   assert.deepEqual(after(behindNull(), { sparesFormer: true }), [id(2), "null"]);
-  assert.deepEqual(after(behindNull(), { isForGood: true }), ["null"]);
+  assert.deepEqual(after(behindNull(), { isPermanent: true }), ["null"]);
   assert.deepEqual(after(bucketWith("enabled", behindNull())), [id(2), "null"]);
 });
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 test("Command line: a key is made with its limits, listed without its secret, and removed", async () => {
-  const { run } = await startPerson();
+  const { run } = await startCliUser();
   const made = await run(["key", "add", "phone", "--can", "read", "--folder", "photos", "--expires", "30d"]);
   const [keyId = "", secret = "", ...more] = made.stdout.trim().split("\n");
   assert.deepEqual([made.code, more], [0, []], made.stderr);

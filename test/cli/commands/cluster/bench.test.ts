@@ -4,10 +4,10 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { bundled } from "../../../support/node-bundle.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 test("Command line: bench that is interrupted leaves none of its files", async () => {
-  const { api, client, environment } = await startPerson();
+  const { api, client, environment } = await startCliUser();
   const child = spawn(process.execPath, [bundled("main"), "bench", "--quiet", "--seconds", "600"], {
     env: { ...process.env, ...environment },
     stdio: ["ignore", "ignore", "inherit"],

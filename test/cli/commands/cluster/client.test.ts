@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { adminToken } from "../../../api/support/running-api.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 test("Command line: a client is removed with its files, after its numbers were told", async () => {
-  const { environment, client, api } = await startPerson();
+  const { environment, client, api } = await startCliUser();
   const { clientId } = api.client;
   for (const name of ["a", "b", "c"]) await client.put(name, name);
   const asOperator = (...args: string[]) => runDeposito(args, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });

@@ -6,10 +6,10 @@ import { test } from "node:test";
 import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
 import { bundled } from "../../../support/node-bundle.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 test("Command line: status --watch goes on until it is told to end, also without events and without a terminal", async (t) => {
-  const { client, environment } = await startPerson();
+  const { client, environment } = await startCliUser();
   const status = JSON.stringify(await client.cluster());
   let looks = 0;
   const withoutEvents = createServer(({ url }, response) => {
@@ -30,7 +30,7 @@ test("Command line: status --watch goes on until it is told to end, also without
 });
 
 test("Command line: status --watch ends where asking again does not help", async () => {
-  const { environment } = await startPerson();
+  const { environment } = await startCliUser();
   const { code, stderr } = await runDeposito(["status", "--watch"], { ...environment, DEPOSITO_ADMIN_TOKEN: "wrong" });
   assert.deepEqual([code, stderr.match(/^error: /gm)?.length], [4, 1], stderr);
   const alone = { XDG_CONFIG_HOME: "/nowhere", DEPOSITO_ENDPOINTS: "" };

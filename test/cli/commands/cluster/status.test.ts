@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 test("status: it prints a hint for files that are not safe, and fails for them only with --check", async () => {
-  const { api, run } = await startPerson();
+  const { api, run } = await startCliUser();
   const outcomes = async (files: object) => {
     api.service.statusScript = (status) => ({ ...status, risk: { ...status.risk, ...files } });
     const [plain, checked] = [await run(["status"]), await run(["status", "--check"])];

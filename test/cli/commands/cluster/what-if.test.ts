@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 test("Command line: what-if names the files that would be out of reach, and tells scripts by its exit code", async () => {
-  const { api, run, client } = await startPerson();
+  const { api, run, client } = await startCliUser();
   await client.put("cat.jpg", "a cat", { replicas: 1 });
   const holder = (await api.cluster.record(0, "cat.jpg")).holders[0]?.node ?? assert.fail("no holder");
   const [other = "", third = ""] = api.cluster.ids.filter((id) => id !== holder);

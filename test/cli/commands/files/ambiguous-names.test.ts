@@ -7,10 +7,10 @@ import { systemClock } from "../../../../node/base/clock.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { Terminal } from "../../../support/terminal.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 describe("Command line: what a name stands for", async () => {
-  const { client, environment, run } = await startPerson();
+  const { client, environment, run } = await startCliUser();
   const names = async (prefix: string) => (await client.page({ prefix })).records.map(({ name }) => name);
 
   test("rm -r of a name that a file and a folder have asks about both, and removes one of them only where it is named", async (t) => {
@@ -25,7 +25,7 @@ describe("Command line: what a name stands for", async () => {
       /album is a file, and 2 files are under album\/.*\nhint: deposito rm album removes the file, deposito rm -r album\/ the folder/,
     );
     const asked = Terminal.open(t, ["rm", "-r", "album"], { environment, folder });
-    await asked.see("Remove the file album, and all 2 files under album/? (y/N)");
+    await asked.waitFor("Remove the file album, and all 2 files under album/? (y/N)");
     asked.press("enter");
     assert.equal(await asked.exited, 0);
     assert.deepEqual(await names("album"), all);
@@ -45,7 +45,7 @@ describe("Command line: what a name stands for", async () => {
     ahead.mock.restore();
     await client.put("year/2", "2");
     const asked = Terminal.open(t, ["rm", "-r", "year/"], { environment, folder: temporaryFolder(t) });
-    await asked.see("(y/N)");
+    await asked.waitFor("(y/N)");
     for (const name of ["year/2", "year/3"]) await client.put(name, "newer");
     asked.enter("y");
     assert.equal(await asked.exited, 5);

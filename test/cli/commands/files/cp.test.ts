@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { HttpClient } from "../../../api/s3/support/http-client.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 test("Command line: cp copies files and folders in the cluster, with all that is said of them", async () => {
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   const said = { contentType: "text/x-cat", description: "the cat", sourceModifiedAt: "2020-02-03T04:05:06.789Z" };
   await client.put("photos/cat", "miaow", { ...said, replicas: 1 });
   await client.put("photos/deep/dog", "woof");
@@ -24,7 +24,7 @@ test("Command line: cp copies files and folders in the cluster, with all that is
 });
 
 test("Library: a copy honours the conditions of both files, and counts once", async () => {
-  const { client } = await startPerson();
+  const { client } = await startCliUser();
   const first = await client.put("a", "first");
   const other = await client.put("b", "other");
   const isRefused = { slug: "precondition-failed" };
@@ -37,12 +37,12 @@ test("Library: a copy honours the conditions of both files, and counts once", as
 });
 
 test("HTTP: a repeated copy gets its first answer, whatever became of the source; a key reads and writes only what it may", async () => {
-  const { api, client } = await startPerson();
-  const door = await HttpClient.open(api.cluster, 0);
+  const { api, client } = await startCliUser();
+  const httpClient = await HttpClient.open(api.cluster, 0);
   await client.put("a", "first");
   await client.put("private/a", "private");
   const copy = (from: string, to: string, as?: { clientId: string; secret: string }) =>
-    door.ask("POST", `/v1/copies/${to}`, {
+    httpClient.request("POST", `/v1/copies/${to}`, {
       ...(as && { as }),
       headers: { "content-type": "application/json", "idempotency-key": `to ${to}` },
       body: JSON.stringify({ from }),
@@ -56,7 +56,7 @@ test("HTTP: a repeated copy gets its first answer, whatever became of the source
   assert.equal(await (await client.get("b")).text(), "later");
 
   const since = { "content-type": "application/json", "if-unmodified-since": "Sat, 01 Jan 2000 00:00:00 GMT" };
-  const tooNew = await door.ask("POST", "/v1/copies/b", { headers: since, body: '{"from":"private/a"}' });
+  const tooNew = await httpClient.request("POST", "/v1/copies/b", { headers: since, body: '{"from":"private/a"}' });
   assert.deepEqual([tooNew.status, await (await client.get("b")).text()], [412, "later"]);
 
   const keyFor = async (can: "read" | "write", folder: string) => {
@@ -70,13 +70,13 @@ test("HTTP: a repeated copy gets its first answer, whatever became of the source
 });
 
 test("Command line: cp says when it replaced a file", async () => {
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   for (const name of ["a", "b"]) await client.put(name, name);
   assert.equal((await run(["cp", "a", "b"])).stdout, "copied  a → b\nreplaced  b\n");
 });
 
 test("Command line: cp --new names the file that exists, and the option", async () => {
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   for (const name of ["p/top", "p/.env", "q/top"]) await client.put(name, name);
   for (const [from, to, existing] of [
     ["p/top", "p/.env", "p/.env"],

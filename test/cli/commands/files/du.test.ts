@@ -4,10 +4,10 @@ import { DepositoClient } from "../../../../client/index.ts";
 import type { ClientId } from "../../../../node/base/ids.ts";
 import { adminToken } from "../../../api/support/running-api.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 test("Command line: du shows what each folder takes, and how much of the quota is left", async () => {
-  const { api, client, run } = await startPerson();
+  const { api, client, run } = await startCliUser();
   for (const name of ["a", "photos/1", "photos/2026/2"]) await client.put(name, "x".repeat(2048), { replicas: 3 });
   const whole = await run(["du"]);
   assert.deepEqual(
@@ -39,7 +39,7 @@ test("Command line: du shows what each folder takes, and how much of the quota i
 });
 
 test("Command line: du and client ls count noncurrent S3 versions towards the quota, but not the undo history", async () => {
-  const { api, client, run, environment } = await startPerson();
+  const { api, client, run, environment } = await startCliUser();
   await client.rules.set({ folder: "", keepVersionsDays: 7 });
   await api.service.rules.set(await api.service.authenticate(api.client), "bucket/", { s3Versions: "enabled" });
   await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 10_240 });

@@ -5,10 +5,10 @@ import { describe, type TestContext, test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
 import type { ListRequest } from "../../../../node/service/read/list-types.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 describe("Commands on a folder of more than one page", async () => {
-  const { api, client, run } = await startPerson();
+  const { api, client, run } = await startCliUser();
   const names = Array.from({ length: 450 }, (_, at) => `many/${1000 + at}`);
   await Array.fromAsync(client.putMany(names.map((name) => ({ name, source: "x" }))));
 
@@ -51,7 +51,7 @@ describe("Commands on a folder of more than one page", async () => {
 });
 
 describe("Commands that bring many small files here", async () => {
-  const { api, client, run } = await startPerson();
+  const { api, client, run } = await startCliUser();
   const files = new Map(Array.from({ length: 60 }, (_, at) => [`${100 + at}`, `bytes of ${at}`]));
   await Array.fromAsync(client.putMany(Array.from(files, ([name, source]) => ({ name: `small/${name}`, source }))));
   let asked: string[] = [];

@@ -3,10 +3,10 @@ import { test } from "node:test";
 import { batchConcurrency } from "../../../../cli/transfer/adaptive-concurrency.ts";
 import { DepositoError } from "../../../../node/base/errors.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
-import { hold, startPerson } from "../../support/person.ts";
+import { setLegalHold, startCliUser } from "../../support/person.ts";
 
 test("Command line: mv of a file to a folder's name moves it into the folder, unless a file has that name", async () => {
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   for (const name of ["cat.jpg", "dog.jpg", "photos/1"]) await client.put(name, name);
   assert.match((await run(["mv", "cat.jpg", "photos"])).stdout, /cat\.jpg → photos\/cat\.jpg/);
   await client.put("photos", "a file beside the folder");
@@ -14,7 +14,7 @@ test("Command line: mv of a file to a folder's name moves it into the folder, un
 });
 
 test("Command line: mv gives files and folders other names, with the same bytes, and replaces only what it may", async () => {
-  const { client: files, environment } = await startPerson();
+  const { client: files, environment } = await startCliUser();
   const run = async (...args: string[]) => {
     const { code, stdout, stderr } = await runDeposito(["mv", ...args], environment);
     return [code, stdout, stderr];
@@ -39,7 +39,7 @@ test("Command line: mv gives files and folders other names, with the same bytes,
 });
 
 test("Command line: mv of a folder to the one above it loses no file of a folder in it that has the same name", async () => {
-  const { client: files, run } = await startPerson();
+  const { client: files, run } = await startCliUser();
   for (const name of ["a/b/b/f", "a/b/f"]) await files.put(name, `bytes of ${name}`);
   const { code, stderr } = await run(["mv", "a/b/", "a/"]);
   assert.deepEqual([code, /hint: deposito mv a\/b\/b\/ a\/b\/b-2\/ /.test(stderr)], [5, true], stderr);
@@ -57,7 +57,7 @@ test("Command line: mv of a folder to the one above it loses no file of a folder
 });
 
 test("Command line: mv says when it replaced a file", async () => {
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   for (const name of ["a", "b", "c"]) await client.put(name, name);
   assert.equal((await run(["mv", "a", "b"])).stdout, "moved  a → b\nreplaced  b\n");
   const replaced = async (from: string, to: string) =>
@@ -66,7 +66,7 @@ test("Command line: mv says when it replaced a file", async () => {
 });
 
 test("Command line: mv of a folder stops after one timeout where the cluster takes no move", async () => {
-  const { api, client, run } = await startPerson();
+  const { api, client, run } = await startCliUser();
   const files = Array.from({ length: batchConcurrency + 20 }, (_, at) => ({ name: `old/${at}`, source: "bytes" }));
   await Array.fromAsync(client.putMany(files));
   const tried = new Set<string>();
@@ -80,7 +80,7 @@ test("Command line: mv of a folder stops after one timeout where the cluster tak
 });
 
 test("Command line: mv of a folder moves its files in few entries of the log, and reports each", async () => {
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   const names = Array.from({ length: 50 }, (_, at) => `old/${at}`);
   await Array.fromAsync(client.putMany([...names, "new/7"].map((name) => ({ name, source: name }))));
   const refused = await run(["mv", "old/", "new/", "--new", "--json"]);
@@ -97,10 +97,10 @@ test("Command line: mv of a folder moves its files in few entries of the log, an
 });
 
 test("Command line: mv of a folder names each locked file, and moves the others", async () => {
-  const person = await startPerson();
+  const person = await startCliUser();
   const { client, run } = person;
   for (const name of ["old/a", "old/b", "old/c"]) await client.put(name, name);
-  for (const name of ["old/a", "old/c"]) await hold(person, name);
+  for (const name of ["old/a", "old/c"]) await setLegalHold(person, name);
   const { code, stdout, stderr } = await run(["mv", "old/", "new/"]);
   assert.deepEqual([code, stdout], [4, "moved  old/b → new/b\n"]);
   assert.match(stderr, /old\/a stays, under legal hold\n.*old\/c stays/);

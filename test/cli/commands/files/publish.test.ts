@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoClient } from "../../../../client/index.ts";
 import { startApi } from "../../../api/support/running-api.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 test("Command line: a folder is published with its pages, listed, and private again", async () => {
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   const options = ["--as", "site", "--list", "--index", "index.html", "--error", "404.html"];
   const { code, stdout, stderr } = await run(["publish", "pages", ...options]);
   assert.deepEqual([code, stdout], [0, "site\n"], stderr);
@@ -30,7 +30,7 @@ test("Command line: a public folder is at a host of its own where S3 has a domai
 });
 
 test("Command line: unpublish names the public folder above that is in its way, and those below that it ends", async () => {
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   for (const folder of ["site/", "site/docs/", "site2/"])
     await client.publish(folder, { name: `${folder.replaceAll("/", "-")}x` });
   const refused = await run(["unpublish", "site/docs"]);
@@ -45,7 +45,7 @@ test("Command line: unpublish names the public folder above that is in its way, 
 });
 
 test("Command line: unpublish of a folder with nothing public says so, and names what is public", async () => {
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   assert.equal((await run(["unpublish", "pbu/"])).stdout, "nothing in pbu/ was public\n");
   await client.publish("pub/");
   const { code, stdout } = await run(["unpublish", "pbu/"]);
@@ -53,7 +53,7 @@ test("Command line: unpublish of a folder with nothing public says so, and names
 });
 
 test("Command line: publish asks for --as where the folder's name cannot be its public name", async () => {
-  const { run } = await startPerson();
+  const { run } = await startCliUser();
   const { code, stderr } = await run(["publish", "site/a/"]);
   assert.equal(code, 1);
   assert.match(stderr, /hint: add --as NAME/);

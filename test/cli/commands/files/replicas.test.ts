@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 test("Command line: replicas of a folder says what comes of it before it changes any file", async () => {
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   for (const [name, replicas] of Object.entries({ a: 1, b: 2, c: 3 }))
     await client.put(`photos/${name}`, "x".repeat(2048), { replicas });
   const { code, stderr, stdout } = await run(["replicas", "photos/", "2"]);

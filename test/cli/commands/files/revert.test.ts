@@ -5,12 +5,12 @@ import { ManualClock } from "../../../support/manual-clock.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { Terminal } from "../../../support/terminal.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 /** A client that keeps versions, on nodes whose clock is far behind that of the command line. */
 async function startWithVersions() {
   const clock = new ManualClock();
-  const person = await startPerson({ clock });
+  const person = await startCliUser({ clock });
   const { client } = person;
   await client.rules.set({ folder: "", keepVersionsDays: 7 });
   return {
@@ -96,8 +96,8 @@ test("revert: on a terminal it asks before it deletes files", async (t) => {
       environment,
       folder: temporaryFolder(t),
     });
-    await terminal.see("1 later file would be deleted");
-    await terminal.see("(y/N)");
+    await terminal.waitFor("1 later file would be deleted");
+    await terminal.waitFor("(y/N)");
     terminal.enter(answer);
     assert.deepEqual([await terminal.exited, await contents()], [0, left]);
   }
@@ -203,7 +203,7 @@ test("history: shows moves and deletions between the versions, and with --json o
 });
 
 test("revert: of a file without versions it suggests no rule that would shorten retention", async () => {
-  const { client, run, environment } = await startPerson();
+  const { client, run, environment } = await startCliUser();
   await client.put("work/z", "only");
   const hint = async () => /hint: (.*)/.exec((await run(["revert", "work/z"])).stderr)?.[1] ?? "";
   assert.match(await hint(), /rule set \/ --versions 7d$/);

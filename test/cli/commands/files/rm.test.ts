@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
-import { hold, startPerson } from "../../support/person.ts";
+import { setLegalHold, startCliUser } from "../../support/person.ts";
 
 /** A client that keeps versions. Each of `deleted` was deposited and removed. */
 async function startWithDeleted(...deleted: readonly string[]) {
-  const person = await startPerson();
+  const person = await startCliUser();
   const { client } = person;
   await client.rules.set({ folder: "", keepVersionsDays: 7 });
   for (const name of deleted) {
@@ -50,7 +50,7 @@ for (const hasPurges of [true, false])
     const person = await startWithDeleted("docs/gone");
     const { api, client, run, versions } = person;
     for (const name of ["docs/here", "docs/held"]) for (const text of ["one", "two"]) await client.put(name, text);
-    await hold(person, "docs/held");
+    await setLegalHold(person, "docs/held");
     const missing = () => Promise.reject(new DepositoError("no-such-route", "there is no such route"));
     api.service.versions = { ...api.service.versions, ...(hasPurges ? { remove: missing } : { purgeFolder: missing }) };
     const { code, stdout, stderr } = await run(["rm", "-rf", "--forever", "docs/"]);

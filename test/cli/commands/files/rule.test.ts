@@ -3,12 +3,12 @@ import { test } from "node:test";
 import { ManualClock } from "../../../support/manual-clock.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { Terminal } from "../../../support/terminal.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 /** `docs/` keeps versions for a week, and has two that are two minutes old. */
 async function startWithVersions() {
   const clock = new ManualClock();
-  const person = await startPerson({ clock });
+  const person = await startCliUser({ clock });
   const { client } = person;
   for (const folder of ["docs/", "docs/inner/"]) await client.rules.set({ folder, keepVersionsDays: 7 });
   for (const name of ["docs/a", "docs/a", "docs/gone", "docs/inner/a", "docs/inner/a"]) {
@@ -31,7 +31,7 @@ test("rule: a dry run counts the versions that a change would delete, now or soo
 });
 
 test("rule: a time in m is shown as minutes", async () => {
-  const { run } = await startPerson();
+  const { run } = await startCliUser();
   const { code, stdout, stderr } = await run(["rule", "set", "docs", "--versions", "6m", "--uploads", "90s"]);
   assert.equal(code, 0);
   assert.match(stdout, / 6 min +90 s/);
@@ -42,8 +42,8 @@ test("rule: on a terminal it asks before a change that deletes data, or has a ti
   const { environment, days, client } = await startWithVersions();
   const answer = async (line: string, warning: string, typed: string) => {
     const terminal = Terminal.open(t, ["rule", ...line.split(" ")], { environment, folder: temporaryFolder(t) });
-    await terminal.see(warning);
-    await terminal.see("(y/N)");
+    await terminal.waitFor(warning);
+    await terminal.waitFor("(y/N)");
     terminal.enter(typed);
     assert.equal(await terminal.exited, 0);
   };
@@ -55,7 +55,7 @@ test("rule: on a terminal it asks before a change that deletes data, or has a ti
 });
 
 test("rule: an --after that would be dropped, or has no valid time, is refused", async () => {
-  const { run, client } = await startPerson();
+  const { run, client } = await startCliUser();
   for (const after of [
     "30d replicas=2 --after 90d replicas=1",
     "1d delete --after 9d delete",
@@ -67,7 +67,7 @@ test("rule: an --after that would be dropped, or has no valid time, is refused",
 });
 
 test("rule: one for a lifecycle prefix that is no file name can be removed", async () => {
-  const { api, run, client } = await startPerson();
+  const { api, run, client } = await startCliUser();
   await api.service.rules.set(api.cluster.grant, "photos/tmp/.", { removeAfterMs: 86_400_000 });
   const { code, stderr } = await run(["rule", "remove", "photos/tmp/."]);
   assert.deepEqual([code, await client.rules.list()], [0, []], stderr);

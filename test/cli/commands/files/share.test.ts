@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoClient } from "../../../../client/index.ts";
 import { startApi } from "../../../api/support/running-api.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 test("Command line: where no node speaks S3, share says so, and what an operator can do", async () => {
-  const { client, run } = await startPerson();
+  const { client, run } = await startCliUser();
   await client.put("a.txt", "a");
   const { code, stdout, stderr } = await run(["share", "a.txt"]);
   assert.deepEqual([code, stdout], [1, ""]);

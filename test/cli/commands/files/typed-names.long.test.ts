@@ -3,10 +3,10 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { temporaryFolder } from "../../../support/serve.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 describe("Command line: names as people type them", async () => {
-  const { api, client, run } = await startPerson();
+  const { api, client, run } = await startCliUser();
   const names = async () => (await client.page()).records.map(({ name }) => name);
 
   test("a folder is removed without a slash, and only with --recursive", async () => {
@@ -90,7 +90,7 @@ describe("Command line: names as people type them", async () => {
     const { stdout } = await run(["put", "large", "--type", "text/csv"], { folder });
     assert.match(stdout, /^replaced {2}large/);
     assert.equal((await client.stat("large")).contentType, "text/csv");
-    await api.cluster.lose(await api.cluster.record(0, "large"));
+    await api.cluster.loseReplicas(await api.cluster.record(0, "large"));
     const asked: string[] = [];
     // A large body comes only once it is wanted.
     for (const event of ["request", "checkContinue"])

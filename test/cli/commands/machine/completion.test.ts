@@ -5,10 +5,10 @@ import { Profiles } from "../../../../cli/profile/profiles.ts";
 import { adminToken } from "../../../api/support/running-api.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
-import { startPerson } from "../../support/person.ts";
+import { startCliUser } from "../../support/person.ts";
 
 test("Completion: commands, their options, and what the cluster has in the place of an argument", async (t) => {
-  const { client, environment } = await startPerson();
+  const { client, environment } = await startCliUser();
   for (const name of ["photos/1", "plan.txt"]) await client.put(name, name);
   const complete = async (...words: string[]) => {
     const asked = ["complete-words", "--", ...words];

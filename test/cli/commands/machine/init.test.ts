@@ -68,13 +68,13 @@ test("init: machines that could not be a cluster are refused with the reason, an
 test("init: asks on a terminal for what was left out", async (t) => {
   const folder = temporaryFolder(t);
   const terminal = Terminal.open(t, ["init"], { folder, environment: english });
-  await terminal.see("? Addresses of the machines");
+  await terminal.waitFor("? Addresses of the machines");
   terminal.enter("10.0.0.1, 10.0.0.2");
-  await terminal.see("name three machines");
+  await terminal.waitFor("name three machines");
   terminal.enter(" 10.0.0.3");
-  await terminal.see("? What starts the nodes?");
+  await terminal.waitFor("? What starts the nodes?");
   terminal.press("enter");
-  await terminal.see("systemctl enable --now deposito@n3  # on 10.0.0.3");
+  await terminal.waitFor("systemctl enable --now deposito@n3  # on 10.0.0.3");
   assert.equal(await terminal.exited, 0);
   assert.deepEqual(readdirSync(join(folder, "deposito-cluster")).toSorted(), ["cluster.json", unitName, "secrets.env"]);
 });

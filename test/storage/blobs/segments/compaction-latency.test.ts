@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { systemClock } from "../../../../node/base/clock.ts";
 import { BackgroundThrottle } from "../../../../node/base/flow/background-throttle.ts";
 import { systemDisk } from "../../../../node/storage/system/system-disk.ts";
-import { longTurnsIn } from "../../../support/turn-meter.ts";
+import { findEventLoopStalls } from "../../../support/turn-meter.ts";
 import { blobHarness } from "../blob-harness.ts";
 import { blobOf } from "../builders.ts";
 
@@ -12,15 +12,15 @@ import { blobOf } from "../builders.ts";
 const limitMs = 100;
 
 test("Segments: while the room of thousands of blobs is given back, nothing else waits for long", async () => {
-  const pace = new BackgroundThrottle({ clock: systemClock, isIdle: () => true, busyPauseFactor: 3 });
-  const harness = await blobHarness({ segments: {}, clock: systemClock, pace });
+  const throttle = new BackgroundThrottle({ clock: systemClock, isIdle: () => true, busyPauseFactor: 3 });
+  const harness = await blobHarness({ segments: {}, clock: systemClock, throttle });
   const { store, dataDir } = harness;
   await harness.counted();
   const blobs = Array.from({ length: 20_000 }, () => blobOf(100));
   for (let at = 0; at < blobs.length; at += 256) await store.store(blobs.slice(at, at + 256));
   const gone = blobs.filter((_, at) => at % 10 < 7).map(({ info }) => info.blobId);
   const first = join(dataDir, "segments", "00000001");
-  const turns = await longTurnsIn(limitMs, async () => {
+  const turns = await findEventLoopStalls(limitMs, async () => {
     for (let at = 0; at < gone.length; at += 256) await store.remove(gone.slice(at, at + 256));
     while ((await systemDisk.sizeAt(first)) !== undefined) await new Promise((resolve) => setTimeout(resolve, 5));
   });

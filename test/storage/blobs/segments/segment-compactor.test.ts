@@ -9,7 +9,7 @@ import type { StorageDisk } from "../../../../node/storage/disk/storage-disk.ts"
 import { systemDisk } from "../../../../node/storage/system/system-disk.ts";
 import type { BlobStore } from "../../../../node/storage/types.ts";
 import { seeded } from "../../../raft/support/fixtures.ts";
-import { SelfWindingClock } from "../../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../../simulator/disk/self-winding-clock.ts";
 import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
 import { spyDisk, systemError } from "../../spy-disk.ts";
 import { type BlobHarness, blobHarness, tinySegments } from "../blob-harness.ts";
@@ -309,8 +309,8 @@ test("Segments: what is removed while room is being made is given back too, thou
 test("Segments: one that is being begun is not taken for an empty one when the count of what was there ends meanwhile", async () => {
   const disk = spyDisk();
   const counting = Promise.withResolvers<void>();
-  const pace: Throttle = { run: (_, work) => counting.promise.then(work) };
-  const harness = await blobHarness({ segments: tinySegments, disk, pace });
+  const throttle: Throttle = { run: (_, work) => counting.promise.then(work) };
+  const harness = await blobHarness({ segments: tinySegments, disk, throttle });
   const blob = blobOf(sizeBytes);
   disk.before = async ({ operation, path }) => {
     if (operation !== "level-sync" || !path.endsWith("segment-index")) return;
@@ -327,7 +327,7 @@ test("Segments: one that is being begun is not taken for an empty one when the c
 
 test("Segments: what was removed stays so after a power cut, also where the segment that says so went with it", async () => {
   for (let seed = 1; seed <= 40; seed += 1) {
-    const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(seed) });
+    const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(seed) });
     const opened = async () => {
       const disk = machine.boot();
       await disk.makeDirectory("/data");

@@ -13,7 +13,7 @@ import {
 import { syncAncestors } from "../../../../node/storage/disk/directories.ts";
 import { systemDisk } from "../../../../node/storage/system/system-disk.ts";
 import { seeded } from "../../../raft/support/fixtures.ts";
-import { SelfWindingClock } from "../../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../../simulator/disk/self-winding-clock.ts";
 import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
 import { spyDisk, systemError } from "../../spy-disk.ts";
 import { flipByte } from "../../test-disks.ts";
@@ -112,7 +112,7 @@ function removalOf(blobId: BlobId, salt: Buffer, offset: number): Buffer {
 }
 
 test("Segments: one is sealed, durably, before starts do not look at it any more", async () => {
-  const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(1) });
+  const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(1) });
   const disk = spyDisk(machine.boot());
   await disk.makeDirectory("/data");
   await syncAncestors(disk, "/data");

@@ -4,7 +4,7 @@ import { headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
 import { firstRecordAt } from "../../../../node/storage/blobs/segments/segment-format.ts";
 import { syncAncestors } from "../../../../node/storage/disk/directories.ts";
 import { seeded } from "../../../raft/support/fixtures.ts";
-import { SelfWindingClock } from "../../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../../simulator/disk/self-winding-clock.ts";
 import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
 import { type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
 import { onEachDisk } from "../../test-disks.ts";
@@ -31,7 +31,7 @@ function breakPage(disk: SpyDisk, name: string, badPage: number): void {
 
 test("Segments: where their folder was taken away, what is stored afterwards outlives a power cut", async () => {
   for (let seed = 1; seed <= 10; seed += 1) {
-    const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(seed) });
+    const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(seed) });
     const opened = async () => {
       const disk = machine.boot();
       await disk.makeDirectory("/data");
@@ -51,7 +51,7 @@ test("Segments: where their folder was taken away, what is stored afterwards out
 });
 
 test("Segments: a record that is read wrong once at the start after a kill is not lost to the index", async () => {
-  const machine = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(1) });
+  const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(1) });
   const opened = async (disk: SpyDisk) => {
     await disk.makeDirectory("/data");
     return (await blobHarness({ segments: tinySegments, disk, dataDir: "/data" })).store;
@@ -77,16 +77,16 @@ test("Segments: a record that is read wrong once at the start after a kill is no
   machine.crash("kill");
 });
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   test("Segments: a page that cannot be read any more takes no blob with it but the one that it is of", async () => {
-    const { path: dataDir, disk: bare } = await newPlace();
+    const { path: dataDir, disk: bare } = await newLocation();
     await bare.makeDirectory(dataDir);
     const disk = spyDisk(bare);
     const harness = await blobHarness({ dataDir, disk, segments: tinySegments });
     const blobs = Array.from({ length: 9 }, () => blobOf(10_000));
     for (const blob of blobs) await harness.store.store([blob]);
     const bad = blobs[2]!;
-    const { offsetBytes } = await harness.whereLies(bad.info.blobId);
+    const { offsetBytes } = await harness.locate(bad.info.blobId);
     breakPage(disk, "00000001", Math.ceil(offsetBytes / pageBytes) * pageBytes);
     // As after a power cut that took the rows: nothing but the segment says where they are.
     disk.before = async ({ operation, path }) => {
@@ -102,7 +102,7 @@ onEachDisk((newPlace) => {
   });
 
   test("Segments: where the end of one cannot be read any more, a new index has its blobs from their records", async () => {
-    const { path: dataDir, disk: bare } = await newPlace();
+    const { path: dataDir, disk: bare } = await newLocation();
     await bare.makeDirectory(dataDir);
     const disk = spyDisk(bare);
     const harness = await blobHarness({ dataDir, disk, segments: tinySegments });

@@ -8,10 +8,10 @@ import { listDirectory } from "../../../../node/storage/disk/directories.ts";
 import type { StorageDisk } from "../../../../node/storage/disk/storage-disk.ts";
 import type { BlobStore } from "../../../../node/storage/types.ts";
 import { seeded } from "../../../raft/support/fixtures.ts";
-import { SelfWindingClock } from "../../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../../simulator/disk/self-winding-clock.ts";
 import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
 import { isChange, type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
-import { flipByte, onEachDisk, putFile, simulatedPlace } from "../../test-disks.ts";
+import { flipByte, onEachDisk, putFile, simulatedLocation } from "../../test-disks.ts";
 import { type BlobHarness, blobHarness, onlyFiles } from "../blob-harness.ts";
 import { blobOf, openFilesBelow, readBack, rejectsWith, stream, type TestBlob } from "../builders.ts";
 
@@ -52,9 +52,9 @@ async function namesOf(disk: StorageDisk, harness: BlobHarness, { info }: TestBl
 const writtenBytes = ({ done }: SpyDisk) =>
   done.reduce((sum, { operation, bytes }) => sum + (operation === "write" ? bytes : 0), 0);
 
-onEachDisk((newPlace) => {
+onEachDisk((newLocation) => {
   async function open(): Promise<{ readonly disk: SpyDisk; readonly harness: BlobHarness } & AsyncDisposable> {
-    const place = await newPlace();
+    const place = await newLocation();
     const disk = spyDisk(place.disk);
     await disk.makeDirectory(place.path);
     const harness = await blobHarness({ disk, dataDir: place.path });
@@ -215,7 +215,7 @@ test("Linked blob: writing and reading one of many parts keeps few files open", 
 });
 
 test("Linked blob: closing the store removes one that is not committed", async () => {
-  const { disk, path } = simulatedPlace();
+  const { disk, path } = simulatedLocation();
   await disk.makeDirectory(path);
   const harness = await blobHarness({ disk, dataDir: path });
   const parts = await storeParts(harness.store);
@@ -227,7 +227,7 @@ test("Linked blob: closing the store removes one that is not committed", async (
 });
 
 test("Linked blob: its folder is durable before its file appears, and stays until the file's removal is durable", async (t) => {
-  const clock = new SelfWindingClock();
+  const clock = new AutoAdvancingClock();
   const disk = spyDisk(new SimulatedDisk({ clock, random: seeded(1) }).boot());
   const harness = await blobHarness({ disk, dataDir: "/", segments: onlyFiles });
   const parts = await storeParts(harness.store, [10, 10]);
@@ -266,7 +266,7 @@ test("Linked blob: its folder is durable before its file appears, and stays unti
 for (const ending of ["removed", "replaced"] as const)
   test(`Linked blob: after a power cut at any step until it is ${ending}, it is whole or gone, and no folder is left over`, async () => {
     for (let run = 0, isCut = true; isCut; run += 1) {
-      const simulated = new SimulatedDisk({ clock: new SelfWindingClock(), random: seeded(run) });
+      const simulated = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(run) });
       const disk = spyDisk(simulated.boot());
       const segments = { limitBytes: 100, preallocateBytes: 1000 };
       const { store } = await blobHarness({ disk, dataDir: "/", segments });

@@ -64,7 +64,7 @@ describe("clients", async () => {
     const { files, lastUsedAt, disabled } = clientEntry.strict().parse((await http.get(path).set(operator)).body);
     assert.deepEqual([files, lastUsedAt, disabled], [1, null, false]);
     // Each command takes longer than one request may go on.
-    cluster.node(0).replication.interfere = (command, order) => {
+    cluster.node(0).replication.intercept = (command, order) => {
       if (command.type !== "edit-client") clock.advance(60_000);
       return order();
     };
@@ -131,8 +131,8 @@ describe("a secret that is replaced ends what was begun with it", async () => {
     return connection;
   }
 
-  for (const door of ["PUT /v1/files/a", "PATCH /v1/records/a", "PATCH /v1/uploads"] as const)
-    test(`${door}: nothing comes of a body whose last byte is sent afterwards`, async () => {
+  for (const route of ["PUT /v1/files/a", "PATCH /v1/records/a", "PATCH /v1/uploads"] as const)
+    test(`${route}: nothing comes of a body whose last byte is sent afterwards`, async () => {
       const client = await newClient(service);
       const auth = { Authorization: client.basic };
       await http.put("/v1/files/a").set(auth).set("Deposito-Replicas", "2").type("text/plain").send("before");
@@ -140,15 +140,15 @@ describe("a secret that is replaced ends what was begun with it", async () => {
       const metadata = `name ${Buffer.from("a").toString("base64")}`;
       const upload = await http.post("/v1/uploads").set({ ...tus, "Upload-Length": "14", "Upload-Metadata": metadata });
       const [line, ...fields] = {
-        "PUT /v1/files/a": [door],
-        "PATCH /v1/records/a": [door, "Content-Type: application/json"],
+        "PUT /v1/files/a": [route],
+        "PATCH /v1/records/a": [route, "Content-Type: application/json"],
         "PATCH /v1/uploads": [
           `PATCH ${upload.headers["location"]}`,
           "Tus-Resumable: 1.0.0",
           "Upload-Offset: 0",
           "Content-Type: application/offset+octet-stream",
         ],
-      }[door];
+      }[route];
       const connection = await begin(client, line ?? "", 14, ...fields);
       const { secret } = await service.resetSecret(client.clientId as ClientId);
       connection.write('{"replicas":1}');

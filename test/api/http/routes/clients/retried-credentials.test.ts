@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { DepositoClient } from "../../../../../client/index.ts";
-import { badWire } from "../../../../client/support/bad-wire.ts";
+import { startFaultyProxy } from "../../../../client/support/bad-wire.ts";
 import { startApi } from "../../../support/running-api.ts";
 
 const key = "2d5e1c6a-8f0b-4c3e-9a7d-1b2c3d4e5f60";
@@ -51,7 +51,9 @@ describe("API: credentials whose answer was lost", async () => {
 
   test("the library asks again for both", async () => {
     let answers = 0;
-    const wire = await badWire(endpoint, { toClient: () => (bytes) => (answers++ % 2 === 0 ? undefined : bytes) });
+    const wire = await startFaultyProxy(endpoint, {
+      toClient: () => (bytes) => (answers++ % 2 === 0 ? undefined : bytes),
+    });
     const credentials = await DepositoClient.register({ endpoints: [wire] });
     const { secret } = await new DepositoClient({ endpoints: [wire], ...credentials }).rotateSecret();
     const client = new DepositoClient({ endpoints: [endpoint], clientId: credentials.clientId, secret });

@@ -5,16 +5,16 @@ import { DepositoError } from "../../../../../node/base/errors.ts";
 import { logIndex, type NodeId, newIncarnation, parseBlobId } from "../../../../../node/base/ids.ts";
 import { currentLevel } from "../../../../../node/catalog/model/level.ts";
 import { blankHello } from "../../../../../node/consensus/membership/founding.ts";
-import type { DepotCluster } from "../../../../support/depot-cluster.ts";
+import type { InProcessCluster } from "../../../../support/depot-cluster.ts";
 import { metricValue } from "../../../../support/metric-value.ts";
-import { nodeStatus, quietFollower } from "../../../../support/node-status.ts";
+import { idleFollower, nodeStatus } from "../../../../support/node-status.ts";
 import { assertProblem } from "../../../support/problem-assertions.ts";
 import { adminToken, otherAdminToken, startApi } from "../../../support/running-api.ts";
 
 const operator = { Authorization: `Bearer ${adminToken}` };
 const [n2, n4] = ["n2", "n4"] as NodeId[] as [NodeId, NodeId];
 
-function stateOf(cluster: DepotCluster, node: NodeId): string | undefined {
+function stateOf(cluster: InProcessCluster, node: NodeId): string | undefined {
   const members = cluster.node(0).replication.members();
   return members.find(({ id }) => id === node)?.state;
 }
@@ -60,14 +60,14 @@ describe("/v1/cluster", async () => {
     const { http, cluster, client } = await startApi();
     const { id } = cluster.node(0);
     cluster.freeBytes.set(id, 987_654_321_012);
-    cluster.told.set(id, { bytes: 123_456_789 });
+    cluster.statusOverrides.set(id, { bytes: 123_456_789 });
     const seenBy = async (headers: Record<string, string>) => {
       const [seen] = clusterStatus.parse((await http.get("/v1/cluster").set(headers)).body).nodes;
       return [seen?.bytes, seen?.freeBytes];
     };
     assert.deepEqual(await seenBy(operator), [123_456_789, 987_654_321_012]);
     assert.deepEqual(await seenBy({ Authorization: client.basic }), [120_000_000, 980_000_000_000]);
-    cluster.told.set(id, { bytes: 4711 });
+    cluster.statusOverrides.set(id, { bytes: 4711 });
     assert.deepEqual(await seenBy({ Authorization: client.basic }), [0, 980_000_000_000]);
   });
 
@@ -104,9 +104,9 @@ describe("/v1/cluster", async () => {
   test("GET /v1/cluster tells how well the files are kept, and the condition and replicas of each node", async () => {
     const { http, cluster } = await startApi();
     const deposit = async (name: string) => (await cluster.deposit(0, name, Buffer.from(name), { replicas: 3 })).record;
-    await cluster.lose(await deposit("lost"));
+    await cluster.loseReplicas(await deposit("lost"));
     const { blob, holders } = await deposit("at risk");
-    await cluster.lose({ blob, holders: holders.filter(({ node }) => node === n2) });
+    await cluster.loseReplicas({ blob, holders: holders.filter(({ node }) => node === n2) });
     for (const name of ["short", "short too"]) await deposit(name);
     cluster.takeDown(2);
     const ask = async () => clusterStatus.strict().parse((await http.get("/v1/cluster").set(operator)).body);
@@ -132,7 +132,7 @@ describe("/v1/cluster", async () => {
       previousRoundStartedAt: Date.UTC(2026, 2, 1),
     };
     const consensus = {
-      ...quietFollower,
+      ...idleFollower,
       log: { entries: 11, sizeBytes: 1200 },
       syncs: { meanMs: 1.5, longestMs: 9 },
       elections: { started: 3, won: 1 },
@@ -199,7 +199,7 @@ describe("/v1/cluster", async () => {
   test("POST /v1/cluster/leader hands leadership over, 200 once it has", async () => {
     const { http, cluster } = await startApi();
     const { replication } = cluster.node(0);
-    replication.transferLeadership = (to) => void setImmediate(() => replication.follow(to));
+    replication.transferLeadership = (to) => void setImmediate(() => replication.setLeader(to));
     const reply = await http.post("/v1/cluster/leader").set(operator).send({ to: "n2" });
     assert.deepEqual([reply.status, reply.body], [200, { leader: "n2", term: 1 }]);
     assert.equal(replication.raft().leader, n2);

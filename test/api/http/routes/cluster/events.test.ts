@@ -158,7 +158,7 @@ describe("GET /v1/cluster/events", async () => {
 
   test("all streams end, in order, when the node stops", async () => {
     const connection = await open();
-    api.endStreams();
+    api.closeStreams();
     await connection.until("\r\n0\r\n\r\n");
     await gone();
   });

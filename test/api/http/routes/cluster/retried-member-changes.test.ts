@@ -5,16 +5,16 @@ import { type TestContext, test } from "node:test";
 import { OperatorClient } from "../../../../../client/index.ts";
 import { type NodeId, newIncarnation } from "../../../../../node/base/ids.ts";
 import { blankHello } from "../../../../../node/consensus/membership/founding.ts";
-import { DepotCluster } from "../../../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../../../support/depot-cluster.ts";
 import { HttpClient, operatorToken } from "../../../s3/support/http-client.ts";
 
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];
 const peer = { host: "127.0.0.1", port: 4104 };
 
 async function openGroup(t: TestContext) {
-  const cluster = await DepotCluster.start({ nodes: 3 }, t);
-  const doors = [await HttpClient.open(cluster, 0), await HttpClient.open(cluster, 1)];
-  const endpoints = doors.map(({ port }) => `http://127.0.0.1:${port}`);
+  const cluster = await InProcessCluster.start({ nodes: 3 }, t);
+  const coordinators = [await HttpClient.open(cluster, 0), await HttpClient.open(cluster, 1)];
+  const endpoints = coordinators.map(({ port }) => `http://127.0.0.1:${port}`);
   const { service, replication } = cluster.node(0);
   const blank = blankHello({ id: n4, incarnation: newIncarnation(), role: "voter", zone: "d", api: peer, peer });
   cluster.onHello = () => blank;

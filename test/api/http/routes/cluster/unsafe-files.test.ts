@@ -29,7 +29,7 @@ describe("files that are not safe", async () => {
       expectsContinue: false,
       requestBody: () => undefined,
     });
-    await cluster.lose(record);
+    await cluster.loseReplicas(record);
   }
   const ask = async (authorization: string, query = "") => {
     const reply = await http.get(`/v1/cluster/unsafe-files${query}`).set("Authorization", authorization);

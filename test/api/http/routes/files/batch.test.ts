@@ -7,12 +7,12 @@ import type { ArchiveEnd, DepositedLine } from "../../../../../client/batch-wire
 import { paddingOf } from "../../../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../../../client/tar/write.ts";
 import { DepositoError } from "../../../../../node/base/errors.ts";
-import { DepotCluster, someBytes } from "../../../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../../../support/depot-cluster.ts";
 import { temporaryFolder } from "../../../../support/serve.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
 import { startApi } from "../../../support/running-api.ts";
 
-const cluster = await DepotCluster.start({ nodes: 3 });
+const cluster = await InProcessCluster.start({ nodes: 3 });
 const api = await HttpClient.open(cluster, 0);
 let folder = "";
 let number = 0;
@@ -120,7 +120,7 @@ describe("POST /v1/archive", () => {
     const { replication } = cluster.node(0);
     const noQuorum = new DepositoError("no-quorum", "no majority answered in time");
     let ordered = 0;
-    replication.interfere = (command, order) => {
+    replication.intercept = (command, order) => {
       if (command.type !== "deposit" || !command.name.includes("large")) return order();
       ordered += 1;
       return Promise.reject(noQuorum);
@@ -143,7 +143,7 @@ describe("POST /v1/archive", () => {
       );
       assert.deepEqual([end.files, end.refused, end.problem?.detail], [1, 0, noQuorum.message]);
     } finally {
-      replication.interfere = (_, order) => order();
+      replication.intercept = (_, order) => order();
     }
   });
 
@@ -386,13 +386,13 @@ describe("GET /v1/archive", () => {
   test("breaks the connection where a file cannot be read on", async () => {
     await cluster.deposit(0, `${folder}1`, Buffer.from("fine"));
     const { record } = await cluster.deposit(0, `${folder}2`, someBytes(3_000_000));
-    for (const { node } of record.holders) cluster.breaksReadsAt.set(node, 2_000_000);
+    for (const { node } of record.holders) cluster.readFailureOffsets.set(node, 2_000_000);
     try {
       const answer = await ask(`/v1/archive?prefix=${folder}`);
       assert.equal(answer.status, 200);
       await assert.rejects(answer.arrayBuffer());
     } finally {
-      cluster.breaksReadsAt.clear();
+      cluster.readFailureOffsets.clear();
     }
   });
 });

@@ -6,7 +6,7 @@ import type { Service } from "../../../../../node/service/service.ts";
 import { minFreeBytes } from "../../../../support/depot-cluster.ts";
 import { ManualClock } from "../../../../support/manual-clock.ts";
 import { assertProblem } from "../../../support/problem-assertions.ts";
-import { head, noConnections, RawConnection } from "../../../support/raw-http.ts";
+import { head, RawConnection, waitForNoConnections } from "../../../support/raw-http.ts";
 import { newClient, startApi, type TestClient } from "../../../support/running-api.ts";
 
 describe("records", async () => {
@@ -89,7 +89,7 @@ describe("records", async () => {
     };
     await cluster.deposit(0, "placed", Buffer.from("placed"), { replicas: 3 });
     const { blob, holders } = await cluster.record(0, "placed");
-    await cluster.lose({ blob, holders: holders.filter(({ node }) => node === "n2") });
+    await cluster.loseReplicas({ blob, holders: holders.filter(({ node }) => node === "n2") });
     cluster.takeDown(2);
     const [verified, ...others] = await placement("?verify=true");
     assert.deepEqual([verified?.node, verified?.state, typeof verified?.verifiedAt], ["n1", "present", "string"]);
@@ -97,9 +97,9 @@ describe("records", async () => {
       { node: "n2", state: "damaged" },
       { node: "n3", state: "away" },
     ]);
-    cluster.bringBack(2);
-    await cluster.recount("placed", 1);
-    await cluster.recount("placed", 3);
+    cluster.bringUp(2);
+    await cluster.setReplicas("placed", 1);
+    await cluster.setReplicas("placed", 3);
     assert.ok((await placement()).some(({ state }) => state === "missing"));
   });
 
@@ -166,7 +166,7 @@ describe("records", async () => {
     assert.equal(put.headers["preference-applied"], "wait=3");
     // No node makes the third replica: another change ends the wait.
     waits.mock.mockImplementationOnce(async (...asked) => {
-      const [record] = await Promise.all([whenReplicated(...asked), cluster.recount("waited", 2)]);
+      const [record] = await Promise.all([whenReplicated(...asked), cluster.setReplicas("waited", 2)]);
       return record;
     });
     const patch = http.patch("/v1/records/waited").set(auth);
@@ -277,7 +277,7 @@ describe("many pages of records asked for at once", async () => {
     await turn();
     assert.equal(begun, 8);
     for (const { socket } of connections) socket.destroy();
-    await noConnections(server);
+    await waitForNoConnections(server);
     resolve();
     assert.equal((await http.get("/v1/records").set("Authorization", client.basic)).status, 200);
     assert.equal(begun, 9);

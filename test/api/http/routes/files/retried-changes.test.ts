@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
-import { DepotCluster } from "../../../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../../../support/depot-cluster.ts";
 import { HttpClient, operatorToken } from "../../../s3/support/http-client.ts";
 
-const cluster = await DepotCluster.start({ nodes: 3 });
+const cluster = await InProcessCluster.start({ nodes: 3 });
 const [first, second] = [await HttpClient.open(cluster, 0), await HttpClient.open(cluster, 1)];
 await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 7 * 86_400_000 });
 
@@ -15,11 +15,11 @@ async function twice(method: string, path: string, json: unknown, between: () =>
   const headers = { "idempotency-key": randomUUID(), "content-type": "application/json", ...more };
   const asked = { headers, body: json === undefined ? "" : JSON.stringify(json) };
   const answers: unknown[] = [];
-  for (const door of [first, second]) {
-    const { status, text } = await door.ask(method, path, asked);
+  for (const coordinator of [first, second]) {
+    const { status, text } = await coordinator.request(method, path, asked);
     assert.ok(status < 300, text);
     answers.push(text === "" ? undefined : JSON.parse(text));
-    if (door === first) await between();
+    if (coordinator === first) await between();
   }
   return answers;
 }
@@ -30,10 +30,10 @@ async function put(name: string, text: string): Promise<void> {
 }
 async function remove(name: string): Promise<void> {
   cluster.clock.advance(1000);
-  assert.equal((await second.ask("DELETE", `/v1/files/${name}`)).status, 204);
+  assert.equal((await second.request("DELETE", `/v1/files/${name}`)).status, 204);
 }
 const contentOf = async (name: string) => String(await cluster.retrieve(0, name));
-const jsonOf = async (path: string) => JSON.parse((await first.ask("GET", path)).text) as never;
+const jsonOf = async (path: string) => JSON.parse((await first.request("GET", path)).text) as never;
 
 test("Repeated requests: a folder goes back once, and keeps what came since", async () => {
   for (const name of ["day/changed", "day/deleted", "day/same"]) await put(name, "old");
@@ -65,7 +65,7 @@ test("Repeated requests: rules, and what is public, are as another program has s
   const rule = (json: object) => async () => {
     const headers = { "content-type": "application/json" };
     const body = JSON.stringify(json);
-    assert.equal((await second.ask("PATCH", "/v1/rules", { headers, body })).status, 200);
+    assert.equal((await second.request("PATCH", "/v1/rules", { headers, body })).status, 200);
   };
   const [, told] = await twice(
     "PATCH",
@@ -77,7 +77,7 @@ test("Repeated requests: rules, and what is public, are as another program has s
   const path = "/v1/public-folders/site/";
   const publish = async () => {
     const headers = { "content-type": "application/json" };
-    assert.equal((await second.ask("PUT", path, { headers, body: "{}" })).status, 200);
+    assert.equal((await second.request("PUT", path, { headers, body: "{}" })).status, 200);
   };
   await publish();
   await twice("DELETE", path, undefined, publish);

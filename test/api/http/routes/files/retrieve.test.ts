@@ -65,27 +65,27 @@ describe("GET and HEAD /v1/files/{name}", async () => {
   });
 
   test("what the door has in memory is answered the same, ranges too", async () => {
-    const answers = async (recentBytes: number) => {
-      const { http, client, cluster } = await startApi({ recentBytes, clock: new ManualClock() });
+    const answers = async (blobCacheBytes: number) => {
+      const { http, client, cluster } = await startApi({ blobCacheBytes, clock: new ManualClock() });
       await cluster.deposit(0, "small", bytes.subarray(0, 60_000));
       const ask = (verb: "get" | "head") => http[verb]("/v1/files/small").set("Authorization", client.basic);
       const read = () => ask("get").responseType("blob");
       const replies = [await read(), await read().set("Range", "bytes=5-50000"), await ask("head")];
       assert.equal(
         cluster.calls.some(({ type }) => type === "read"),
-        recentBytes === 0,
+        blobCacheBytes === 0,
       );
       return replies;
     };
-    const [fromDisk, atHand] = [await answers(0), await answers(1 << 20)];
+    const [fromDisk, cached] = [await answers(0), await answers(1 << 20)];
     // Each answer has its own.
     const own = ["date", "x-request-id"];
-    const said = (reply: (typeof atHand)[number] | undefined) => [
+    const said = (reply: (typeof cached)[number] | undefined) => [
       reply?.status,
       Object.entries(reply?.headers ?? {}).filter(([field]) => !own.includes(field)),
       reply?.body,
     ];
-    for (const [at, reply] of atHand.entries()) assert.deepEqual(said(reply), said(fromDisk[at]));
+    for (const [at, reply] of cached.entries()) assert.deepEqual(said(reply), said(fromDisk[at]));
   });
 
   test("?download makes browsers save the file", async () => {
@@ -251,15 +251,15 @@ describe("a retrieval that goes wrong", async () => {
   });
 
   test("HEAD of a lost file is answered as GET is: 410, unless its bytes are found after all", async () => {
-    const statuses = async ({ recentBytes = 0, keepsBytes = false }) => {
-      const { http, client, cluster } = await startApi({ recentBytes });
+    const statuses = async ({ blobCacheBytes = 0, keepsBytes = false }) => {
+      const { http, client, cluster } = await startApi({ blobCacheBytes });
       const { record } = await cluster.deposit(0, "lost", Buffer.from("bytes"));
-      await cluster.lose(record, { keepsBytes });
+      await cluster.loseReplicas(record, { keepsBytes });
       const ask = (verb: "get" | "head") => http[verb]("/v1/files/lost").set("Authorization", client.basic);
       return [(await ask("head")).status, (await ask("get")).status];
     };
     assert.deepEqual(await statuses({}), [410, 410]);
-    assert.deepEqual(await statuses({ recentBytes: 1 << 20 }), [200, 200], "the door has it in memory");
+    assert.deepEqual(await statuses({ blobCacheBytes: 1 << 20 }), [200, 200], "the door has it in memory");
     assert.deepEqual(await statuses({ keepsBytes: true }), [200, 200]);
   });
 

@@ -6,7 +6,7 @@ import { DepositoError } from "../../../../../node/base/errors.ts";
 import { minFreeBytes } from "../../../../support/depot-cluster.ts";
 import { listenOnFreePort } from "../../../../support/listen-on-free-port.ts";
 import { ManualClock } from "../../../../support/manual-clock.ts";
-import { sendInParts } from "../../../../support/send-in-parts.ts";
+import { tusUpload } from "../../../../support/send-in-parts.ts";
 import { sha256Of } from "../../../../support/sha256.ts";
 import { assertProblem } from "../../../support/problem-assertions.ts";
 import { head, RawConnection, rawRequest } from "../../../support/raw-http.ts";
@@ -42,7 +42,7 @@ describe("/v1/uploads", async () => {
   /** The answer to a request of which no command finds a majority. */
   const withoutMajority = async <Reply>(t: TestContext, request: PromiseLike<Reply>): Promise<Reply> => {
     const refuse = () => Promise.reject(new DepositoError("no-quorum", "no majority answered"));
-    const { mock } = t.mock.method(cluster.node(0).replication, "interfere", refuse);
+    const { mock } = t.mock.method(cluster.node(0).replication, "intercept", refuse);
     const reply = await request;
     mock.restore();
     return reply;
@@ -51,7 +51,7 @@ describe("/v1/uploads", async () => {
   test("a file that tus-js-client sends in parts is deposited as its metadata says, and the last answer tells the outcome", async () => {
     const bytes = randomBytes(1_000_000);
     const metadata = { name: "in/parts", contentType: "image/png", replicas: "3", sha256: sha256Of(bytes) };
-    const last = await sendInParts(bytes, { api: url, authorization: client.basic, metadata, partBytes: 300_000 });
+    const last = await tusUpload(bytes, { api: url, authorization: client.basic, metadata, partBytes: 300_000 });
     assert.equal(last.getHeader("Deposito-Outcome"), "created");
     assert.equal(last.getHeader("ETag"), `"${sha256Of(bytes)}"`);
     assert.equal(last.getHeader("Content-Location"), "/v1/files/in/parts");
@@ -82,13 +82,13 @@ describe("/v1/uploads", async () => {
       },
     };
     try {
-      await sendInParts(bytes, {
+      await tusUpload(bytes, {
         api: url,
         authorization: client.basic,
         metadata: { name: "restarted" },
         partBytes: 300_000,
         retryDelaysMs: [1, 1, 1, 1, 1, 1],
-        onAnswer: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
+        onResponse: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
       });
     } finally {
       service.uploads = uploads;
@@ -113,12 +113,12 @@ describe("/v1/uploads", async () => {
         throw new DepositoError("too-many-requests", "one after the other");
       },
     };
-    await sendInParts(bytes, {
+    await tusUpload(bytes, {
       api: through,
       authorization: slow.client.basic,
       metadata: { name: "paused" },
       retryDelaysMs: [1, 1, 1],
-      onAnswer: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
+      onResponse: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
     });
     assert.deepEqual(answers, ["POST 201", "PATCH 409", "HEAD 200", "PATCH 423", "HEAD 200", "PATCH 204"]);
   });
@@ -141,13 +141,13 @@ describe("/v1/uploads", async () => {
     };
     const bytes = randomBytes(200_000);
     try {
-      await sendInParts(bytes, {
+      await tusUpload(bytes, {
         api: url,
         authorization: client.basic,
         metadata: { name: "begun-anew" },
         partBytes: 100_000,
         retryDelaysMs: [1],
-        onAnswer: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
+        onResponse: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
       });
     } finally {
       service.uploads = uploads;
@@ -195,11 +195,11 @@ describe("/v1/uploads", async () => {
     const bytes = randomBytes(100_000);
     const offsets: string[] = [];
     let isDone = false;
-    const sent = sendInParts(bytes, {
+    const sent = tusUpload(bytes, {
       api: `http://127.0.0.1:${slow.port}`,
       authorization: slow.client.basic,
       metadata: { name: "large", ifNoneMatch: "*" },
-      onAnswer: (method, answer) => {
+      onResponse: (method, answer) => {
         if (method !== "PATCH") return;
         offsets.push(String(answer.getHeader("Upload-Offset")));
         if (offsets.length === 4) decided.resolve();
@@ -226,7 +226,7 @@ describe("/v1/uploads", async () => {
 
   test("filename and filetype, which tus clients send by themselves, will do; an empty one says nothing", async () => {
     const send = (metadata: Readonly<Record<string, string>>) =>
-      sendInParts(Buffer.from("hello"), { api: url, authorization: client.basic, metadata });
+      tusUpload(Buffer.from("hello"), { api: url, authorization: client.basic, metadata });
     await send({ filename: "by/uppy.txt", filetype: "text/markdown", relativePath: "null" });
     await send({ filename: "by/browser", filetype: "" });
     await send({ filename: "guessed.txt", filetype: "text/plain" });
@@ -240,7 +240,7 @@ describe("/v1/uploads", async () => {
 
   test("files of equal names in different folders, as Uppy sends a folder, stay apart", async () => {
     const send = (metadata: Readonly<Record<string, string>>) =>
-      sendInParts(Buffer.from(metadata["relativePath"] ?? ""), { api: url, authorization: client.basic, metadata });
+      tusUpload(Buffer.from(metadata["relativePath"] ?? ""), { api: url, authorization: client.basic, metadata });
     await send({ name: "one.txt", filename: "one.txt", relativePath: "holiday/a/one.txt" });
     await send({ name: "one.txt", filename: "one.txt", relativePath: "/holiday/b/one.txt" });
     await send({ name: "renamed.txt", filename: "renamed.txt", relativePath: "holiday/a/one.txt" });
@@ -305,7 +305,7 @@ describe("/v1/uploads", async () => {
     assert.equal((await look(wrong)).status, 422);
     await assert.rejects(stored("wrong"), { code: "file-not-found" });
     const second = await begun(4, { name: "there", ifNoneMatch: "*" });
-    await sendInParts(Buffer.from("there"), { api: url, authorization: client.basic, metadata: { name: "there" } });
+    await tusUpload(Buffer.from("there"), { api: url, authorization: client.basic, metadata: { name: "there" } });
     assertProblem(await part(second, 0, "four"), "precondition-failed");
     assert.equal((await look(second)).status, 412);
     assertProblem(await begin(4, { name: "there", ifNoneMatch: "*" }), "precondition-failed");

@@ -13,10 +13,10 @@ import { codeOf, elements, uploadIdOf } from "../../support/responses.ts";
 const json = { "content-type": "application/json" };
 
 test("Buckets: each setting is one command, and no file is made for it", async () => {
-  const { must, replication, service, cluster } = await openBuckets();
-  const commandsOf = async (path: string, asked: Parameters<typeof must>[2]) => {
+  const { requestOk, replication, service, cluster } = await openBuckets();
+  const commandsOf = async (path: string, asked: Parameters<typeof requestOk>[2]) => {
     replication.proposed.length = 0;
-    await must("PUT", path, asked);
+    await requestOk("PUT", path, asked);
     return replication.proposed.map(({ type }) => type).filter((type) => type !== "note-uses");
   };
   const headers = { ...publicRead, "x-amz-bucket-object-lock-enabled": "true" };
@@ -27,10 +27,10 @@ test("Buckets: each setting is one command, and no file is made for it", async (
 });
 
 test("Buckets: those with rows and those with files are listed together, a page at a time", async () => {
-  const { must, listed, api, service, cluster, key } = await openBuckets();
-  for (const name of ["bbb", "ddd", "fff"]) await must("PUT", `/${name}`);
-  for (const name of ["aaa/1", "ccc", "ddd/1", "eee/1"]) await api.ask("PUT", `/v1/files/${name}`, { body: "x" });
-  assert.deepEqual(await listed(), ["aaa", "bbb", "ddd", "eee", "fff"]);
+  const { requestOk, listBuckets, api, service, cluster, key } = await openBuckets();
+  for (const name of ["bbb", "ddd", "fff"]) await requestOk("PUT", `/${name}`);
+  for (const name of ["aaa/1", "ccc", "ddd/1", "eee/1"]) await api.request("PUT", `/v1/files/${name}`, { body: "x" });
+  assert.deepEqual(await listBuckets(), ["aaa", "bbb", "ddd", "eee", "fff"]);
   const pages = async (grant: typeof cluster.grant, prefix: string, limit: number) => {
     const found: string[] = [];
     for (let after: string | undefined, isLast = false; !isLast; isLast = after === undefined) {
@@ -47,56 +47,56 @@ test("Buckets: those with rows and those with files are listed together, a page 
 });
 
 test("Buckets: a new one inherits nothing from a deleted one of its name", async () => {
-  const { must, settings, anonymous, api, service, cluster, status, door } = await openBuckets();
-  await must("PUT", "/again");
-  await api.ask("PUT", "/v1/public-folders/again/inner/", { headers: json, body: '{"name":"inner"}' });
+  const { requestOk, settings, anonymousStatus, api, service, cluster, status, s3 } = await openBuckets();
+  await requestOk("PUT", "/again");
+  await api.request("PUT", "/v1/public-folders/again/inner/", { headers: json, body: '{"name":"inner"}' });
   await service.rules.set(cluster.grant, "again/tmp/", { removeAfterMs: 1000, keepFormerMs: 1000 });
-  for (const [name, body] of Object.entries(documents)) await must("PUT", `/again?${name}`, { body });
-  const upload = uploadIdOf(await must("POST", "/again/large?uploads"));
-  await must("DELETE", "/again");
+  for (const [name, body] of Object.entries(documents)) await requestOk("PUT", `/again?${name}`, { body });
+  const upload = uploadIdOf(await requestOk("POST", "/again/large?uploads"));
+  await requestOk("DELETE", "/again");
   assert.equal(await status("HEAD", "/again"), 404);
-  await must("PUT", "/again");
-  await must("PUT", "/again/inner/secret", { body: "x" });
+  await requestOk("PUT", "/again");
+  await requestOk("PUT", "/again/inner/secret", { body: "x" });
   assert.deepEqual([await settings("again"), await service.rules.list(cluster.grant)], [[], []]);
-  assert.equal(await anonymous("/inner/secret"), 403);
-  assert.equal(codeOf(await door.ask("GET", `/again/large?uploadId=${upload}`)), "NoSuchUpload");
+  assert.equal(await anonymousStatus("/inner/secret"), 403);
+  assert.equal(codeOf(await s3.request("GET", `/again/large?uploadId=${upload}`)), "NoSuchUpload");
 });
 
 test("Buckets: a delete marker keeps one from being deleted", async () => {
-  const { must, door } = await openBuckets();
-  await must("PUT", "/marked");
-  await must("PUT", "/marked?versioning", { body: versioning("Enabled") });
-  const { headers } = await must("DELETE", "/marked/never");
-  assert.equal(codeOf(await door.ask("DELETE", "/marked")), "BucketNotEmpty");
-  await must("DELETE", `/marked/never?versionId=${String(headers["x-amz-version-id"])}`);
-  await must("DELETE", "/marked");
+  const { requestOk, s3 } = await openBuckets();
+  await requestOk("PUT", "/marked");
+  await requestOk("PUT", "/marked?versioning", { body: versioning("Enabled") });
+  const { headers } = await requestOk("DELETE", "/marked/never");
+  assert.equal(codeOf(await s3.request("DELETE", "/marked")), "BucketNotEmpty");
+  await requestOk("DELETE", `/marked/never?versionId=${String(headers["x-amz-version-id"])}`);
+  await requestOk("DELETE", "/marked");
 });
 
 for (const step of [1, 2])
   test(`Buckets: a deposit that comes just before command ${step} of a deletion keeps the bucket and its settings`, async () => {
-    const { must, door, replication, settings, cluster } = await openBuckets();
-    await must("PUT", "/raced");
-    await must("PUT", "/raced?tagging", { body: documents.tagging });
+    const { requestOk, s3, replication, settings, cluster } = await openBuckets();
+    await requestOk("PUT", "/raced");
+    await requestOk("PUT", "/raced?tagging", { body: documents.tagging });
     let seen = 0;
-    replication.interfere = async ({ type }, order) => {
+    replication.intercept = async ({ type }, order) => {
       if (type === "delete-bucket" && ++seen === step) await cluster.deposit(0, "raced/late", Buffer.from("x"));
       return order();
     };
-    assert.equal(codeOf(await door.ask("DELETE", "/raced")), "BucketNotEmpty");
+    assert.equal(codeOf(await s3.request("DELETE", "/raced")), "BucketNotEmpty");
     assert.deepEqual(await settings("raced"), ["tagging"]);
   });
 
 test("Buckets: a limited key does not delete rules or publications, also those that come during its request", async () => {
-  const { must, status, key, replication, service, cluster } = await openBuckets();
+  const { requestOk, status, key, replication, service, cluster } = await openBuckets();
   const as = await key("write");
   for (const name of ["lifecycle", "website"] as const) {
-    await must("PUT", `/${name}`);
-    await must("PUT", `/${name}?${name}`, { body: documents[name] });
+    await requestOk("PUT", `/${name}`);
+    await requestOk("PUT", `/${name}?${name}`, { body: documents[name] });
     assert.equal(await status("DELETE", `/${name}`, { as: await key("write", `${name}/`) }), 403, name);
-    await must("DELETE", `/${name}`, { as });
+    await requestOk("DELETE", `/${name}`, { as });
   }
-  await must("PUT", "/late");
-  replication.interfere = async (command, order) => {
+  await requestOk("PUT", "/late");
+  replication.intercept = async (command, order) => {
     if (command.type === "delete-bucket" && command.emptyAt !== undefined)
       await service.rules.set(cluster.grant, "late/tmp/", { removeAfterMs: 1000 });
     return order();
@@ -106,85 +106,85 @@ test("Buckets: a limited key does not delete rules or publications, also those t
 });
 
 test("Buckets: an add-only key creates one, and changes no setting, not even by writing a marker file", async () => {
-  const { must, status, key, settings, api } = await openBuckets();
+  const { requestOk, status, key, settings, api } = await openBuckets();
   const as = await key("add");
-  await must("PUT", "/added", { as });
+  await requestOk("PUT", "/added", { as });
   for (const [name, body] of Object.entries(documents))
     assert.equal(await status("PUT", `/added?${name}`, { as, body }), 403, name);
   assert.equal(await status("PUT", "/added?versioning", { as, body: versioning("Suspended") }), 403);
   assert.equal(await status("PUT", "/other", { as: await key("add", "added/") }), 403);
-  await api.ask("PUT", "/v1/files/files/one", { body: "x" });
+  await api.request("PUT", "/v1/files/files/one", { body: "x" });
   const headers = { "x-amz-meta-setting-publicaccessblock": '{"IgnorePublicAcls":true}', "x-amz-tagging": "a=b" };
   for (const bucket of ["added", "files"]) {
-    await must("PUT", `/all-files/${bucket}/`, { as, headers });
+    await requestOk("PUT", `/all-files/${bucket}/`, { as, headers });
     assert.deepEqual(await settings(bucket), []);
   }
 });
 
 test("Buckets: a key for a bucket changes its blocks and ownership only while nothing in it is published", async () => {
-  const { must, status, key, api } = await openBuckets();
-  await must("PUT", "/keyed");
+  const { requestOk, status, key, api } = await openBuckets();
+  await requestOk("PUT", "/keyed");
   const [as, inner] = [await key("write", "keyed/"), await key("write", "keyed/inner/")];
   const names = ["tagging", "cors", "publicAccessBlock", "ownershipControls"] as const;
   const put = (by: typeof as) =>
     Promise.all(names.map((name) => status("PUT", `/keyed?${name}`, { as: by, body: documents[name] })));
   assert.deepEqual(await put(inner), [403, 403, 403, 403]);
   assert.deepEqual(await put(as), [200, 200, 200, 200]);
-  await api.ask("PUT", "/v1/public-folders/keyed/inner/", { headers: json, body: '{"name":"inner"}' });
+  await api.request("PUT", "/v1/public-folders/keyed/inner/", { headers: json, body: '{"name":"inner"}' });
   assert.deepEqual(await put(as), [200, 200, 403, 403]);
   assert.equal(await status("DELETE", "/keyed?ownershipControls", { as }), 403);
 });
 
 test("Buckets: BucketOwnerEnforced turns ACLs off", async () => {
-  const { must, door, anonymous, api, status } = await openBuckets();
-  await must("PUT", "/owned", { headers: publicRead });
-  await must("PUT", "/owned/before", { headers: publicRead, body: "x" });
+  const { requestOk, s3, anonymousStatus, api, status } = await openBuckets();
+  await requestOk("PUT", "/owned", { headers: publicRead });
+  await requestOk("PUT", "/owned/before", { headers: publicRead, body: "x" });
   const shown = async () => {
-    const [folder] = (JSON.parse((await api.ask("GET", "/v1/public-folders")).text) as PublicFolders).folders;
-    const acl = elements((await must("GET", "/owned/before?acl")).text, "Permission");
-    return [await anonymous("/owned/before"), await anonymous("/owned"), folder?.files, folder?.list, acl];
+    const [folder] = (JSON.parse((await api.request("GET", "/v1/public-folders")).text) as PublicFolders).folders;
+    const acl = elements((await requestOk("GET", "/owned/before?acl")).text, "Permission");
+    return [await anonymousStatus("/owned/before"), await anonymousStatus("/owned"), folder?.files, folder?.list, acl];
   };
   assert.deepEqual(await shown(), [200, 200, "some", true, ["READ", "FULL_CONTROL"]]);
-  await must("PUT", "/owned?ownershipControls", { body: documents.ownershipControls });
+  await requestOk("PUT", "/owned?ownershipControls", { body: documents.ownershipControls });
   assert.deepEqual(await shown(), [403, 403, "none", false, ["FULL_CONTROL"]]);
   for (const path of ["/owned/after", "/owned/before?acl", "/owned?acl"])
-    assert.equal(codeOf(await door.ask("PUT", path, { headers: publicRead })), "AccessControlListNotSupported", path);
+    assert.equal(codeOf(await s3.request("PUT", path, { headers: publicRead })), "AccessControlListNotSupported", path);
   const both = { ...publicRead, "x-amz-object-ownership": "BucketOwnerEnforced" };
   assert.deepEqual([await status("PUT", "/both", { headers: both }), await status("HEAD", "/both")], [400, 404]);
 });
 
 test("Buckets: an ACL that unpublish has ended stays private until it is set again", async () => {
-  const { must, anonymous, api } = await openBuckets();
-  await must("PUT", "/site");
-  await must("PUT", "/site/wages", { headers: publicRead, body: "x" });
-  await api.ask("DELETE", "/v1/public-folders/site/");
-  await must("PUT", "/site/logo", { headers: publicRead, body: "x" });
-  assert.deepEqual([await anonymous("/site/wages"), await anonymous("/site/logo")], [403, 200]);
-  assert.deepEqual(elements((await must("GET", "/site/wages?acl")).text, "Permission"), ["FULL_CONTROL"]);
-  await must("PUT", "/site/wages?acl", { headers: publicRead });
-  assert.equal(await anonymous("/site/wages"), 200);
+  const { requestOk, anonymousStatus, api } = await openBuckets();
+  await requestOk("PUT", "/site");
+  await requestOk("PUT", "/site/wages", { headers: publicRead, body: "x" });
+  await api.request("DELETE", "/v1/public-folders/site/");
+  await requestOk("PUT", "/site/logo", { headers: publicRead, body: "x" });
+  assert.deepEqual([await anonymousStatus("/site/wages"), await anonymousStatus("/site/logo")], [403, 200]);
+  assert.deepEqual(elements((await requestOk("GET", "/site/wages?acl")).text, "Permission"), ["FULL_CONTROL"]);
+  await requestOk("PUT", "/site/wages?acl", { headers: publicRead });
+  assert.equal(await anonymousStatus("/site/wages"), 200);
 });
 
 test("Buckets: a folder is unpublished unless a file in it is public by its ACL", async () => {
-  const { must, anonymous, api } = await openBuckets();
-  await must("PUT", "/mixed");
-  for (const key of ["logo", "inner/open"]) await must("PUT", `/mixed/${key}`, { headers: publicRead, body: "x" });
-  await api.ask("PUT", "/v1/public-folders/mixed/inner/", { headers: json, body: '{"name":"inner"}' });
-  const refused = await api.ask("DELETE", "/v1/public-folders/mixed/inner/");
+  const { requestOk, anonymousStatus, api } = await openBuckets();
+  await requestOk("PUT", "/mixed");
+  for (const key of ["logo", "inner/open"]) await requestOk("PUT", `/mixed/${key}`, { headers: publicRead, body: "x" });
+  await api.request("PUT", "/v1/public-folders/mixed/inner/", { headers: json, body: '{"name":"inner"}' });
+  const refused = await api.request("DELETE", "/v1/public-folders/mixed/inner/");
   assert.equal(refused.status, 403);
   assert.match(refused.text, /mixed\/inner\/open is public by its ACL/);
-  await must("PUT", "/mixed/inner/open?acl", { headers: { "x-amz-acl": "private" } });
-  assert.equal((await api.ask("DELETE", "/v1/public-folders/mixed/inner/")).status, 204);
-  assert.deepEqual([await anonymous("/inner/open"), await anonymous("/mixed/logo")], [403, 200]);
+  await requestOk("PUT", "/mixed/inner/open?acl", { headers: { "x-amz-acl": "private" } });
+  assert.equal((await api.request("DELETE", "/v1/public-folders/mixed/inner/")).status, 204);
+  assert.deepEqual([await anonymousStatus("/inner/open"), await anonymousStatus("/mixed/logo")], [403, 200]);
 });
 
 test("Buckets: a public upload to a missing bucket or an invalid key publishes nothing, nor does a deletion", async () => {
-  const { must, status, service, cluster, listed } = await openBuckets();
-  await must("PUT", "/there");
+  const { requestOk, status, service, cluster, listBuckets } = await openBuckets();
+  await requestOk("PUT", "/there");
   assert.equal(await status("PUT", "/missing/logo", { headers: publicRead }), 404);
   assert.equal(await status("PUT", `/there/${"k".repeat(1025)}`, { headers: publicRead }), 400);
-  await must("DELETE", "/there/logo", { headers: publicRead });
-  assert.deepEqual([await service.publications.list(cluster.grant), await listed()], [[], ["there"]]);
+  await requestOk("DELETE", "/there/logo", { headers: publicRead });
+  assert.deepEqual([await service.publications.list(cluster.grant), await listBuckets()], [[], ["there"]]);
 });
 
 test("Buckets: of object lock and the suspension of versioning, the one that the log decides second is refused", async () => {
@@ -194,30 +194,30 @@ test("Buckets: of object lock and the suspension of versioning, the one that the
     ["versioning", versioning("Suspended")],
   ] as const;
   for (const [[name, body], [otherName, otherBody]] of [requests, [requests[1], requests[0]] as const]) {
-    const { must, door, replication } = await openBuckets();
-    await must("PUT", "/vault");
-    await must("PUT", "/vault?versioning", { body: versioning("Enabled") });
-    replication.interfere = async (_, order) => {
-      replication.interfere = (__, next) => next();
-      await must("PUT", `/vault?${otherName}`, { body: otherBody });
+    const { requestOk, s3, replication } = await openBuckets();
+    await requestOk("PUT", "/vault");
+    await requestOk("PUT", "/vault?versioning", { body: versioning("Enabled") });
+    replication.intercept = async (_, order) => {
+      replication.intercept = (__, next) => next();
+      await requestOk("PUT", `/vault?${otherName}`, { body: otherBody });
       return order();
     };
-    assert.equal(codeOf(await door.ask("PUT", `/vault?${name}`, { body })), "InvalidBucketState", name);
+    assert.equal(codeOf(await s3.request("PUT", `/vault?${name}`, { body })), "InvalidBucketState", name);
   }
 });
 
 test("Buckets: ExpiredObjectDeleteMarker is a rule of its prefix, and ends with its lifecycle", async () => {
-  const { must, status, service, cluster } = await openBuckets();
+  const { requestOk, status, service, cluster } = await openBuckets();
   const body = (value: string) =>
     lifecycle(`<Expiration><ExpiredObjectDeleteMarker>${value}</ExpiredObjectDeleteMarker></Expiration>`);
   const folders = async () =>
     (await service.rules.list(cluster.grant)).flatMap((each) => (each.expiresLoneMarkers ? each.folder : []));
-  await must("PUT", "/tidy");
-  await must("PUT", "/tidy?lifecycle", { body: body("true") });
+  await requestOk("PUT", "/tidy");
+  await requestOk("PUT", "/tidy?lifecycle", { body: body("true") });
   assert.deepEqual(await folders(), ["tidy/logs/"]);
-  assert.deepEqual(elements((await must("GET", "/tidy?lifecycle")).text, "ExpiredObjectDeleteMarker"), ["true"]);
+  assert.deepEqual(elements((await requestOk("GET", "/tidy?lifecycle")).text, "ExpiredObjectDeleteMarker"), ["true"]);
   assert.equal(await status("PUT", "/tidy?lifecycle", { body: body("perhaps") }), 400);
-  await must("PUT", "/tidy?lifecycle", { body: body("false") });
+  await requestOk("PUT", "/tidy?lifecycle", { body: body("false") });
   assert.deepEqual(await folders(), []);
 });
 
@@ -261,12 +261,12 @@ test("Buckets: their changes are reported for the audit log", async () => {
 });
 
 test("Buckets: a client is removed with its folders, public names, delete markers and moves", async () => {
-  const { must, service, cluster, replication } = await openBuckets();
+  const { requestOk, service, cluster, replication } = await openBuckets();
   const { client, grant } = cluster;
   await service.rules.set(grant, "", { keepFormerMs: 86_400_000 });
-  await must("PUT", "/gone", { headers: publicRead });
-  await must("PUT", "/gone?versioning", { body: versioning("Enabled") });
-  await must("PUT", "/gone/file", { body: "x" });
+  await requestOk("PUT", "/gone", { headers: publicRead });
+  await requestOk("PUT", "/gone?versioning", { body: versioning("Enabled") });
+  await requestOk("PUT", "/gone/file", { body: "x" });
   const newName = parseFileName("gone/moved");
   await service.edit({
     grant,
@@ -275,7 +275,7 @@ test("Buckets: a client is removed with its folders, public names, delete marker
     metadata: {},
     preconditions: noPreconditions,
   });
-  for (const _ of [1, 2, 3]) await must("DELETE", "/gone/never");
+  for (const _ of [1, 2, 3]) await requestOk("DELETE", "/gone/never");
   assert.equal(await service.removeClient(client), undefined);
   for (const range of [folderRange(client), eventRange(client, "")])
     assert.deepEqual(await replication.catalog.range({ ...range, limit: 10 }), []);

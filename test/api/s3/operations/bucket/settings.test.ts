@@ -2,21 +2,21 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startS3Server } from "../../support/start-server.ts";
 
-const { door } = await startS3Server();
+const { s3 } = await startS3Server();
 
 test("S3: metadata that a client writes to the file that marks a bucket is no setting of the bucket", async () => {
   for (const value of ["{", "null", '"text"', '{"<a>":true}', "[1]"]) {
     const headers = { "x-amz-meta-setting-publicaccessblock": value, "x-amz-meta-setting-ownershipcontrols": value };
-    assert.equal((await door.ask("PUT", "/all-files/photos/", { headers })).status, 200);
+    assert.equal((await s3.request("PUT", "/all-files/photos/", { headers })).status, 200);
     for (const setting of ["publicAccessBlock", "ownershipControls"])
-      assert.equal((await door.ask("GET", `/photos?${setting}`)).status, 404, `${setting} ${value}`);
+      assert.equal((await s3.request("GET", `/photos?${setting}`)).status, 404, `${setting} ${value}`);
   }
 });
 
 test("S3: the ownership of objects that a bucket is made with is told like one that is put", async () => {
   const make = async (ownership: string) =>
-    (await door.ask("PUT", "/owned", { headers: { "x-amz-object-ownership": ownership } })).status;
-  assert.deepEqual([await make("Nobody"), (await door.ask("HEAD", "/owned")).status], [400, 404]);
+    (await s3.request("PUT", "/owned", { headers: { "x-amz-object-ownership": ownership } })).status;
+  assert.deepEqual([await make("Nobody"), (await s3.request("HEAD", "/owned")).status], [400, 404]);
   assert.equal(await make("BucketOwnerEnforced"), 200);
-  assert.match((await door.ask("GET", "/owned?ownershipControls")).text, /<ObjectOwnership>BucketOwnerEnforced</);
+  assert.match((await s3.request("GET", "/owned?ownershipControls")).text, /<ObjectOwnership>BucketOwnerEnforced</);
 });

@@ -4,23 +4,23 @@ import { HttpClient } from "../../support/http-client.ts";
 import { uploadIdOf } from "../../support/responses.ts";
 import { startS3Server } from "../../support/start-server.ts";
 
-const { cluster, door } = await startS3Server();
+const { cluster, s3 } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
 
-await door.ask("PUT", "/kept");
+await s3.request("PUT", "/kept");
 const enabled = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
-await door.ask("PUT", "/kept?versioning", { body: enabled });
-for (const body of ["first", "second"]) await door.ask("PUT", "/kept/file", { body });
-const uploadId = uploadIdOf(await door.ask("POST", "/kept/large?uploads"));
-await door.ask("PUT", `/kept/large?partNumber=1&uploadId=${uploadId}`, { body: "part" });
+await s3.request("PUT", "/kept?versioning", { body: enabled });
+for (const body of ["first", "second"]) await s3.request("PUT", "/kept/file", { body });
+const uploadId = uploadIdOf(await s3.request("POST", "/kept/large?uploads"));
+await s3.request("PUT", `/kept/large?partNumber=1&uploadId=${uploadId}`, { body: "part" });
 
 /** Each list, and the parameter with which it goes on. */
 const lists = [
-  [door, "/?max-buckets=9", undefined],
-  [door, "/all-files?max-keys=9", "marker"],
-  [door, "/all-files?list-type=2", "start-after"],
-  [door, "/all-files?versions", "key-marker"],
-  [door, "/all-files?uploads", "key-marker"],
+  [s3, "/?max-buckets=9", undefined],
+  [s3, "/all-files?max-keys=9", "marker"],
+  [s3, "/all-files?list-type=2", "start-after"],
+  [s3, "/all-files?versions", "key-marker"],
+  [s3, "/all-files?uploads", "key-marker"],
   [api, "/v1/records?limit=9", "after"],
   [api, "/v1/records?search=s", "after"],
   [api, "/v1/usage?limit=9", "after"],
@@ -31,7 +31,7 @@ const lists = [
 test("Internal names: no prefix, delimiter or cursor of any list shows one", async () => {
   const shown: string[] = [];
   for (const [client, list, cursor] of lists) {
-    assert.equal((await client.ask("GET", list)).status, 200, list);
+    assert.equal((await client.request("GET", list)).status, 200, list);
     const starts = [
       "prefix=%01",
       "prefix=%01s3",
@@ -39,7 +39,7 @@ test("Internal names: no prefix, delimiter or cursor of any list shows one", asy
       ...(cursor ? [`${cursor}=%00`, `${cursor}=%01`] : []),
     ];
     for (const query of starts.flatMap((start) => [start, `${start}&delimiter=%2F`])) {
-      const { status, text } = await client.ask("GET", `${list}&${query}`);
+      const { status, text } = await client.request("GET", `${list}&${query}`);
       assert.ok(status < 500, `${list}&${query}`);
       const hasEntries = query.startsWith("prefix") && /<(?:Key|CommonPrefixes)>|"name"|"files":[1-9]/.test(text);
       if (hasEntries || /s3\/|former\//.test(text.replace(/xmlns="[^"]*"/, ""))) shown.push(`${list}&${query}`);
@@ -49,6 +49,6 @@ test("Internal names: no prefix, delimiter or cursor of any list shows one", asy
 });
 
 test("Internal names: a prefix cannot match the suffix under which a noncurrent version is stored", async () => {
-  assert.doesNotMatch((await door.ask("GET", "/kept?versions&prefix=file%00")).text, /<Version>/);
-  assert.doesNotMatch((await api.ask("GET", "/v1/versions?prefix=kept/file%00")).text, /kept\/file/);
+  assert.doesNotMatch((await s3.request("GET", "/kept?versions&prefix=file%00")).text, /<Version>/);
+  assert.doesNotMatch((await api.request("GET", "/v1/versions?prefix=kept/file%00")).text, /kept\/file/);
 });

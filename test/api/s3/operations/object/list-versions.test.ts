@@ -4,13 +4,13 @@ import { HttpClient } from "../../support/http-client.ts";
 import { elements } from "../../support/responses.ts";
 import { startS3Server } from "../../support/start-server.ts";
 
-const { cluster, door: s3 } = await startS3Server(1);
+const { cluster, s3 } = await startS3Server(1);
 const on = { body: "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>" };
 
 /** Each page is asked for when the one before it has been dealt with. */
 async function* pages(url: string) {
   for (let more = ""; ; ) {
-    const { text } = await s3.ask("GET", url + more);
+    const { text } = await s3.request("GET", url + more);
     yield text;
     const [key] = elements(text, "NextKeyMarker");
     if (key === undefined) return;
@@ -20,12 +20,12 @@ async function* pages(url: string) {
 
 test("S3's versions: a folder is listed also where a page ends before it, and it begins with what S3 does not show", async () => {
   const api = await HttpClient.open(cluster, 0);
-  await s3.ask("PUT", "/plain");
+  await s3.request("PUT", "/plain");
   const keep = JSON.stringify({ folder: "plain/", keepVersionsDays: 7 });
-  await api.ask("PATCH", "/v1/rules", { headers: { "content-type": "application/json" }, body: keep });
-  for (const key of ["a", "dir/x", "dir/y"]) await s3.ask("PUT", `/plain/${key}`, { body: key });
-  await s3.ask("DELETE", "/plain/dir/x");
-  await s3.ask("PUT", "/plain?versioning", on);
+  await api.request("PATCH", "/v1/rules", { headers: { "content-type": "application/json" }, body: keep });
+  for (const key of ["a", "dir/x", "dir/y"]) await s3.request("PUT", `/plain/${key}`, { body: key });
+  await s3.request("DELETE", "/plain/dir/x");
+  await s3.request("PUT", "/plain?versioning", on);
   const found = [];
   for await (const text of pages("/plain?versions&delimiter=%2F&max-keys=1"))
     found.push(...elements(text, "Key"), ...elements(text, "Prefix").filter(Boolean));
@@ -33,28 +33,28 @@ test("S3's versions: a folder is listed also where a page ends before it, and it
 });
 
 test("S3's versions: a bucket is empty when each page of its list was deleted before the next was asked for", async () => {
-  await s3.ask("PUT", "/purge");
-  await s3.ask("PUT", "/purge?versioning", on);
-  for (const body of "12345") await s3.ask("PUT", "/purge/a", { body });
+  await s3.request("PUT", "/purge");
+  await s3.request("PUT", "/purge?versioning", on);
+  for (const body of "12345") await s3.request("PUT", "/purge/a", { body });
   for await (const text of pages("/purge?versions&max-keys=2"))
-    for (const id of elements(text, "VersionId")) await s3.ask("DELETE", `/purge/a?versionId=${id}`);
-  assert.deepEqual(elements((await s3.ask("GET", "/purge?versions")).text, "VersionId"), []);
+    for (const id of elements(text, "VersionId")) await s3.request("DELETE", `/purge/a?versionId=${id}`);
+  assert.deepEqual(elements((await s3.request("GET", "/purge?versions")).text, "VersionId"), []);
 });
 
 test("S3's versions: so it is with delete markers among them, whatever the size of the pages", async () => {
-  await s3.ask("PUT", "/marked");
-  await s3.ask("PUT", "/marked?versioning", on);
+  await s3.request("PUT", "/marked");
+  await s3.request("PUT", "/marked?versioning", on);
   for (const steps of ["ppdpp", "pppd", "pdpdp"])
     for (const size of [1, 2, 3]) {
       for (const step of steps)
-        await s3.ask(step === "p" ? "PUT" : "DELETE", "/marked/a", step === "p" ? { body: "1" } : {});
+        await s3.request(step === "p" ? "PUT" : "DELETE", "/marked/a", step === "p" ? { body: "1" } : {});
       const listed = [];
       for await (const text of pages(`/marked?versions&max-keys=${size}`))
         for (const id of elements(text, "VersionId")) {
           listed.push(id);
-          await s3.ask("DELETE", `/marked/a?versionId=${id}`);
+          await s3.request("DELETE", `/marked/a?versionId=${id}`);
         }
       assert.equal(new Set(listed).size, steps.length, `${steps} by ${size}`);
-      assert.deepEqual(elements((await s3.ask("GET", "/marked?versions")).text, "VersionId"), []);
+      assert.deepEqual(elements((await s3.request("GET", "/marked?versions")).text, "VersionId"), []);
     }
 });

@@ -9,10 +9,10 @@ test("S3: HEAD answers for a lost object as GET does", async () => {
   const { record } = await cluster.deposit(0, "only", someBytes(400_000), { replicas: 1 });
   const holder = cluster.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
   const at = holder === 0 ? 1 : 0;
-  const door = await S3Client.open(cluster, at);
+  const s3 = await S3Client.open(cluster, at);
   const statuses = async () => [
-    (await door.ask("HEAD", "/all-files/only")).status,
-    (await door.ask("GET", "/all-files/only")).status,
+    (await s3.request("HEAD", "/all-files/only")).status,
+    (await s3.request("GET", "/all-files/only")).status,
   ];
   assert.deepEqual(await statuses(), [200, 200]);
   cluster.takeDown(holder);

@@ -3,29 +3,29 @@ import { test } from "node:test";
 import { uploadIdOf } from "../../support/responses.ts";
 import { startS3Server } from "../../support/start-server.ts";
 
-const { door } = await startS3Server();
-await door.ask("PUT", "/photos");
-await door.ask("PUT", "/photos/film", { body: "the whole film" });
+const { s3 } = await startS3Server();
+await s3.request("PUT", "/photos");
+await s3.request("PUT", "/photos/film", { body: "the whole film" });
 
-const textOf = async (key: string) => (await door.ask("GET", `/photos/${key}`)).text;
+const textOf = async (key: string) => (await s3.request("GET", `/photos/${key}`)).text;
 
 /** The id of a new upload in parts. */
 async function begun(key: string): Promise<string> {
-  return uploadIdOf(await door.ask("POST", `/photos/${key}?uploads`));
+  return uploadIdOf(await s3.request("POST", `/photos/${key}?uploads`));
 }
 
 test("S3: a piece never takes the place of the whole: Content-Range is refused, for parts too", async () => {
   const headers = { "content-range": "bytes 10-13/14" };
-  assert.equal((await door.ask("PUT", "/photos/film", { headers, body: "film" })).status, 400);
+  assert.equal((await s3.request("PUT", "/photos/film", { headers, body: "film" })).status, 400);
   assert.equal(await textOf("film"), "the whole film");
   const part = `/photos/film?partNumber=1&uploadId=${await begun("film")}`;
-  assert.equal((await door.ask("PUT", part, { headers, body: "film" })).status, 400);
+  assert.equal((await s3.request("PUT", part, { headers, body: "film" })).status, 400);
 });
 
 test("S3: a copy of a part of an object is refused where the whole would be copied", async () => {
   const headers = { "x-amz-copy-source": "photos/film", "x-amz-copy-source-range": "bytes=0-2" };
-  const copy = await door.ask("PUT", "/photos/copy", { headers });
-  assert.deepEqual([copy.status, (await door.ask("HEAD", "/photos/copy")).status], [501, 404]);
+  const copy = await s3.request("PUT", "/photos/copy", { headers });
+  assert.deepEqual([copy.status, (await s3.request("HEAD", "/photos/copy")).status], [501, 404]);
 });
 
 const frames = "5\r\nhello\r\n0\r\n\r\n";
@@ -37,33 +37,33 @@ const framed: readonly (readonly [string, Readonly<Record<string, string>>])[] =
 ];
 test("S3: frames are taken off whatever else their heads say", async () => {
   const headers = { "content-encoding": "aws-chunked", ...unsigned };
-  await door.ask("PUT", "/photos/extended", { headers, body: "5;of=a-proxy\r\nhello\r\n0\r\n\r\n" });
+  await s3.request("PUT", "/photos/extended", { headers, body: "5;of=a-proxy\r\nhello\r\n0\r\n\r\n" });
   assert.equal(await textOf("extended"), "hello");
 });
 
 for (const [field, headers] of framed)
   test(`S3: a body that ${field} calls framed is kept without its frames, though its signature does not say so`, async () => {
     assert.equal(
-      (await door.ask("PUT", "/photos/a", { headers: { ...headers, ...unsigned }, body: frames })).status,
+      (await s3.request("PUT", "/photos/a", { headers: { ...headers, ...unsigned }, body: frames })).status,
       200,
     );
     assert.equal(await textOf("a"), "hello");
     const id = await begun("b");
     const part = `/photos/b?partNumber=1&uploadId=${id}`;
-    const { headers: told } = await door.ask("PUT", part, { headers: { ...headers, ...unsigned }, body: frames });
+    const { headers: told } = await s3.request("PUT", part, { headers: { ...headers, ...unsigned }, body: frames });
     const named = `<Part><PartNumber>1</PartNumber><ETag>${told.etag}</ETag></Part>`;
     const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
-    assert.equal((await door.ask("POST", `/photos/b?uploadId=${id}`, { body })).status, 200);
+    assert.equal((await s3.request("POST", `/photos/b?uploadId=${id}`, { body })).status, 200);
     assert.equal(await textOf("b"), "hello");
   });
 
 test("S3: a body that was signed with its frames is refused, and one that has none is kept as it is", async () => {
   const headers = { "content-encoding": "aws-chunked" };
-  assert.equal((await door.ask("PUT", "/photos/c", { headers, body: frames })).status, 400);
-  assert.equal((await door.ask("HEAD", "/photos/c")).status, 404);
+  assert.equal((await s3.request("PUT", "/photos/c", { headers, body: frames })).status, 400);
+  assert.equal((await s3.request("HEAD", "/photos/c")).status, 404);
   for (const body of ["hello", "1", "a\nb", ""])
     for (const signed of [{}, unsigned]) {
-      assert.equal((await door.ask("PUT", "/photos/c", { headers: { ...headers, ...signed }, body })).status, 200);
+      assert.equal((await s3.request("PUT", "/photos/c", { headers: { ...headers, ...signed }, body })).status, 200);
       assert.equal(await textOf("c"), body);
     }
 });
@@ -72,9 +72,9 @@ test("S3: parts in a wrong order are told as that, also where the last one is sm
   const upload = `/photos/ordered?uploadId=${await begun("ordered")}`;
   const parts: string[] = [];
   for (const number of [1, 2]) {
-    const { headers } = await door.ask("PUT", `${upload}&partNumber=${number}`, { body: `part ${number}` });
+    const { headers } = await s3.request("PUT", `${upload}&partNumber=${number}`, { body: `part ${number}` });
     parts.unshift(`<Part><PartNumber>${number}</PartNumber><ETag>${headers.etag}</ETag></Part>`);
   }
   const body = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
-  assert.match((await door.ask("POST", upload, { body })).text, /<Code>InvalidPartOrder</);
+  assert.match((await s3.request("POST", upload, { body })).text, /<Code>InvalidPartOrder</);
 });

@@ -10,9 +10,9 @@ import { startS3Server } from "../../support/start-server.ts";
 let whenSeen: Promise<unknown> = Promise.resolve();
 const copying = { headers: { "x-amz-copy-source": "photos/source" } };
 
-const { cluster, door } = await startS3Server();
-await door.ask("PUT", "/photos");
-await door.ask("PUT", "/photos/source", { body: "the source" });
+const { cluster, s3 } = await startS3Server();
+await s3.request("PUT", "/photos");
+await s3.request("PUT", "/photos/source", { body: "the source" });
 const { service } = cluster.node(0);
 const { deposit } = service;
 // After a second the answer to a copy has begun, though it is not made.
@@ -24,13 +24,13 @@ service.deposit = async (request) => {
 };
 
 test("S3: a copy that fails when its answer has begun is taken by no program for one that was made", async () => {
-  const copy = door.ask("PUT", "/photos/lost", copying);
+  const copy = s3.request("PUT", "/photos/lost", copying);
   await assert.rejects(copy, { code: "ECONNRESET" }, "its status was 200 already");
 });
 
 test("S3: a proxy that asks by HTTP/1.0 sees, too, that such an answer is not whole", async () => {
-  const fields = Object.entries(door.sign("PUT", "/photos/lost", copying)).map(([name, value]) => `${name}: ${value}`);
-  const socket = connect(door.port, "127.0.0.1");
+  const fields = Object.entries(s3.sign("PUT", "/photos/lost", copying)).map(([name, value]) => `${name}: ${value}`);
+  const socket = connect(s3.port, "127.0.0.1");
   whenSeen = once(socket, "readable");
   socket.write(["PUT /photos/lost HTTP/1.0", ...fields, "", ""].join("\r\n"));
   const [head = "", body = ""] = (await text(socket)).split("\r\n\r\n");
@@ -39,7 +39,7 @@ test("S3: a proxy that asks by HTTP/1.0 sees, too, that such an answer is not wh
 });
 
 test("S3: an answer that begins before its copy is made ends with what came of it", async () => {
-  const answer = await door.ask("PUT", "/photos/moved", copying);
+  const answer = await s3.request("PUT", "/photos/moved", copying);
   assert.match(answer.text, /^<\?xml [^>]*>\s+<CopyObjectResult [^]*<\/CopyObjectResult> +$/);
   assert.equal(answer.text.length, Number(answer.headers["content-length"]));
 });
@@ -53,7 +53,7 @@ test("S3: so does the deletion of many objects, however long their names are", a
   };
   const keys = Array.from({ length: 200 }, (_, at) => `${at}${"&amp;".repeat(900)}`);
   const body = `<Delete>${keys.map((key) => `<Object><Key>${key}</Key></Object>`).join("")}</Delete>`;
-  const answer = await door.ask("POST", "/photos?delete", { body });
+  const answer = await s3.request("POST", "/photos?delete", { body });
   service.changeBatch = changeBatch;
   assert.match(answer.text, /^<\?xml [^>]*>\s+<DeleteResult [^]*<\/DeleteResult> +$/);
   assert.equal(answer.text.match(/<Deleted>/g)?.length, keys.length);
