@@ -12,7 +12,7 @@ import { keepVersionsDays } from "../cli/local/cluster-file.ts";
 import { DepositoClient } from "../client/index.ts";
 import { readOptions } from "../scripts/options.ts";
 import { bundled } from "../test/support/node-bundle.ts";
-import { cpuSecondsOf } from "../test/support/process-facts.ts";
+import { cpuSecondsOf } from "../test/support/process-stats.ts";
 import { makeSmallFiles } from "./small-files.ts";
 import { startNodes } from "./systems/deposito.ts";
 import { Processes } from "./systems/processes.ts";

@@ -12,7 +12,7 @@ import { parseArgs } from "node:util";
 import { inParallel } from "../node/storage/blobs/in-parallel.ts";
 import type { ApiClient } from "../test/support/api-client.ts";
 import { Cluster } from "../test/support/cluster.ts";
-import { cpuSecondsOf } from "../test/support/process-facts.ts";
+import { cpuSecondsOf } from "../test/support/process-stats.ts";
 import { PacedClients } from "./paced-clients.ts";
 
 const { values } = parseArgs({

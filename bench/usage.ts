@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { cpuSecondsOf, peakMemoryBytes } from "../test/support/process-facts.ts";
+import { cpuSecondsOf, peakMemoryBytes } from "../test/support/process-stats.ts";
 
 /** What all processes of a system used in some time. */
 export interface Usage {

@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { ResponseParser } from "./answer-parser.ts";
+import { ResponseParser } from "./response-parser.ts";
 
 const readBytes = 256 * 1024;
 

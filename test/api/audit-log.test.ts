@@ -8,7 +8,7 @@ import { AuditLog } from "../../node/api/observability/audit-log.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../node/base/telemetry/metrics.ts";
-import { nodeId } from "../support/depot-cluster.ts";
+import { nodeId } from "../support/in-process-cluster.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { SteadyClock } from "../support/steady-clock.ts";

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { FaultCoverage } from "./coverage.ts";
-import { allFaults } from "./faults.ts";
+import { allFaults } from "./faults/all-faults.ts";
+import { FaultCoverage } from "./faults/fault-coverage.ts";
 import { type RoundReport, runRound } from "./round.ts";
 import { openTestbed, type Testbed } from "./testbed.ts";
 

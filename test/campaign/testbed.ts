@@ -3,13 +3,13 @@ import { join } from "node:path";
 import { Cluster } from "../support/cluster.ts";
 import { preloading } from "../support/preloads.ts";
 import { openSmallDisk, type SmallDisk } from "../support/small-disk.ts";
-import { ResponseMonitor } from "./answer-watch.ts";
-import { DamageRules } from "./damage-rules.ts";
-import { NodeControl } from "./grips.ts";
+import { LogReader } from "./audits/log-audit.ts";
+import { ResponseMonitor } from "./audits/response-monitor.ts";
+import { DamageRules } from "./faults/damage-rules.ts";
 import { Ledger } from "./ledger.ts";
-import { LogReader } from "./log-audit.ts";
-import { RotatingSecretClient } from "./renewed-client.ts";
+import { NodeControl } from "./node-control.ts";
 import { ReplicaIndex } from "./replica-index.ts";
+import { RotatingSecretClient } from "./rotating-secret-client.ts";
 import { campaignRepair } from "./timings.ts";
 
 /** Of memory that is only taken as it is used. Smaller, it would be the fullest by far, and never left in peace. */

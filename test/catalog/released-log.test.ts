@@ -14,7 +14,7 @@ import { metaKey } from "../../node/catalog/tables/keys.ts";
 import { readMeta } from "../../node/catalog/tables/meta.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { rowsOfFirstFormat } from "../support/first-format.ts";
-import { firstReleaseFounding } from "../support/released-founding.ts";
+import { firstReleaseFounding } from "../support/first-release-founding.ts";
 import { founding, TestCatalog } from "./support/fixture.ts";
 import { walkMembers } from "./support/random-commands.ts";
 

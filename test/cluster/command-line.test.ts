@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { Cluster } from "../support/cluster.ts";
 import { freePorts } from "../support/free-ports.ts";
-import { waitForJoinHint } from "../support/operator.ts";
+import { waitForJoinHint } from "../support/membership.ts";
 import { type Ran, type RunIn, runDeposito } from "../support/run-deposito.ts";
 import { Terminal } from "../support/terminal.ts";
 

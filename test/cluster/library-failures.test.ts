@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { toReadableStream } from "../../client/base/source.ts";
 import { DepositoClient, DepositoProblem, DigestMismatch, NodesUnreachable, type Retry } from "../../client/index.ts";
-import { dropResponse, flipAfter, startFaultyProxy } from "../client/support/bad-wire.ts";
+import { dropResponse, flipAfter, startFaultyProxy } from "../client/support/faulty-proxy.ts";
 import { pseudoBytes } from "../client/support/pseudo-bytes.ts";
 import { startCluster } from "../support/cluster.ts";
 

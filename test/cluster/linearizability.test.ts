@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FaultCoverage } from "../campaign/coverage.ts";
-import { allFaults } from "../campaign/faults.ts";
+import { allFaults } from "../campaign/faults/all-faults.ts";
+import { FaultCoverage } from "../campaign/faults/fault-coverage.ts";
 import { runRound } from "../campaign/round.ts";
 import { openTestbed } from "../campaign/testbed.ts";
 

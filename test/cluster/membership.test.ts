@@ -11,7 +11,7 @@ import { openBlankDirectory } from "../consensus/support/node-disk.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
-import { addNode, membershipOf, removeNode, waitForJoinHint, waitForMembership } from "../support/operator.ts";
+import { addNode, membershipOf, removeNode, waitForJoinHint, waitForMembership } from "../support/membership.ts";
 
 function slugOf({ body }: { readonly body: unknown }): string {
   return (body as { readonly type: string }).type.replace("/problems/", "");

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { ApiClient } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
-import { bothDirections, type Direction } from "../support/proxy.ts";
+import { bothDirections, type Direction } from "../support/peer-network.ts";
 
 // That such cuts cause no election, and which one leads, test/raft/partition.test.ts shows in virtual time.
 

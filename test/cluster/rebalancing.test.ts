@@ -4,8 +4,8 @@ import { test } from "node:test";
 import type { RecordBody } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
+import { addNode, waitForJoinHint, waitForMembership } from "../support/membership.ts";
 import { metricValue } from "../support/metric-value.ts";
-import { addNode, waitForJoinHint, waitForMembership } from "../support/operator.ts";
 import { preloading } from "../support/preloads.ts";
 import { startReadLoad } from "../support/read-load.ts";
 

@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer } from "node:net";
 import { test } from "node:test";
 import { basicAuth } from "../../cli/local/cluster-api.ts";
 import { startCluster } from "../support/cluster.ts";
-import { tusUpload } from "../support/send-in-parts.ts";
+import { tusUpload } from "../support/tus-upload.ts";
 
 const MiB = 1024 * 1024;
 const patient = Array.from({ length: 100 }, (_, attempt) => Math.min(500, attempt * 50));

@@ -5,9 +5,9 @@ import { setTimeout as delay } from "node:timers/promises";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
-import { filledName, fillMembers, newOwner } from "../support/filled-nodes.ts";
+import { filledName, fillMembers, newOwner } from "../support/fill-nodes.ts";
+import { addNode, waitForJoinHint, waitForMembership } from "../support/membership.ts";
 import { metricValue } from "../support/metric-value.ts";
-import { addNode, waitForJoinHint, waitForMembership } from "../support/operator.ts";
 
 const files = 10_000;
 /** Each chunk of the catalog takes twice as long at least, so that there is a middle to be met. */

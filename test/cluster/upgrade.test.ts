@@ -4,16 +4,16 @@ import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import { currentLevel, firstLevel } from "../../node/catalog/model/level.ts";
-import { auditHistory } from "../campaign/history-audit.ts";
-import { LogReader } from "../campaign/log-audit.ts";
+import { auditHistory } from "../campaign/audits/history-audit.ts";
+import { LogReader } from "../campaign/audits/log-audit.ts";
 import { runClients } from "../linearizability/clients.ts";
 import { NamePool } from "../linearizability/name-pool.ts";
 import { Recorder } from "../linearizability/recorder.ts";
 import { startCluster } from "../support/cluster.ts";
 import { testTimings } from "../support/cluster-options.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
-import { upgradeMarkerFile } from "../support/installed-file.ts";
 import { preloading } from "../support/preloads.ts";
+import { upgradeMarkerFile } from "../support/upgrade-marker.ts";
 
 const limitMs = 30_000;
 

@@ -7,7 +7,7 @@ import { request } from "undici";
 import { basicAuth } from "../../cli/local/cluster-api.ts";
 import type { ApiClient, RecordBody } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
-import { descriptorsOf, peakMemoryBytes } from "../support/process-facts.ts";
+import { descriptorsOf, peakMemoryBytes } from "../support/process-stats.ts";
 import { stagesIn } from "../support/replicas-on-disk.ts";
 import { sha256Of } from "../support/sha256.ts";
 

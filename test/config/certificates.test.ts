@@ -19,7 +19,7 @@ import { systemNetwork } from "../../node/startup/network.ts";
 import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { ManualClock } from "../support/manual-clock.ts";
-import { recordingLogger } from "../support/recorded-log.ts";
+import { recordingLogger } from "../support/recording-logger.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 const folder = temporaryFolder({ after });

@@ -4,7 +4,7 @@ import { hasCode } from "../../node/base/errors.ts";
 import type { Sha256 } from "../../node/base/ids.ts";
 import { currentLevel, firstLevel } from "../../node/catalog/model/level.ts";
 import { readClient, readLevel } from "../../node/catalog/tables/read-rows.ts";
-import { firstReleaseFounding } from "../support/released-founding.ts";
+import { firstReleaseFounding } from "../support/first-release-founding.ts";
 import { register } from "./support/clients.ts";
 import { fastTimings, ReplicationGroup } from "./support/replication-group.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
-import { ConsoleUser, openBrowser } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
 test("Console: a client makes a key and removes it, an operator a client with its files, and both see what a node is needed for", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
+import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
-import { ConsoleUser } from "./support/visitor.ts";
 
 test("Console: many files and folders at once", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t);

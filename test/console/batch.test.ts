@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FakePage, until } from "./support/page.ts";
+import { FakePage, until } from "./support/fake-page.ts";
 
 test("Console: something happens to several files at once", async (t) => {
   const page = await FakePage.open();

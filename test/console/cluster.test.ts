@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterStatusJson } from "../../client/index.ts";
-import { FakePage, until } from "./support/page.ts";
+import { FakePage, until } from "./support/fake-page.ts";
 
 test("Console: a tab that nobody sees keeps no connection, and tells afterwards what became another meanwhile", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });

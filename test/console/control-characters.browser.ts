@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Browser } from "playwright-core";
+import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
-import { ConsoleUser } from "./support/visitor.ts";
 
 test("Console: marks and control characters in names and labels are seen as what they are, everywhere", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t, { label: "me\u001b[31m\u202eadmin" });

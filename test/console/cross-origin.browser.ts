@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import type { BrowserContext } from "playwright-core";
 import { startCluster } from "../support/cluster.ts";
 import { freePorts } from "../support/free-ports.ts";
-import { ConsoleUser, openBrowser } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
 /** Tells as which origin it ran, wherever it may. */
 const script = "document.documentElement.setAttribute('data-ran-as', String(self.origin))";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
-import { ConsoleUser } from "./support/visitor.ts";
 
 test("Console: the details of a file stay inside the window, at the end of a long list and on a phone", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t);

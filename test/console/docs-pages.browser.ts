@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
-import { ConsoleUser, openBrowser } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
 test("Pages to read: the browser refuses nothing of them, they fit narrow screens, and everybody can read them", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FakePage } from "./support/page.ts";
+import { FakePage } from "./support/fake-page.ts";
 
 test("Console: a download goes on, and says how it ended, when its file is not looked at any more", async (t) => {
   const page = await FakePage.open();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { FakePage, until } from "./support/page.ts";
+import { FakePage, until } from "./support/fake-page.ts";
 
 test("Console: thousands of files that change take one line, so that the node that died stays in sight", async () => {
   const page = await FakePage.open();

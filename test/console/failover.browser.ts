@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
-import { ConsoleUser, openBrowser } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
 test("Console: when its own node dies, the page and its uploads go on at another one, without a new sign-in", async (t) => {
   const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone

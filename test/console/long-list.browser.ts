@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
+import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
-import { ConsoleUser } from "./support/visitor.ts";
 
 const files = 20_000;
 const folders = 5000;

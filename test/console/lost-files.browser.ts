@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
-import { ConsoleUser, openBrowser } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
 test("Console: what holds up a drain, and a lost file, are told with what helps, and a drop brings the file back", async (t) => {
   const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone

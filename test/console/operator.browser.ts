@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
-import { ConsoleUser, openBrowser } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
 test("Console: an operator moves leadership and drains a node, in the dark, on a phone and in Portuguese", async (t) => {
   const cluster = await startCluster(t, { nodes: 3, config: { registration: "admin" } });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
-import { FakePage } from "./support/page.ts";
+import { FakePage } from "./support/fake-page.ts";
 
 test("Console: deposits outlast an outage", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval", "setTimeout"] });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import type { ApiClient } from "../support/api-client.ts";
 import { startCluster } from "../support/cluster.ts";
-import { ConsoleUser, openBrowser } from "./support/visitor.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
 // Not a test: `npm run test:console -- --pictures` makes the pictures of the documentation with it, of a cluster that really runs.
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
-import { ConsoleUser } from "./support/visitor.ts";
 
 test("Console: by plain HTTP and a host name, where browsers give pages less, everything can be copied", async (t) => {
   const { browser, api, s3Port, credentials, client } = await startSingleNode(t, { withS3: true });

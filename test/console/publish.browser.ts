@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
-import { ConsoleUser } from "./support/visitor.ts";
 
 test("Console: a folder is shown to everyone, and to nobody else any more", async (t) => {
   const { browser, api, s3Port, credentials, client } = await startSingleNode(t, { withS3: true });

@@ -8,8 +8,8 @@ import { objectScenarios } from "./requests/s3-objects.ts";
 import { Account } from "./support/account.ts";
 import { documentedRoutes } from "./support/api-document.ts";
 import { chooseCases } from "./support/cases.ts";
+import { type Case, RequestUnderTest } from "./support/request-under-test.ts";
 import { elementsInSource, fieldsInSource, s3Operations } from "./support/source-names.ts";
-import { type Case, RequestUnderTest } from "./support/subject.ts";
 import { maxStallMs, WatchedNode } from "./support/watched-node.ts";
 
 const { DEPOSITO_TEST_SEED: seed = "1", DEPOSITO_TEST_CASE: oneCase, DEPOSITO_TEST_FIELDS: pattern } = process.env;

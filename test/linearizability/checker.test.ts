@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { fitsSomeOrder } from "./brute-force-checker.ts";
 import { checkHistory, type Invocation } from "./checker.ts";
-import { fitsSomeOrder } from "./every-order.ts";
 import { type FileOperation, type FileResult, fileModel } from "./file-model.ts";
 import type { State } from "./model.ts";
 

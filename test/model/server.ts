@@ -18,7 +18,7 @@ import { VersionExpiry } from "../../node/maintenance/leader/version-expiry.ts";
 import { RequestLatencies } from "../../node/service/cluster/request-latencies.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
 import { simulatedLocation } from "../storage/test-disks.ts";
-import { InProcessCluster } from "../support/depot-cluster.ts";
+import { InProcessCluster } from "../support/in-process-cluster.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { nodeStatus } from "../support/node-status.ts";
 import { type Actor, keyFolder } from "./steps.ts";

@@ -3,9 +3,9 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { temporaryFolder } from "../support/serve.ts";
+import { Violation } from "./checkers/violation.ts";
 import { replayCommand, saveFinding } from "./findings.ts";
 import type { SeedReport } from "./run-seed.ts";
-import { Violation } from "./violation.ts";
 
 const overrides = { nodes: 5, durationMs: 10_000, without: ["slow disk"] };
 const finding = { seed: 77, overrides, message: "ElectionSafety: n1 and n2 lead term 3" };

@@ -3,7 +3,7 @@ import { defaultTuning, type ReplicationTuning } from "../../node/consensus/opti
 import type { SegmentTuning } from "../../node/storage/blobs/segments/segment-tuning.ts";
 import { type FaultName, faultNames } from "./faults/fault-names.ts";
 import type { NetworkProfile } from "./network/links.ts";
-import { SeededRandom } from "./seeded-chance.ts";
+import { SeededRandom } from "./runtime/seeded-random.ts";
 
 /** Everything that one seed decides beforehand. Which faults are on is drawn too: all at once would hide what few of them do. */
 export interface Plan {

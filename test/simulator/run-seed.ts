@@ -1,6 +1,6 @@
+import type { Violation } from "./checkers/violation.ts";
 import { drawPlan, type PlanOverrides } from "./plan.ts";
-import { runScenario } from "./scenario.ts";
-import type { Violation } from "./violation.ts";
+import { runScenario } from "./scenarios/run-scenario.ts";
 import { World } from "./world.ts";
 
 /** What became of one seed. */

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { availableParallelism } from "node:os";
 import { test } from "node:test";
 import { runCampaign } from "./campaign.ts";
+import { regressions } from "./regression-seeds.ts";
 import { runSeed } from "./run-seed.ts";
-import { regressions } from "./seeds.ts";
 
 /** Most worlds are short: many draws of faults and sizes find more than much time with few of them. */
 const runs = [

@@ -3,17 +3,17 @@ import type { Logger } from "../../node/base/telemetry/logger.ts";
 import type { FileRecord } from "../../node/catalog/model/types.ts";
 import type { Config } from "../../node/config/config.ts";
 import { Checks } from "./checkers/checks.ts";
+import { assertCheck, Violation, violationOf } from "./checkers/violation.ts";
 import { Coverage } from "./coverage.ts";
 import { DamagedNodes } from "./faults/damaged-nodes.ts";
-import { createTraceLogger } from "./logger.ts";
 import type { SimulatedHosts } from "./network/hosts.ts";
 import { Links } from "./network/links.ts";
 import type { Plan } from "./plan.ts";
-import { SeededRandom } from "./seeded-chance.ts";
-import { SimulatedNode } from "./simulated-node.ts";
-import { Timeline } from "./timeline.ts";
-import { Trace } from "./trace.ts";
-import { assertCheck, Violation, violationOf } from "./violation.ts";
+import { SeededRandom } from "./runtime/seeded-random.ts";
+import { SimulatedNode } from "./runtime/simulated-node.ts";
+import { Timeline } from "./runtime/timeline.ts";
+import { Trace } from "./runtime/trace.ts";
+import { createTraceLogger } from "./runtime/trace-logger.ts";
 
 /** The real event loop gets a turn only every so many steps: each step drains its own promises without one. */
 const stepsPerTick = 4096;

@@ -9,7 +9,7 @@ import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
 import { Worker } from "node:worker_threads";
 import { closeServer, listen } from "../../node/startup/listen.ts";
-import { recordingLogger } from "../support/recorded-log.ts";
+import { recordingLogger } from "../support/recording-logger.ts";
 
 const hourMs = 3_600_000;
 

@@ -2,7 +2,7 @@ import { describe } from "node:test";
 import type { StorageDisk } from "../../node/storage/disk/storage-disk.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import { seeded } from "../raft/support/fixtures.ts";
-import { AutoAdvancingClock } from "../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../simulator/disk/auto-advancing-clock.ts";
 import { SimulatedDisk } from "../simulator/disk/simulated-disk.ts";
 import { temporaryDirectory } from "./support.ts";
 

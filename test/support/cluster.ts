@@ -17,10 +17,10 @@ import type { ClusterStatusJson } from "../../client/index.ts";
 import { ApiClient, type TimedOutRequest } from "./api-client.ts";
 import { ClusterMember } from "./cluster-member.ts";
 import { type ClusterOptions, hangTimeoutMs, testTimings } from "./cluster-options.ts";
-import { cancelCleanup, cleanUpOnExit } from "./end-with-process.ts";
+import { cancelCleanup, cleanUpOnExit } from "./exit-cleanup.ts";
 import { freePorts } from "./free-ports.ts";
 import { bundled, bundledNode, mapToSource } from "./node-bundle.ts";
-import { PeerNetwork } from "./proxy.ts";
+import { PeerNetwork } from "./peer-network.ts";
 import { type ReplicaOnDisk, replicasIn } from "./replicas-on-disk.ts";
 
 /** What of node:test's context is used: a last act, and whether the test failed. */

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { firstLevel } from "../../node/catalog/model/level.ts";
 import { systemEnvironment } from "../../node/startup/environment.ts";
-import { upgradeMarkerFile } from "./installed-file.ts";
+import { upgradeMarkerFile } from "./upgrade-marker.ts";
 
 const valueOf = (option: string) => process.argv[process.argv.indexOf(option) + 1] ?? "";
 

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { listenOnFreePort } from "./listen-on-free-port.ts";
-import { PeerNetwork } from "./proxy.ts";
+import { PeerNetwork } from "./peer-network.ts";
 
 /** Two peers that are plain echo servers behind a network; `dial` opens a connection from n1 to n2. */
 async function echoNetwork(t: TestContext) {

@@ -4,7 +4,7 @@ import type { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Readable, Writable } from "node:stream";
-import { cancelCleanup, cleanUpOnExit } from "./end-with-process.ts";
+import { cancelCleanup, cleanUpOnExit } from "./exit-cleanup.ts";
 
 /** A disk of its own in memory, as large as it is told to be. */
 export interface SmallDisk {

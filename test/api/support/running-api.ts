@@ -17,10 +17,10 @@ import type { TrafficSample } from "../../../node/service/cluster/traffic-histor
 import type { Service } from "../../../node/service/service.ts";
 import type { ClusterStatus } from "../../../node/service/types.ts";
 import { simulatedLocation } from "../../storage/test-disks.ts";
-import { collect, InProcessCluster, type InProcessNode } from "../../support/depot-cluster.ts";
+import { collect, InProcessCluster, type InProcessNode } from "../../support/in-process-cluster.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { SteadyClock } from "../../support/steady-clock.ts";
-import { watchUndocumented } from "./undocumented.ts";
+import { watchUndocumented } from "./undocumented-responses.ts";
 
 /** A phrase, as the configuration takes it. */
 export const adminToken = "an admin token: for tests";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createMetrics, createProcessMetrics, meterOf } from "../../../node/base/telemetry/metrics.ts";
 import { version } from "../../../node/base/version.ts";
-import { retainedBytes } from "../../support/held-bytes.ts";
+import { retainedBytes } from "../../support/retained-bytes.ts";
 
 test("Process metrics: they keep nothing of a node that has ended, and are there for the next one", async () => {
   const ended = new WeakRef(createProcessMetrics());

@@ -6,7 +6,7 @@ import { levelOfCommand } from "../../../node/catalog/commands/command-layouts.t
 import { currentLevel, firstLevel } from "../../../node/catalog/model/level.ts";
 import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
 import { encodeLevel } from "../../../node/catalog/tables/row-codec.ts";
-import { firstReleaseFounding } from "../../support/released-founding.ts";
+import { firstReleaseFounding } from "../../support/first-release-founding.ts";
 import {
   ann,
   count,

@@ -33,7 +33,7 @@ test("Locks at level 3: a file that moves there does not end a locked one in its
     put(catalog, "one", 1, { attributes });
     put(catalog, "two", 2, { name: other });
     const move = (fields: object) => catalog.apply(edit({ name: other, newName: name, ...fields }));
-    assert.equal(refusal(move({ replaces: id<BlobId>(1), mayShorten: true })), "forbidden");
+    assert.equal(refusal(move({ replaces: id<BlobId>(1), bypassesGovernance: true })), "forbidden");
     assert.equal(move({}).type, "edited");
     assert.equal(former(catalog).blob.blobId, id(1));
     checkCatalog(catalog);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { foundingWrites } from "../../../node/catalog/apply/apply.ts";
 import type { Match, Preconditions } from "../../../node/catalog/commands/command-types.ts";
 import { fileTag, s3Tag } from "../../../node/catalog/model/preconditions.ts";
-import { firstReleaseFounding } from "../../support/released-founding.ts";
+import { firstReleaseFounding } from "../../support/first-release-founding.ts";
 import {
   count,
   deposit,

@@ -22,7 +22,7 @@ import { destinationFor } from "../../../cli/download/retrieve-file.ts";
 import { readStableFile } from "../../../cli/fs/stable-file.ts";
 import { DepositoClient } from "../../../client/index.ts";
 import { startApi } from "../../api/support/running-api.ts";
-import { startFaultyProxy } from "../../client/support/bad-wire.ts";
+import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
 import { bundled } from "../../support/node-bundle.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { temporaryFolder } from "../../support/serve.ts";
 import { Terminal } from "../../support/terminal.ts";
-import { startCliUser } from "../support/person.ts";
+import { startCliUser } from "../support/cli-user.ts";
 
 test("Command line: get asks before it replaces files with other bytes, and in scripts leaves them if told so", async (t) => {
   const { client, environment, run } = await startCliUser();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClientId } from "../../../node/base/ids.ts";
-import { setLegalHold, startCliUser } from "../support/person.ts";
+import { setLegalHold, startCliUser } from "../support/cli-user.ts";
 
 test("Command line: a refusal by an object lock does not suggest other credentials", async () => {
   const person = await startCliUser();

@@ -8,7 +8,7 @@ import { readStableFile } from "../../../cli/fs/stable-file.ts";
 import { openSource } from "../../../client/base/source.ts";
 import { bundled } from "../../support/node-bundle.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startCliUser } from "../support/person.ts";
+import { startCliUser } from "../support/cli-user.ts";
 
 const { signal } = new AbortController();
 

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { findLocalFiles } from "../../../cli/fs/local-files.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startCliUser } from "../support/person.ts";
+import { startCliUser } from "../support/cli-user.ts";
 
 const mainFile = fileURLToPath(new URL("../../../node/main.ts", import.meta.url));
 

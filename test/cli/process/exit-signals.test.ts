@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { exitCodes } from "../../../cli/errors/exit-codes.ts";
 import { bundled } from "../../support/node-bundle.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startCliUser } from "../support/person.ts";
+import { startCliUser } from "../support/cli-user.ts";
 
 test("Command line: a deposit without a terminal goes on when one closes, as `nohup` has it", async () => {
   const { api, client, environment } = await startCliUser();

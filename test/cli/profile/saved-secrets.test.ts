@@ -9,7 +9,7 @@ import { localNodes } from "../../../cli/local/cluster-file.ts";
 import { RunningCluster } from "../../../cli/local/running-cluster.ts";
 import { DepositoClient } from "../../../client/index.ts";
 import { adminToken, startApi } from "../../api/support/running-api.ts";
-import { startFaultyProxy } from "../../client/support/bad-wire.ts";
+import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";

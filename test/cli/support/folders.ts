@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSy
 import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startCliUser } from "./person.ts";
+import { startCliUser } from "./cli-user.ts";
 
 /** Long ago, so that no file is read twice for having just been written. */
 export const longAgo = new Date("2020-02-03T04:05:06.789Z");

@@ -14,8 +14,8 @@ import {
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { temporaryFolder } from "../../support/serve.ts";
+import { startCliUser } from "../support/cli-user.ts";
 import { contentOf, longAgo, write } from "../support/folders.ts";
-import { startCliUser } from "../support/person.ts";
 
 async function start(t: TestContext) {
   const person = await startCliUser();

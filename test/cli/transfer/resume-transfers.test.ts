@@ -10,11 +10,11 @@ import { describe, type TestContext, test } from "node:test";
 import type * as LocalParts from "../../../cli/fs/partial-files.ts";
 import { claimPartial, cleanUpPartials, newPartialPath } from "../../../cli/fs/partial-files.ts";
 import { PausedUploads } from "../../../cli/upload/paused-uploads.ts";
-import { startFaultyProxy } from "../../client/support/bad-wire.ts";
+import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
 import { bundled } from "../../support/node-bundle.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startCliUser } from "../support/person.ts";
+import { startCliUser } from "../support/cli-user.ts";
 
 const mebibyte = 1024 * 1024;
 const film = Buffer.alloc(12 * mebibyte, "frames of a film, ");

@@ -8,11 +8,11 @@ import { silentProgress } from "../../../cli/output/progress.ts";
 import { Session } from "../../../cli/session.ts";
 import { depositFile } from "../../../cli/upload/deposit-file.ts";
 import { compareBytes } from "../../../cli/upload/remote-records.ts";
-import { startFaultyProxy } from "../../client/support/bad-wire.ts";
+import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
 import { bundled } from "../../support/node-bundle.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startCliUser } from "../support/person.ts";
+import { startCliUser } from "../support/cli-user.ts";
 
 describe("Command line: an original that check or put calls safe can be deleted without loss", async () => {
   const { api, client, environment, run } = await startCliUser();

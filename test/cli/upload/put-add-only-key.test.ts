@@ -3,7 +3,7 @@ import { mkdirSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
-import { InProcessCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { environmentOf, runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 

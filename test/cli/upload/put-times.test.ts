@@ -6,7 +6,7 @@ import { silentProgress } from "../../../cli/output/progress.ts";
 import { Session } from "../../../cli/session.ts";
 import { uploadDirection } from "../../../cli/sync/upload.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { startCliUser } from "../support/person.ts";
+import { startCliUser } from "../support/cli-user.ts";
 
 test("Command line: put keeps the times and permissions of files, also of those whose bytes are there already", async (t) => {
   const folder = temporaryFolder(t);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startCliUser } from "../support/person.ts";
+import { startCliUser } from "../support/cli-user.ts";
 
 test("Command line: what a command writes is deposited only if it ended well, and each part of a pipe in it", async () => {
   const { client, run } = await startCliUser();

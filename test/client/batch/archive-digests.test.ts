@@ -9,7 +9,7 @@ import { DepositoClient } from "../../../client/index.ts";
 import { blockBytes, checksumOf, fields, paddingOf } from "../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../client/tar/write.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
 const folder = "folder/";

@@ -5,7 +5,7 @@ import type { PutManyOptions } from "../../../client/batch/batch-puts.ts";
 import { DepositoClient, DepositoProblem, type FileToPut } from "../../../client/index.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 /** Requests of the client, by method and path. */
 let asked: string[] = [];

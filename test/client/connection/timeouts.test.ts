@@ -7,7 +7,7 @@ import { KeepAliveStream } from "../../../client/upload/keep-alive-stream.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { startApi } from "../../api/support/running-api.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
-import { startFaultyProxy } from "../support/bad-wire.ts";
+import { startFaultyProxy } from "../support/faulty-proxy.ts";
 import { pseudoBytes } from "../support/pseudo-bytes.ts";
 
 /** A node that hangs: connections are taken, and nothing is ever said. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { DepositoClient } from "../../../client/index.ts";
 import { startApi } from "../../api/support/running-api.ts";
-import { startFaultyProxy } from "../support/bad-wire.ts";
+import { startFaultyProxy } from "../support/faulty-proxy.ts";
 
 describe("Library: what changes in a cluster", async () => {
   const api = await startApi();

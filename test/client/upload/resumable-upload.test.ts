@@ -11,7 +11,7 @@ import {
 } from "../../../client/index.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { startApi } from "../../api/support/running-api.ts";
-import { startFaultyProxy } from "../support/bad-wire.ts";
+import { startFaultyProxy } from "../support/faulty-proxy.ts";
 import { pseudoBytes } from "../support/pseudo-bytes.ts";
 
 const sizeBytes = 8 * 1024 * 1024;

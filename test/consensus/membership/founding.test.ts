@@ -17,7 +17,7 @@ import { keyText } from "../../../node/catalog/tables/keys.ts";
 import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
 import { agreeOnFounding, createFounding, type FoundOrJoin } from "../../../node/consensus/membership/founding.ts";
 import type { Hello, Roster } from "../../../node/peers/calls/hello.ts";
-import { AutoAdvancingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../simulator/disk/auto-advancing-clock.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
 function member(id: string, port: number): MemberInfo {

@@ -11,7 +11,7 @@ import { MemberDirectory } from "../../../node/consensus/membership/member-direc
 import type { NodeIdentity } from "../../../node/storage/types.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 import { register } from "../support/clients.ts";
-import { FakeFiles } from "../support/files.ts";
+import { FakeFiles } from "../support/fake-files.ts";
 import { ReplicationGroup, type RunningNode } from "../support/replication-group.ts";
 
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];

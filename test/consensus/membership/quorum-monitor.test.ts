@@ -5,7 +5,7 @@ import { QuorumMonitor } from "../../../node/consensus/membership/quorum-monitor
 import type { Configuration, RaftStatus } from "../../../node/raft/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { nodeStatus } from "../../support/node-status.ts";
-import { recordingLogger } from "../../support/recorded-log.ts";
+import { recordingLogger } from "../../support/recording-logger.ts";
 
 const ids = ["n1", "n2", "n3", "n4", "n5"] as NodeId[];
 const [n1, n2, n3, n4, n5] = ids as [NodeId, NodeId, NodeId, NodeId, NodeId];

@@ -14,7 +14,7 @@ import { pullSnapshot } from "../../../node/consensus/snapshot/pull-snapshot.ts"
 import { SnapshotServer } from "../../../node/consensus/snapshot/snapshot-server.ts";
 import type { SnapshotChunk, SnapshotCursor } from "../../../node/peers/types.ts";
 import type { CatalogInstaller, CatalogStore } from "../../../node/storage/types.ts";
-import { AutoAdvancingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../simulator/disk/auto-advancing-clock.ts";
 import { examples } from "../../support/long-form.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
 import { foundingOf } from "../support/node-disk.ts";

@@ -12,7 +12,7 @@ import type { Entry } from "../../../node/raft/types.ts";
 import type { CatalogStore } from "../../../node/storage/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
-import { recordingLogger } from "../../support/recorded-log.ts";
+import { recordingLogger } from "../../support/recording-logger.ts";
 import { commandEntries, commandEntry, foundingOf, member } from "../support/node-disk.ts";
 
 const [n2, n3] = ["n2", "n3"] as [NodeId, NodeId];

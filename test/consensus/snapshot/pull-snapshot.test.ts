@@ -17,7 +17,7 @@ import { pullSnapshot, type SnapshotTransfer } from "../../../node/consensus/sna
 import { SnapshotServer } from "../../../node/consensus/snapshot/snapshot-server.ts";
 import type { SnapshotChunk, SnapshotCursor } from "../../../node/peers/types.ts";
 import type { CatalogStore, OpenedStores } from "../../../node/storage/types.ts";
-import { AutoAdvancingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../simulator/disk/auto-advancing-clock.ts";
 import { commandEntry, foundingOf, registerClient, temporaryFolder, withDisk } from "../support/node-disk.ts";
 
 const [n2, n3] = ["n2", "n3"] as NodeId[] as [NodeId, NodeId];

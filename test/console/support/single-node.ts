@@ -4,7 +4,7 @@ import type { Credentials } from "../../../cli/local/cluster-api.ts";
 import { DepositoClient } from "../../../client/index.ts";
 import { startCluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
-import { openBrowser } from "./visitor.ts";
+import { openBrowser } from "./console-user.ts";
 
 /** A browser, and one real node with a client; all end with the test. */
 export interface SingleNode {

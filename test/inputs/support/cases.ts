@@ -1,7 +1,7 @@
 import { pick, type Random, shuffled } from "../../support/seeded-random.ts";
 import { keyKinds } from "./account.ts";
 import type { Changes } from "./fields.ts";
-import type { Case, RequestUnderTest } from "./subject.ts";
+import type { Case, RequestUnderTest } from "./request-under-test.ts";
 
 export interface CaseCounts {
   /** The most values for one field of one request; 0: only the fields that chance picks for `perKey`. */

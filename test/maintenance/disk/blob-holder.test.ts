@@ -8,7 +8,7 @@ import { BlobHolder, type BlobHolderOptions } from "../../../node/maintenance/di
 import type { PeerClient } from "../../../node/peers/types.ts";
 import type { StoredBlob } from "../../../node/storage/blobs/blob-format.ts";
 import type { BlobStore } from "../../../node/storage/types.ts";
-import { AutoAdvancingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../simulator/disk/auto-advancing-clock.ts";
 import { type BlobHarness, blobHarness } from "../../storage/blobs/blob-harness.ts";
 import { blobOf, openFilesBelow, readBack, rejectsWith, type TestBlob } from "../../storage/blobs/builders.ts";
 import { type SpyDisk, spyDisk } from "../../storage/spy-disk.ts";

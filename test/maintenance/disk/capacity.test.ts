@@ -15,7 +15,7 @@ import { SpaceBudget } from "../../../node/maintenance/disk/space-budget.ts";
 import { rankCandidates } from "../../../node/maintenance/replica-ranking.ts";
 import type { ServiceOptions } from "../../../node/service/options.ts";
 import { chooseNodes } from "../../../node/service/placement/choose-nodes.ts";
-import { InProcessCluster, minFreeBytes, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, minFreeBytes, someBytes } from "../../support/in-process-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
 const [n1, n2] = ["n1", "n2"] as NodeId[] as [NodeId, NodeId];

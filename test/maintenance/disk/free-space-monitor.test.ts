@@ -9,7 +9,7 @@ import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
 import { lowSpaceWarning } from "../../../node/maintenance/disk/capacity.ts";
 import { FreeSpaceMonitor } from "../../../node/maintenance/disk/free-space-monitor.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
-import { InProcessCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
 /** A clock whose timers are fired by hand. */

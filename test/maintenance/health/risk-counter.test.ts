@@ -5,7 +5,7 @@ import { logIndex, type NodeId } from "../../../node/base/ids.ts";
 import type { CatalogReader } from "../../../node/catalog/model/types.ts";
 import { RiskCounter } from "../../../node/maintenance/health/risk-counter.ts";
 import type { CatalogSnapshot } from "../../../node/storage/types.ts";
-import { FakeFiles } from "../../consensus/support/files.ts";
+import { FakeFiles } from "../../consensus/support/fake-files.ts";
 import { foundingOf } from "../../consensus/support/node-disk.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
 import { ManualClock } from "../../support/manual-clock.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BlobId } from "../../../node/base/ids.ts";
-import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { blockBytes as block, headerBytes } from "../../support/encoded-replica.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 import { examples } from "../../support/long-form.ts";
 import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 import { seededRandom } from "../../support/seeded-random.ts";

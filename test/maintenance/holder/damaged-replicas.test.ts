@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { blockBytes, headerBytes } from "../../support/encoded-replica.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { deleteReplica, flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
 const sizesBytes = [1000, 400_000];

@@ -6,7 +6,7 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { Outcome } from "../../../node/catalog/model/types.ts";
 import { readMember } from "../../../node/catalog/tables/read-rows.ts";
 import { hashSecret } from "../../../node/service/request/grant.ts";
-import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 import { deleteReplicaFiles, locateReplicas } from "../../support/replicas-on-disk.ts";
 
 let cluster: InProcessCluster;

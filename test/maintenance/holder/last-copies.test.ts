@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
-import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { headerBytes } from "../../support/encoded-replica.ts";
 import { grantTo } from "../../support/grants.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
 let cluster: InProcessCluster;

@@ -7,7 +7,7 @@ import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { GarbageCollector } from "../../../node/maintenance/holder/garbage-collector.ts";
 import { ReplicaProofs } from "../../../node/maintenance/holder/replica-proofs.ts";
 import { blobOf } from "../../storage/blobs/builders.ts";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { InProcessPeers } from "../../support/in-process-peers.ts";
 
 // After a restore the catalog is that of the backup, and replicas lie where they were moved since.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 test("Proofs: a node that hears no majority has no other read replicas, and keeps its own", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true });

@@ -4,7 +4,7 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import { logIndex, type NodeId } from "../../../node/base/ids.ts";
 import { PullSources } from "../../../node/maintenance/holder/pull-sources.ts";
 import type { MaintenanceOptions } from "../../../node/maintenance/options.ts";
-import { FakeFiles } from "../../consensus/support/files.ts";
+import { FakeFiles } from "../../consensus/support/fake-files.ts";
 import { foundingOf } from "../../consensus/support/node-disk.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
 import { nextPosition } from "../../support/report-positions.ts";

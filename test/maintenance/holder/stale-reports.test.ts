@@ -5,7 +5,7 @@ import type { BlobId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { readLastReport, readReplica } from "../../../node/catalog/tables/read-rows.ts";
-import { InProcessCluster, type InProcessNode, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, type InProcessNode, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 
 let cluster: InProcessCluster;
 beforeEach(async (t) => {

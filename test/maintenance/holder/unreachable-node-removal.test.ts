@@ -4,8 +4,8 @@ import { beforeEach, test } from "node:test";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { headerBytes } from "../../support/encoded-replica.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
 let cluster: InProcessCluster;

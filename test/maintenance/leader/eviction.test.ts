@@ -9,8 +9,8 @@ import { undoBytesOf } from "../../../node/maintenance/leader/eviction.ts";
 import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
 import { startS3Server } from "../../api/s3/support/start-server.ts";
-import { noPreconditions } from "../../support/depot-cluster.ts";
 import { grantOf } from "../../support/grants.ts";
+import { noPreconditions } from "../../support/in-process-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
 const dayMs = 86_400_000;

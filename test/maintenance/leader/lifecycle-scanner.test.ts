@@ -5,7 +5,7 @@ import { partName, targetNameAttributes, uploadName } from "../../../node/catalo
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
 import { LifecycleScanner } from "../../../node/maintenance/leader/lifecycle-scanner.ts";
-import { chunksOf, InProcessCluster } from "../../support/depot-cluster.ts";
+import { chunksOf, InProcessCluster } from "../../support/in-process-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
 const dayMs = 86_400_000;

@@ -17,7 +17,7 @@ import { Migration } from "../../../node/maintenance/leader/migration.ts";
 import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
 import { S3Client } from "../../api/s3/support/s3-client.ts";
-import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
 const dayMs = 86_400_000;
 const versioning = (status: string) => `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;

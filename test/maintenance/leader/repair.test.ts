@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
-import { FakeFiles } from "../../consensus/support/files.ts";
+import { FakeFiles } from "../../consensus/support/fake-files.ts";
 import { fastTimings, ReplicationGroup, type RunningNode } from "../../consensus/support/replication-group.ts";
 
 const graceMs = 1500;

@@ -26,11 +26,11 @@ import type { NodeStatus } from "../../../node/peers/streams/node-status.ts";
 import { encodeConfiguration } from "../../../node/raft/configuration.ts";
 import type { DesiredMembers } from "../../../node/raft/types.ts";
 import { foundingOf, member, registerClient } from "../../consensus/support/node-disk.ts";
+import { firstReleaseFounding } from "../../support/first-release-founding.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
 import { nodeStatus } from "../../support/node-status.ts";
-import { firstReleaseFounding } from "../../support/released-founding.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 
 const [n1, n2, n3] = ["n1", "n2", "n3"] as NodeId[] as [NodeId, NodeId, NodeId];

@@ -4,7 +4,7 @@ import type { NodeId, ReplicaCount } from "../../../node/base/ids.ts";
 import { originalName } from "../../../node/catalog/model/names.ts";
 import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
 import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
-import { InProcessCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
 const dayMs = 86_400_000;

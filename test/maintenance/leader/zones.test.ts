@@ -11,7 +11,7 @@ import {
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
 import { rankCandidates } from "../../../node/maintenance/replica-ranking.ts";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 

@@ -7,8 +7,8 @@ import { deriveKeyCredentials, deriveResetSecret } from "../../../node/service/a
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
 import { commandIdFor } from "../../../node/service/request/propose-once.ts";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 3 });
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
-import { InProcessCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
 const [minuteMs, hourMs] = [60_000, 3_600_000];
 

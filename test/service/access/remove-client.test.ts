@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { hiddenName, parseFileName } from "../../../node/catalog/model/names.ts";
 import { accessKeyRange } from "../../../node/catalog/tables/keys.ts";
-import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 2 });
 

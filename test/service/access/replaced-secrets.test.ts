@@ -5,8 +5,8 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { type SecretFingerprint, secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
-import { chunksOf, InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { grantOf } from "../../support/grants.ts";
+import { chunksOf, InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 3 });
 afterEach(() => {

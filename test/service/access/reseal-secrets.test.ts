@@ -4,7 +4,7 @@ import { systemRandom } from "../../../node/base/random-source.ts";
 import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import { SealedSecrets } from "../../../node/service/access/sealed-secrets.ts";
-import { InProcessCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
 const former = "the former secret of the cluster";
 const next = "the secret of the cluster to come";

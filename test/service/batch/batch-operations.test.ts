@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
-import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
 const file = (name: string, text = name) => ({
   name: parseFileName(name),

@@ -5,7 +5,7 @@ import { logIndex } from "../../../node/base/ids.ts";
 import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
 import { registerStatusMetrics } from "../../../node/service/cluster/status-metrics.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { metricValue } from "../../support/metric-value.ts";
 import { idleFollower } from "../../support/node-status.ts";
 import { nextPosition } from "../../support/report-positions.ts";

@@ -9,7 +9,7 @@ import type { Gossip } from "../../../node/consensus/types.ts";
 import { sourcesOf } from "../../../node/maintenance/read-sources.ts";
 import type { Hello, Roster } from "../../../node/peers/calls/hello.ts";
 import type { ClusterEvent } from "../../../node/service/types.ts";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];
 const at = { host: "10.0.0.4", port: 4104 };

@@ -5,9 +5,9 @@ import { currentLevel, firstLevel } from "../../../node/catalog/model/level.ts";
 import { raiseLevel } from "../../../node/service/cluster/members.ts";
 import type { ServiceOptions } from "../../../node/service/options.ts";
 import { foundingOf } from "../../consensus/support/node-disk.ts";
+import { firstReleaseFounding } from "../../support/first-release-founding.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
 import { nodeStatus } from "../../support/node-status.ts";
-import { firstReleaseFounding } from "../../support/released-founding.ts";
 
 test("An operator raises the level as soon as every node can follow, and is told which cannot", async () => {
   const replication = new InProcessReplication(

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { systemClock } from "../../../node/base/clock.ts";
 import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
-import { chunksOf, InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
+import { chunksOf, InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 const sizeBytes = 512 * 1024;
 const cluster = await InProcessCluster.start({ nodes: 1 });

@@ -3,7 +3,7 @@ import { afterEach, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { DepositResult } from "../../../node/service/types.ts";
-import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 
 const megabyte = 1024 * 1024;
 const cluster = await InProcessCluster.start({ nodes: 4 });

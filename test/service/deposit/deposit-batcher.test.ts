@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
 
 const onlyNew = { ifMatch: undefined, ifNoneMatch: { type: "any" } } as const;

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
-import { chunksOf, InProcessCluster, minFreeBytes, someBytes } from "../../support/depot-cluster.ts";
-import { retainedBytes } from "../../support/held-bytes.ts";
+import { chunksOf, InProcessCluster, minFreeBytes, someBytes } from "../../support/in-process-cluster.ts";
 import { type HolderCall, unreachable } from "../../support/in-process-peers.ts";
 import { examples } from "../../support/long-form.ts";
+import { retainedBytes } from "../../support/retained-bytes.ts";
 
 const megabyte = 1024 * 1024;
 const cluster = await InProcessCluster.start({ nodes: 5 });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { markTransient } from "../../../node/base/transient-buffers.ts";
-import { chunksOf, InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
+import { chunksOf, InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
 import { sha256Of } from "../../support/sha256.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 test("Deposit: a type that was not given comes from the name and the bytes; one that was chosen stays", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1 });

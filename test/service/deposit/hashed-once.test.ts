@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import crypto, { Hash, hash } from "node:crypto";
 import { syncBuiltinESMExports } from "node:module";
 import { test } from "node:test";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { countHashedBytes } from "../../support/hashed-bytes.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 test("Deposit: each byte of a large file is hashed once, however many nodes store it", async (t) => {
   const cluster = await InProcessCluster.start({ nodes: 3 });

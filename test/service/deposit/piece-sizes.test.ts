@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
-import { chunksOf, InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
+import { chunksOf, InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 const mebibyte = 1024 * 1024;
 const cluster = await InProcessCluster.start({ nodes: 1 });

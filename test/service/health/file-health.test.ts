@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { logIndex, type NodeId, newBlobId, parseBlobId, staged } from "../../../node/base/ids.ts";
 import type { Holder } from "../../../node/catalog/model/types.ts";
 import { healthOf } from "../../../node/service/health/file-health.ts";
-import { InProcessCluster } from "../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
 test("Placement: a holder was verified as far back as its own scrub tells, and a missing one never", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });

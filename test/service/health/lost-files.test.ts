@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ClientId, logIndex, type NodeId, newClientId } from "../../../node/base/ids.ts";
 import type { FileCursor } from "../../../node/service/types.ts";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { sha256Of } from "../../support/sha256.ts";
 
 for (const sizeBytes of [1000, 400_000])

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 test("Reconcile: that a replica is lost is told at once, however much waits to be made: others' may not be given up for it", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true, repair: { maxMiBPerSecond: 1 } });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { headerBytes } from "../../support/encoded-replica.ts";
+import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
 test("Verify: a replica that has rotted counts no more, and one whose node does not answer is out of reach", async () => {

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
-import { InProcessCluster } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 3 });
 

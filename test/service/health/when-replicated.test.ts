@@ -3,8 +3,8 @@ import { beforeEach, describe, test } from "node:test";
 import { logIndex, type NodeId, newClientId } from "../../../node/base/ids.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import type { FileEvent } from "../../../node/service/types.ts";
-import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 
 let cluster: InProcessCluster;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type FileMetadata, pickMetadata } from "../../../node/catalog/model/file-metadata.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 4 });
 

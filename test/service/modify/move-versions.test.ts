@@ -7,7 +7,7 @@ import { recordTag } from "../../../node/catalog/model/preconditions.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
 import type { EditRequest } from "../../../node/service/request/file-requests.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
-import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 
 const names = (from: string, to: string) => ({
   name: parseFileName(from),

@@ -5,7 +5,7 @@ import type { FileMetadata } from "../../../node/catalog/model/file-metadata.ts"
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { recordTag } from "../../../node/catalog/model/preconditions.ts";
 import type { EditRequest } from "../../../node/service/request/file-requests.ts";
-import { InProcessCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 
 const sizeBytes = 1000;
 let cluster: InProcessCluster;

@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import { newBlobId, type Sha256 } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { BlobCache, withBlobCache } from "../../../node/service/read/blob-cache.ts";
-import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 import { sha256Of } from "../../support/sha256.ts";
 
 describe("Recent blobs", () => {

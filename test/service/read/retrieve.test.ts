@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import { collect, InProcessCluster, someBytes } from "../../support/depot-cluster.ts";
 import { headerBytes } from "../../support/encoded-replica.ts";
 import { grantTo } from "../../support/grants.ts";
+import { collect, InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
 import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 

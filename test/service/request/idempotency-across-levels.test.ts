@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { currentLevel } from "../../../node/catalog/model/level.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
-import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
 test("Repeated: a request counts once also where the group's level was raised in between", async () => {
   const cluster = await InProcessCluster.start({ nodes: 2, level: 2 });

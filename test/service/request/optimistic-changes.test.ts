@@ -14,7 +14,7 @@ import {
   noPreconditions,
   someBytes,
   type TestDeposit,
-} from "../../support/depot-cluster.ts";
+} from "../../support/in-process-cluster.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
 
 // A change begins by what its node has applied. Here that is often out of date: the node learns what happened only with the

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { InProcessCluster } from "../../support/depot-cluster.ts";
 import { grantOf } from "../../support/grants.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
 test("Keys: a limited one is refused with what it asked for, and with what may do that", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1 });

@@ -6,8 +6,8 @@ import type { Preconditions } from "../../../node/catalog/commands/command-types
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { RequestIdempotency, type RequestIdentity } from "../../../node/service/request/idempotency.ts";
-import { InProcessCluster, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
 import { grantTo } from "../../support/grants.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 
 // Each request is sent again as a client does whose answer was lost: with the same key, to another node.

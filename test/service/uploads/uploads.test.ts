@@ -12,7 +12,13 @@ import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import type { UploadState } from "../../../node/storage/uploads/upload-holder.ts";
 import type { UploadInfo } from "../../../node/storage/uploads/upload-record.ts";
 import { flipByte } from "../../storage/test-disks.ts";
-import { chunksOf, InProcessCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/depot-cluster.ts";
+import {
+  chunksOf,
+  InProcessCluster,
+  minFreeBytes,
+  noPreconditions,
+  someBytes,
+} from "../../support/in-process-cluster.ts";
 import { replicasIn } from "../../support/replicas-on-disk.ts";
 import { sha256Of } from "../../support/sha256.ts";
 

@@ -6,7 +6,7 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { LifecycleScanner } from "../../../node/maintenance/leader/lifecycle-scanner.ts";
 import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.ts";
 import { deposit, n1, remove } from "../../catalog/support/fixture.ts";
-import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 import { examples } from "../../support/long-form.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 

@@ -9,7 +9,7 @@ import type { VersionsRequest } from "../../../node/service/versions/list-versio
 import type { RevertFolderRequest } from "../../../node/service/versions/revert-folder.ts";
 import { type S3Entry, s3EntriesOf, uniqueIdOf } from "../../../node/service/versions/s3-find.ts";
 import type { VersionId } from "../../../node/service/versions/s3-version-id.ts";
-import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
 /** A cluster that keeps an undo history, and in which each change takes a second. */
 async function start(t: TestContext, level?: number) {

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileAttributes } from "../../../node/catalog/model/types.ts";
 import { BatchIdempotency } from "../../../node/service/request/batch-idempotency.ts";
-import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 import { grantOf } from "../../support/grants.ts";
+import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
 const yearMs = 365 * 86_400_000;
 

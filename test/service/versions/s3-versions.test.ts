@@ -5,7 +5,7 @@ import { originOf } from "../../../node/catalog/model/record-updates.ts";
 import type { S3Versions } from "../../../node/catalog/tables/rules.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
 import type { VersionId } from "../../../node/service/versions/s3-version-id.ts";
-import { InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
+import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
 const name = (text: string) => text as FileName;
 const isAborted = () => false;

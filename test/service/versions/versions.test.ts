@@ -6,8 +6,8 @@ import { BatchIdempotency } from "../../../node/service/request/batch-idempotenc
 import type { Grant } from "../../../node/service/request/grant.ts";
 import { type VersionsRequest, versionRefOf } from "../../../node/service/versions/list-versions.ts";
 import type { RevertFolderResult } from "../../../node/service/versions/revert-folder.ts";
-import { collect, InProcessCluster, noPreconditions } from "../../support/depot-cluster.ts";
 import { grantOf } from "../../support/grants.ts";
+import { collect, InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
 const dayMs = 86_400_000;
 

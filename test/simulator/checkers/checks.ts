@@ -9,12 +9,12 @@ import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { ConsensusCore, Input } from "../../../node/raft/types.ts";
 import type { Coverage } from "../coverage.ts";
 import type { Plan } from "../plan.ts";
-import { assertCheck, Violation } from "../violation.ts";
 import { ConsensusChecks } from "./consensus.ts";
-import { RaftCoverage } from "./landmarks.ts";
 import { type CopyHolder, type Destruction, LastCopyChecks } from "./last-copies.ts";
 import { PublicNameChecks } from "./public-names.ts";
+import { RaftCoverage } from "./raft-coverage.ts";
 import { ReplicaChecks } from "./replicas.ts";
+import { assertCheck, Violation } from "./violation.ts";
 
 /** What the checks read from a node and its disk. */
 interface CheckedNode extends CopyHolder {

@@ -11,9 +11,9 @@ import type {
   RaftOptions,
 } from "../../../node/raft/types.ts";
 import type { Coverage } from "../coverage.ts";
-import { assertCheck } from "../violation.ts";
 import { checkElected, checkVotes, type VotesReceived } from "./elections.ts";
 import { LogView } from "./log-view.ts";
+import { assertCheck } from "./violation.ts";
 
 const emptyPosition: LogPosition = { index: logIndex(0), term: termOf(0) };
 

@@ -2,8 +2,8 @@ import type { NodeId, Term } from "../../../node/base/ids.ts";
 import type { ConfigurationHistory } from "../../../node/raft/configuration-history.ts";
 import { isUpToDateWith } from "../../../node/raft/log-position.ts";
 import type { Effects, LogPosition, RaftMessage } from "../../../node/raft/types.ts";
-import { assertCheck } from "../violation.ts";
 import type { LogView } from "./log-view.ts";
+import { assertCheck } from "./violation.ts";
 
 /** The nodes whose votes for a core arrived, in its term. */
 export interface VotesReceived {

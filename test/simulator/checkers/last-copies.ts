@@ -1,6 +1,6 @@
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
-import { assertCheck } from "../violation.ts";
+import { assertCheck } from "./violation.ts";
 
 /** A node with its disk, whether it runs or not. */
 export interface CopyHolder {

@@ -3,7 +3,7 @@ import { foldersIn } from "../../../node/catalog/folders/read-folders.ts";
 import type { PublicName } from "../../../node/catalog/model/names.ts";
 import type { CatalogView } from "../../../node/catalog/model/types.ts";
 import { parsePublicName, readPublicNameOwner } from "../../../node/catalog/tables/publications.ts";
-import { assertCheck } from "../violation.ts";
+import { assertCheck } from "./violation.ts";
 
 /** What the clients of a world ask for: fewer than there are clients. */
 export const publicNames = ["show", "window"].map((name) => parsePublicName(name) as PublicName);

@@ -9,7 +9,7 @@ import { fileExtras } from "../../../node/catalog/tables/row-codec.ts";
 import type { AppliedBatch } from "../../../node/consensus/log/applier.ts";
 import type { Entry } from "../../../node/raft/types.ts";
 import type { Coverage } from "../coverage.ts";
-import { assertCheck } from "../violation.ts";
+import { assertCheck } from "./violation.ts";
 
 /** What happened between two looks. */
 interface BatchChanges {

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { seeded } from "../../raft/support/fixtures.ts";
 import { examples } from "../../support/long-form.ts";
-import { runDiskWorkload } from "./disk-worker.ts";
-import { AckHistory } from "./history.ts";
-import { AutoAdvancingClock } from "./self-winding-clock.ts";
+import { AckHistory } from "./ack-history.ts";
+import { AutoAdvancingClock } from "./auto-advancing-clock.ts";
+import { runDiskWorkload } from "./disk-workload.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";
 
 const seeds = examples(4, 60);

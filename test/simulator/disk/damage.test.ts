@@ -4,11 +4,11 @@ import { DepositoError, hasCode } from "../../../node/base/errors.ts";
 import type { BlobStore } from "../../../node/storage/types.ts";
 import { seeded } from "../../raft/support/fixtures.ts";
 import { examples } from "../../support/long-form.ts";
-import { recordingLogger } from "../../support/recorded-log.ts";
-import { openAll, runDiskWorkload } from "./disk-worker.ts";
-import { AckHistory } from "./history.ts";
-import { checkDamageReported, type DamagedStore } from "./honesty.ts";
-import { AutoAdvancingClock } from "./self-winding-clock.ts";
+import { recordingLogger } from "../../support/recording-logger.ts";
+import { AckHistory } from "./ack-history.ts";
+import { AutoAdvancingClock } from "./auto-advancing-clock.ts";
+import { checkDamageReported, type DamagedStore } from "./check-damage-reported.ts";
+import { openAll, runDiskWorkload } from "./disk-workload.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";
 
 const seeds = examples(5, 60);

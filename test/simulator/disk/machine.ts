@@ -1,9 +1,9 @@
 import type { Clock, Random } from "../../../node/base/clock.ts";
 import type { Write } from "../../../node/catalog/model/types.ts";
-import type { FileTree } from "./disk-contents.ts";
 import type { DiskEvents } from "./disk-events.ts";
 import type { ArmedFaults } from "./disk-faults.ts";
 import type { DiskLatency } from "./disk-latency.ts";
+import type { FileTree } from "./file-tree.ts";
 import type { Inode } from "./simulated-directory.ts";
 
 /** Told what a process does to its files. */

@@ -1,6 +1,6 @@
 import type { Random } from "../../../node/base/clock.ts";
 import type { SimulatedFile } from "./simulated-file.ts";
-import type { SimulatedLevelDb } from "./simulated-level.ts";
+import type { SimulatedLevelDb } from "./simulated-leveldb.ts";
 
 export type Inode = SimulatedFile | SimulatedDirectory | SimulatedLevelDb;
 

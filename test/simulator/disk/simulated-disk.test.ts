@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
 import { seeded } from "../../raft/support/fixtures.ts";
 import { bytesOf } from "../../storage/test-disks.ts";
-import { AutoAdvancingClock } from "./self-winding-clock.ts";
+import { AutoAdvancingClock } from "./auto-advancing-clock.ts";
 import { SimulatedDisk } from "./simulated-disk.ts";
 
 const memory = { writeBufferBytes: 0, cacheBytes: 0 };

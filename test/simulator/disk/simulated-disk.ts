@@ -1,16 +1,16 @@
 import type { Clock, Random } from "../../../node/base/clock.ts";
 import { invariant } from "../../../node/base/invariant.ts";
 import type { Row, StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
-import { FileTree, sizeOf } from "./disk-contents.ts";
 import { DiskEvents } from "./disk-events.ts";
 import { ArmedFaults } from "./disk-faults.ts";
 import { type DiskLatency, defaultLatency } from "./disk-latency.ts";
+import { DiskSession } from "./disk-session.ts";
+import { FileTree, sizeOf } from "./file-tree.ts";
 import type { DiskWitness, Machine } from "./machine.ts";
-import { keyToString } from "./rows.ts";
-import { DiskSession } from "./session.ts";
 import type { Inode, SimulatedDirectory } from "./simulated-directory.ts";
 import type { SimulatedFile } from "./simulated-file.ts";
-import type { SimulatedLevelDb } from "./simulated-level.ts";
+import type { SimulatedLevelDb } from "./simulated-leveldb.ts";
+import { keyToString } from "./sorted-rows.ts";
 
 export interface SimulatedDiskOptions {
   /** Gives the moment at which each call ends; nothing else ever waits. */

@@ -2,7 +2,7 @@ import type { NodeId } from "../../../node/base/ids.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
 import type { Replication } from "../../../node/consensus/types.ts";
-import type { SeededRandom } from "../seeded-chance.ts";
+import type { SeededRandom } from "../runtime/seeded-random.ts";
 import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";
 

@@ -1,5 +1,5 @@
 import type { Plan } from "../plan.ts";
-import type { SeededRandom } from "../seeded-chance.ts";
+import type { SeededRandom } from "../runtime/seeded-random.ts";
 
 /** Which nodes may lose what they hold: the same ones all along, and never a majority. */
 export class DamagedNodes<Node> {

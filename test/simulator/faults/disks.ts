@@ -1,5 +1,5 @@
-import type { SeededRandom } from "../seeded-chance.ts";
-import { capacityBytes, type SimulatedNode } from "../simulated-node.ts";
+import type { SeededRandom } from "../runtime/seeded-random.ts";
+import { capacityBytes, type SimulatedNode } from "../runtime/simulated-node.ts";
 import type { Fault } from "./fault.ts";
 
 export const fillDisk: Fault = {

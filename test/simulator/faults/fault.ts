@@ -1,4 +1,4 @@
-import type { SeededRandom } from "../seeded-chance.ts";
+import type { SeededRandom } from "../runtime/seeded-random.ts";
 import type { World } from "../world.ts";
 
 /** One way to hurt the world. */

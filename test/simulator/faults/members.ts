@@ -1,8 +1,8 @@
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
 import type { Service } from "../../../node/service/service.ts";
-import { callNode } from "../client.ts";
-import type { SimulatedNode } from "../simulated-node.ts";
+import { callNode } from "../clients/call-node.ts";
+import type { SimulatedNode } from "../runtime/simulated-node.ts";
 import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";
 import { leaderOf } from "./processes.ts";

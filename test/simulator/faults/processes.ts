@@ -1,6 +1,6 @@
 import type { NodeId } from "../../../node/base/ids.ts";
-import type { SeededRandom } from "../seeded-chance.ts";
-import type { SimulatedNode } from "../simulated-node.ts";
+import type { SeededRandom } from "../runtime/seeded-random.ts";
+import type { SimulatedNode } from "../runtime/simulated-node.ts";
 import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";
 

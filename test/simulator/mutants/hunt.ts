@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import type { CheckName } from "../violation.ts";
+import type { CheckName } from "../checkers/violation.ts";
 import type { Mutant } from "./mutant.ts";
 
 /** How a mutant was found; undefined: it survived. */

@@ -1,6 +1,6 @@
+import type { CheckName } from "../checkers/violation.ts";
 import type { FaultName } from "../faults/fault-names.ts";
 import type { OptionalClientName } from "../plan.ts";
-import type { CheckName } from "../violation.ts";
 
 /** One line of production code, and the wrong one in its place. */
 interface Edit {

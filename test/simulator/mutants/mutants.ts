@@ -1,4 +1,4 @@
-import type { CheckName } from "../violation.ts";
+import type { CheckName } from "../checkers/violation.ts";
 import { journalMutants } from "./journal.ts";
 import { linkedBlobMutants } from "./linked-blobs.ts";
 import { lostCopyMutants } from "./lost-copies.ts";

@@ -5,10 +5,10 @@ import type { PeerConnection } from "../../../node/peers/transport/connection.ts
 import type { PeerAuthenticator } from "../../../node/peers/transport/peer-authenticator.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { Coverage } from "../coverage.ts";
-import type { SeededRandom } from "../seeded-chance.ts";
-import type { SimulatedProcess } from "../simulated-process.ts";
-import type { Timeline } from "../timeline.ts";
-import type { Trace } from "../trace.ts";
+import type { SeededRandom } from "../runtime/seeded-random.ts";
+import type { SimulatedProcess } from "../runtime/simulated-process.ts";
+import type { Timeline } from "../runtime/timeline.ts";
+import type { Trace } from "../runtime/trace.ts";
 import type { Links, NetworkProfile } from "./links.ts";
 
 /** A process that answers peers. */

@@ -1,6 +1,6 @@
 import type { NodeId } from "../../../node/base/ids.ts";
-import type { SeededRandom } from "../seeded-chance.ts";
-import type { Timeline } from "../timeline.ts";
+import type { SeededRandom } from "../runtime/seeded-random.ts";
+import type { Timeline } from "../runtime/timeline.ts";
 
 /** Bytes on their way, or something that has no size. */
 interface Packet {

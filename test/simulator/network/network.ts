@@ -2,7 +2,7 @@ import type { NodeId } from "../../../node/base/ids.ts";
 import type { Logger } from "../../../node/base/telemetry/logger.ts";
 import { PeerAuthenticator } from "../../../node/peers/transport/peer-authenticator.ts";
 import type { Network } from "../../../node/startup/network.ts";
-import type { SimulatedProcess } from "../simulated-process.ts";
+import type { SimulatedProcess } from "../runtime/simulated-process.ts";
 import type { PeerPort, SimulatedHosts } from "./hosts.ts";
 import { SimulatedPeerClient } from "./peer-client.ts";
 import { SimulatedStreams } from "./streams.ts";

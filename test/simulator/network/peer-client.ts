@@ -1,9 +1,9 @@
 import type { NodeId } from "../../../node/base/ids.ts";
 import { type PeerClientOptions, RpcPeerClient } from "../../../node/peers/peer-client.ts";
 import type { SnapshotChunk, SnapshotCursor } from "../../../node/peers/types.ts";
-import type { SimulatedProcess } from "../simulated-process.ts";
+import type { SimulatedProcess } from "../runtime/simulated-process.ts";
+import { type SimulatedConnection, simulatedDial } from "./connection.ts";
 import type { SimulatedHosts } from "./hosts.ts";
-import { type SimulatedConnection, simulatedDial } from "./lines.ts";
 
 /** The production calls over simulated lines; counts what a run should have met. */
 export class SimulatedPeerClient extends RpcPeerClient {

@@ -1,5 +1,5 @@
 import { Duplex } from "node:stream";
-import type { SimulatedProcess } from "../simulated-process.ts";
+import type { SimulatedProcess } from "../runtime/simulated-process.ts";
 import type { SimulatedHosts } from "./hosts.ts";
 
 /** What an operating system takes before it makes a process wait. */

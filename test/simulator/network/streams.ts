@@ -7,9 +7,9 @@ import { FrameDecoder } from "../../../node/peers/transport/frames.ts";
 import { wireVersion } from "../../../node/peers/transport/handshake.ts";
 import type { Caller } from "../../../node/peers/transport/peer-authenticator.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
-import type { SimulatedProcess } from "../simulated-process.ts";
-import { assertCheck } from "../violation.ts";
-import { connect } from "./dialing.ts";
+import { assertCheck } from "../checkers/violation.ts";
+import type { SimulatedProcess } from "../runtime/simulated-process.ts";
+import { connect } from "./connect.ts";
 import type { SimulatedHosts } from "./hosts.ts";
 import { SimulatedSocket } from "./socket.ts";
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { newIncarnation } from "../../../node/base/ids.ts";
 import type { StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
 import { seeded } from "../../raft/support/fixtures.ts";
-import { AutoAdvancingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../simulator/disk/auto-advancing-clock.ts";
 import { SimulatedDisk } from "../../simulator/disk/simulated-disk.ts";
 import { systemError } from "../spy-disk.ts";
 import { openDirectory } from "../support.ts";

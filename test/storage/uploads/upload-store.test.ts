@@ -9,7 +9,7 @@ import type { StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
 import type { UploadRecord } from "../../../node/storage/uploads/upload-record.ts";
 import { UploadStore } from "../../../node/storage/uploads/upload-store.ts";
 import { seeded } from "../../raft/support/fixtures.ts";
-import { AutoAdvancingClock } from "../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../simulator/disk/auto-advancing-clock.ts";
 import { SimulatedDisk } from "../../simulator/disk/simulated-disk.ts";
 import { spyDisk, systemError } from "../spy-disk.ts";
 import { flipByte, onEachDisk, putFile, simulatedLocation } from "../test-disks.ts";

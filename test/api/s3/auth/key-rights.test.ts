@@ -6,7 +6,7 @@ import { tarEnd, tarHead } from "../../../../client/tar/write.ts";
 import type { NewKey } from "../../../../client/wire.ts";
 import { signPolicy } from "../../../../node/api/s3/auth/signature-v4.ts";
 import { parseFileName } from "../../../../node/catalog/model/names.ts";
-import { noPreconditions, someBytes } from "../../../support/depot-cluster.ts";
+import { noPreconditions, someBytes } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { uploadIdOf } from "../support/responses.ts";
 import { startS3Server } from "../support/start-server.ts";

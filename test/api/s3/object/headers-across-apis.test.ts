@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import { test } from "node:test";
 import { gzipSync } from "node:zlib";
 import { parseFileName } from "../../../../node/catalog/model/names.ts";
-import { noPreconditions } from "../../../support/depot-cluster.ts";
+import { noPreconditions } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { elements, uploadIdOf } from "../support/responses.ts";
 import { startS3Server } from "../support/start-server.ts";

@@ -16,7 +16,7 @@ import { levelOfCommand } from "../../../../node/catalog/commands/command-layout
 import { parseFileName } from "../../../../node/catalog/model/names.ts";
 import { readFile } from "../../../../node/catalog/tables/read-rows.ts";
 import { backupOf, contentOf } from "../../../backup/support.ts";
-import { InProcessCluster } from "../../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { S3Client } from "../support/s3-client.ts";
 import { startS3Nodes } from "../support/start-server.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
 import type { Right } from "../../../../node/catalog/tables/access-keys.ts";
-import { InProcessCluster } from "../../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "./http-client.ts";
 import { elements } from "./responses.ts";
 import { S3Client, type S3RequestOptions } from "./s3-client.ts";

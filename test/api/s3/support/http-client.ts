@@ -7,7 +7,7 @@ import { defaultApiLimits } from "../../../../node/api/options.ts";
 import { silentLogger } from "../../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
 import { RequestLatencies } from "../../../../node/service/cluster/request-latencies.ts";
-import type { InProcessCluster } from "../../../support/depot-cluster.ts";
+import type { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
 
 export const operatorToken = "the token of an operator, for tests";

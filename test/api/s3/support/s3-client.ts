@@ -11,7 +11,7 @@ import { systemRandom } from "../../../../node/base/random-source.ts";
 import { silentLogger } from "../../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
 import { RequestLatencies } from "../../../../node/service/cluster/request-latencies.ts";
-import type { InProcessCluster } from "../../../support/depot-cluster.ts";
+import type { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
 import { signRequest } from "./sign-request.ts";
 

@@ -1,5 +1,5 @@
 import type { ApiLimits } from "../../../../node/api/options.ts";
-import { InProcessCluster } from "../../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { S3Client } from "./s3-client.ts";
 
 /** Nodes of a test's or a file's own that can check signatures. */

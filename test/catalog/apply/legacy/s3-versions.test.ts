@@ -131,12 +131,12 @@ test("S3's versions: where the file is removed already, only a deletion by S3 wi
   bucketWith("suspended", catalog);
   const again = (fields: object) => catalog.apply(remove({ name, ...fields }));
   const preconditions = { ifMatch: { type: "any" }, ifNoneMatch: undefined };
-  for (const fields of [{}, { needsNoFile: true, preconditions }])
+  for (const fields of [{}, { allowsMissing: true, preconditions }])
     assert.equal(refusal(again(fields)), "file-not-found");
   assert.deepEqual(shown(catalog), [id(2), "null"]);
-  assert.equal(again({ needsNoFile: true }).type, "done");
+  assert.equal(again({ allowsMissing: true }).type, "done");
   assert.deepEqual(shown(catalog), [id(2), "over"]);
-  assert.equal(refusal(again({ needsNoFile: true })), "file-not-found");
+  assert.equal(refusal(again({ allowsMissing: true })), "file-not-found");
   checkCatalog(catalog);
 });
 
@@ -274,7 +274,7 @@ test("Locks: what comes back may not end a locked version in its place", () => {
   const back = (fields: object) =>
     catalog.apply(onFormer(edit({ newName: name, replaces: id<BlobId>(2), ...fields }), former(catalog)));
   assert.equal(refusal(back({})), "forbidden");
-  assert.equal(back({ mayShorten: true }).type, "edited");
+  assert.equal(back({ bypassesGovernance: true }).type, "edited");
 });
 
 test("Locks: a former version that is ended in spite of its retention is gone, and under no other name", () => {
@@ -295,12 +295,12 @@ test("Locks: a retention can always be made longer; shorter only in governance, 
   };
   assert.equal(change("compliance", { until: until + 1 }), "edited");
   assert.equal(change("governance", { mode: "compliance" }), "refused");
-  assert.equal(change("governance", { mode: "compliance" }, { mayShorten: true }), "edited");
-  assert.equal(change("compliance", { mode: "governance", until: until + 1 }, { mayShorten: true }), "refused");
+  assert.equal(change("governance", { mode: "compliance" }, { bypassesGovernance: true }), "edited");
+  assert.equal(change("compliance", { mode: "governance", until: until + 1 }, { bypassesGovernance: true }), "refused");
   for (const less of [{ until: until - 1 }, { until: 0 }]) {
-    assert.equal(change("compliance", less, { mayShorten: true }), "refused");
+    assert.equal(change("compliance", less, { bypassesGovernance: true }), "refused");
     assert.equal(change("governance", less), "refused");
-    assert.equal(change("governance", less, { mayShorten: true }), "edited");
+    assert.equal(change("governance", less, { bypassesGovernance: true }), "edited");
   }
   assert.equal(change("compliance", { until: 0 }, { at: until }), "edited", "it is over");
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: a key is made with its limits, listed without its secret, and removed", async () => {
   const { run } = await startCliUser();

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { bundled } from "../../../support/node-bundle.ts";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: bench that is interrupted leaves none of its files", async () => {
   const { api, client, environment } = await startCliUser();

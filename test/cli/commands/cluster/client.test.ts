@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { adminToken } from "../../../api/support/running-api.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: a client is removed with its files, after its numbers were told", async () => {
   const { environment, client, api } = await startCliUser();

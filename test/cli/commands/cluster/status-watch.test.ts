@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
 import { bundled } from "../../../support/node-bundle.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: status --watch goes on until it is told to end, also without events and without a terminal", async (t) => {
   const { client, environment } = await startCliUser();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 test("status: it prints a hint for files that are not safe, and fails for them only with --check", async () => {
   const { api, run } = await startCliUser();

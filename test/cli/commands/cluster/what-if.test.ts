@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: what-if names the files that would be out of reach, and tells scripts by its exit code", async () => {
   const { api, run, client } = await startCliUser();

@@ -7,7 +7,7 @@ import { systemClock } from "../../../../node/base/clock.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { Terminal } from "../../../support/terminal.ts";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 describe("Command line: what a name stands for", async () => {
   const { client, environment, run } = await startCliUser();

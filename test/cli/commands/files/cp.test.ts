@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { HttpClient } from "../../../api/s3/support/http-client.ts";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: cp copies files and folders in the cluster, with all that is said of them", async () => {
   const { client, run } = await startCliUser();

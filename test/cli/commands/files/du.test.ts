@@ -4,7 +4,7 @@ import { DepositoClient } from "../../../../client/index.ts";
 import type { ClientId } from "../../../../node/base/ids.ts";
 import { adminToken } from "../../../api/support/running-api.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: du shows what each folder takes, and how much of the quota is left", async () => {
   const { api, client, run } = await startCliUser();

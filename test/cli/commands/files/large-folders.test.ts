@@ -5,7 +5,7 @@ import { describe, type TestContext, test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
 import type { ListRequest } from "../../../../node/service/read/list-types.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 describe("Commands on a folder of more than one page", async () => {
   const { api, client, run } = await startCliUser();

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { batchConcurrency } from "../../../../cli/transfer/adaptive-concurrency.ts";
 import { DepositoError } from "../../../../node/base/errors.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
-import { setLegalHold, startCliUser } from "../../support/person.ts";
+import { setLegalHold, startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: mv of a file to a folder's name moves it into the folder, unless a file has that name", async () => {
   const { client, run } = await startCliUser();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: replicas of a folder says what comes of it before it changes any file", async () => {
   const { client, run } = await startCliUser();

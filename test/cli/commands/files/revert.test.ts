@@ -5,7 +5,7 @@ import { ManualClock } from "../../../support/manual-clock.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { Terminal } from "../../../support/terminal.ts";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 /** A client that keeps versions, on nodes whose clock is far behind that of the command line. */
 async function startWithVersions() {

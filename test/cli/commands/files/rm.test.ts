@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
-import { setLegalHold, startCliUser } from "../../support/person.ts";
+import { setLegalHold, startCliUser } from "../../support/cli-user.ts";
 
 /** A client that keeps versions. Each of `deleted` was deposited and removed. */
 async function startWithDeleted(...deleted: readonly string[]) {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { ManualClock } from "../../../support/manual-clock.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { Terminal } from "../../../support/terminal.ts";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 /** `docs/` keeps versions for a week, and has two that are two minutes old. */
 async function startWithVersions() {

@@ -5,7 +5,7 @@ import { Profiles } from "../../../../cli/profile/profiles.ts";
 import { adminToken } from "../../../api/support/running-api.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
-import { startCliUser } from "../../support/person.ts";
+import { startCliUser } from "../../support/cli-user.ts";
 
 test("Completion: commands, their options, and what the cluster has in the place of an argument", async (t) => {
   const { client, environment } = await startCliUser();

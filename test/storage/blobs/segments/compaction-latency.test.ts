@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { systemClock } from "../../../../node/base/clock.ts";
 import { BackgroundThrottle } from "../../../../node/base/flow/background-throttle.ts";
 import { systemDisk } from "../../../../node/storage/system/system-disk.ts";
-import { findEventLoopStalls } from "../../../support/turn-meter.ts";
+import { findEventLoopStalls } from "../../../support/event-loop-stalls.ts";
 import { blobHarness } from "../blob-harness.ts";
 import { blobOf } from "../builders.ts";
 

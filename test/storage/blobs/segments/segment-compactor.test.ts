@@ -9,7 +9,7 @@ import type { StorageDisk } from "../../../../node/storage/disk/storage-disk.ts"
 import { systemDisk } from "../../../../node/storage/system/system-disk.ts";
 import type { BlobStore } from "../../../../node/storage/types.ts";
 import { seeded } from "../../../raft/support/fixtures.ts";
-import { AutoAdvancingClock } from "../../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../../simulator/disk/auto-advancing-clock.ts";
 import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
 import { spyDisk, systemError } from "../../spy-disk.ts";
 import { type BlobHarness, blobHarness, tinySegments } from "../blob-harness.ts";

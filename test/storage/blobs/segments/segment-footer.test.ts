@@ -13,7 +13,7 @@ import {
 import { syncAncestors } from "../../../../node/storage/disk/directories.ts";
 import { systemDisk } from "../../../../node/storage/system/system-disk.ts";
 import { seeded } from "../../../raft/support/fixtures.ts";
-import { AutoAdvancingClock } from "../../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../../simulator/disk/auto-advancing-clock.ts";
 import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
 import { spyDisk, systemError } from "../../spy-disk.ts";
 import { flipByte } from "../../test-disks.ts";

@@ -4,7 +4,7 @@ import { headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
 import { firstRecordAt } from "../../../../node/storage/blobs/segments/segment-format.ts";
 import { syncAncestors } from "../../../../node/storage/disk/directories.ts";
 import { seeded } from "../../../raft/support/fixtures.ts";
-import { AutoAdvancingClock } from "../../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../../simulator/disk/auto-advancing-clock.ts";
 import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
 import { type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
 import { onEachDisk } from "../../test-disks.ts";

@@ -8,7 +8,7 @@ import { listDirectory } from "../../../../node/storage/disk/directories.ts";
 import type { StorageDisk } from "../../../../node/storage/disk/storage-disk.ts";
 import type { BlobStore } from "../../../../node/storage/types.ts";
 import { seeded } from "../../../raft/support/fixtures.ts";
-import { AutoAdvancingClock } from "../../../simulator/disk/self-winding-clock.ts";
+import { AutoAdvancingClock } from "../../../simulator/disk/auto-advancing-clock.ts";
 import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
 import { isChange, type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
 import { flipByte, onEachDisk, putFile, simulatedLocation } from "../../test-disks.ts";

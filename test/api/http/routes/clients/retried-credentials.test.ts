@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { DepositoClient } from "../../../../../client/index.ts";
-import { startFaultyProxy } from "../../../../client/support/bad-wire.ts";
+import { startFaultyProxy } from "../../../../client/support/faulty-proxy.ts";
 import { startApi } from "../../../support/running-api.ts";
 
 const key = "2d5e1c6a-8f0b-4c3e-9a7d-1b2c3d4e5f60";

@@ -5,7 +5,7 @@ import { DepositoError } from "../../../../../node/base/errors.ts";
 import { logIndex, type NodeId, newIncarnation, parseBlobId } from "../../../../../node/base/ids.ts";
 import { currentLevel } from "../../../../../node/catalog/model/level.ts";
 import { blankHello } from "../../../../../node/consensus/membership/founding.ts";
-import type { InProcessCluster } from "../../../../support/depot-cluster.ts";
+import type { InProcessCluster } from "../../../../support/in-process-cluster.ts";
 import { metricValue } from "../../../../support/metric-value.ts";
 import { idleFollower, nodeStatus } from "../../../../support/node-status.ts";
 import { assertProblem } from "../../../support/problem-assertions.ts";

@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import { OperatorClient } from "../../../../../client/index.ts";
 import { type NodeId, newIncarnation } from "../../../../../node/base/ids.ts";
 import { blankHello } from "../../../../../node/consensus/membership/founding.ts";
-import { InProcessCluster } from "../../../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../../../support/in-process-cluster.ts";
 import { HttpClient, operatorToken } from "../../../s3/support/http-client.ts";
 
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];

@@ -3,8 +3,8 @@ import { describe, test } from "node:test";
 import { unsafeFilePage } from "../../../../../client/wire.ts";
 import type { ClientId } from "../../../../../node/base/ids.ts";
 import { hiddenName, parseFileName } from "../../../../../node/catalog/model/names.ts";
-import { chunksOf, noPreconditions } from "../../../../support/depot-cluster.ts";
 import { grantTo } from "../../../../support/grants.ts";
+import { chunksOf, noPreconditions } from "../../../../support/in-process-cluster.ts";
 import { assertProblem } from "../../../support/problem-assertions.ts";
 import { adminToken, newClient, startApi } from "../../../support/running-api.ts";
 

@@ -7,7 +7,7 @@ import type { ArchiveEnd, DepositedLine } from "../../../../../client/batch-wire
 import { paddingOf } from "../../../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../../../client/tar/write.ts";
 import { DepositoError } from "../../../../../node/base/errors.ts";
-import { InProcessCluster, someBytes } from "../../../../support/depot-cluster.ts";
+import { InProcessCluster, someBytes } from "../../../../support/in-process-cluster.ts";
 import { temporaryFolder } from "../../../../support/serve.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
 import { startApi } from "../../../support/running-api.ts";

@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { describe, test } from "node:test";
 import { editPlan, fileRecord, recordPage } from "../../../../../client/wire.ts";
 import type { Service } from "../../../../../node/service/service.ts";
-import { minFreeBytes } from "../../../../support/depot-cluster.ts";
+import { minFreeBytes } from "../../../../support/in-process-cluster.ts";
 import { ManualClock } from "../../../../support/manual-clock.ts";
 import { assertProblem } from "../../../support/problem-assertions.ts";
 import { head, RawConnection, waitForNoConnections } from "../../../support/raw-http.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
-import { InProcessCluster } from "../../../../support/depot-cluster.ts";
+import { InProcessCluster } from "../../../../support/in-process-cluster.ts";
 import { HttpClient, operatorToken } from "../../../s3/support/http-client.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 3 });

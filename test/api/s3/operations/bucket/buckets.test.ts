@@ -6,7 +6,7 @@ import { type PublicName, parseFileName } from "../../../../../node/catalog/mode
 import { folderRange } from "../../../../../node/catalog/tables/keys.ts";
 import { readPublicNameOwner } from "../../../../../node/catalog/tables/publications.ts";
 import { eventRange } from "../../../../../node/catalog/tables/version-keys.ts";
-import { noPreconditions } from "../../../../support/depot-cluster.ts";
+import { noPreconditions } from "../../../../support/in-process-cluster.ts";
 import { documents, lifecycle, openBuckets, publicRead, versioning } from "../../support/buckets.ts";
 import { codeOf, elements, uploadIdOf } from "../../support/responses.ts";
 

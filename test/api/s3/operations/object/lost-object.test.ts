@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { someBytes } from "../../../../support/depot-cluster.ts";
+import { someBytes } from "../../../../support/in-process-cluster.ts";
 import { S3Client } from "../../support/s3-client.ts";
 import { startS3Nodes } from "../../support/start-server.ts";
 

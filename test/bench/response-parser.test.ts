@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ResponseParser } from "../../bench/load/response-parser.ts";
+
+/** Feeds an answer in packets of so many bytes; the statuses after those packets that completed it. */
+function feed(parser: ResponseParser, answer: string, packetBytes: number): readonly number[] {
+  const bytes = Buffer.from(answer);
+  const packets = Math.ceil(bytes.length / packetBytes);
+  return Array.from({ length: packets }, (_, at) => bytes.subarray(at * packetBytes, (at + 1) * packetBytes)).flatMap(
+    (packet, at) => (parser.feed(packet) ? [at === packets - 1 ? parser.status : Number.NaN] : []),
+  );
+}
+
+test("Load generator: an answer ends with its last byte, however it is cut into packets", () => {
+  const answers = [
+    ["HTTP/1.1 201 Created\r\nContent-Length: 5\r\n\r\nhello", 201],
+    ["HTTP/1.1 204 No Content\r\nX: y\r\n\r\n", 204],
+    ["HTTP/1.1 200 OK\r\ncontent-length:0\r\n\r\n", 200],
+    ["HTTP/1.1 503 Busy\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n", 503],
+  ] as const;
+  for (const packetBytes of [1, 3, 7, 1000]) {
+    const parser = new ResponseParser();
+    for (const [answer, status] of answers) assert.deepEqual(feed(parser, answer, packetBytes), [status]);
+  }
+});
+
+test("Load generator: an answer that is longer than it said is an error", () => {
+  assert.throws(() => feed(new ResponseParser(), "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhello", 1000), /longer/);
+});

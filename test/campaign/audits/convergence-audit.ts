@@ -1,0 +1,73 @@
+import { setTimeout as delay } from "node:timers/promises";
+import type { ClusterStatusJson } from "../../../client/index.ts";
+import type { ApiClient, RecordBody } from "../../support/api-client.ts";
+import type { Testbed } from "../testbed.ts";
+import type { Violation } from "../violation.ts";
+import { stagedFileNames } from "./disk-audit.ts";
+import { auditRecords, type RecordAudit } from "./read-audit.ts";
+
+const convergenceTimeoutMs = 180_000;
+const pollIntervalMs = 1000;
+
+/**
+ * Holds records, disks and counts of a healed cluster that is not in use against each other, until they agree: each node has what
+ * the records say and nothing else, and as many replicas are present as are wanted. What does not agree after three minutes
+ * is a violation.
+ */
+export async function auditConvergence(client: ApiClient, { cluster, ledger }: Testbed): Promise<RecordAudit> {
+  const deadline = performance.now() + convergenceTimeoutMs;
+  for (;;) {
+    const audit = await auditRecords(
+      client,
+      cluster.members.map(({ id }) => id),
+      ledger,
+    );
+    const problemsByNode = cluster.members.map(async (member) => {
+      const { id, dataDir } = member;
+      const status = await cluster.statusOf(member);
+      const files = status?.nodes.find((node) => node.id === id)?.files ?? undefined;
+      return [
+        ...replicaCountProblems(id, status),
+        ...orphanProblems(id, files, audit.records, stagedFileNames(dataDir)),
+      ];
+    });
+    const problems = (await Promise.all(problemsByNode)).flat();
+    if (problems.length === 0 || performance.now() > deadline)
+      return { ...audit, violations: [...audit.violations, ...problems] };
+    await delay(pollIntervalMs);
+  }
+}
+
+/** What is looked at of a status. */
+interface ReplicaCounts {
+  readonly replicas: ClusterStatusJson["replicas"];
+  readonly nodes: readonly Pick<ClusterStatusJson["nodes"][number], "replicas">[];
+}
+
+/** What a node says of all replicas, as far as it is not what a cluster without faults says. */
+export function replicaCountProblems(id: string, status: ReplicaCounts | undefined): readonly Violation[] {
+  if (status === undefined) return [{ kind: "not healed", text: `${id} says nothing of the cluster` }];
+  const { wanted, present, missing, damaged, away, unplaced } = status.replicas;
+  const doomed = status.nodes.reduce((sum, { replicas }) => sum + replicas.doomed, 0);
+  if (present === wanted && missing + damaged + away + unplaced + doomed === 0) return [];
+  const text = `${id} counts ${JSON.stringify({ ...status.replicas, doomed })}, long after the last fault`;
+  return [{ kind: "replicas", text }];
+}
+
+/**
+ * What a node has besides the replicas that records place there: blobs, of which it counts `files`, and stages. The disk itself
+ * does not tell: a small blob that was removed lies in its segment until that is rewritten.
+ */
+export function orphanProblems(
+  id: string,
+  files: number | undefined,
+  records: readonly Pick<RecordBody, "placement">[],
+  stages: readonly string[],
+): readonly Violation[] {
+  const placed = records.filter(({ placement }) => placement.some(({ node }) => node === id)).length;
+  const texts = [
+    ...(files === placed ? [] : [`${id} counts ${files} blobs, and records place ${placed} there`]),
+    ...(stages.length === 0 ? [] : [`${id} has stages of no deposit: ${stages.length}, such as ${stages[0]}`]),
+  ];
+  return texts.map((text): Violation => ({ kind: "orphaned blobs", text }));
+}

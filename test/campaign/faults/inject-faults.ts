@@ -1,0 +1,56 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { between, pick, seededRandom } from "../../support/seeded-random.ts";
+import type { Testbed } from "../testbed.ts";
+import type { Fault } from "./fault.ts";
+import type { FaultCoverage } from "./fault-coverage.ts";
+
+export interface InjectFaultsOptions {
+  readonly faults: readonly Fault[];
+  /** Draws kinds, pauses, durations and victims. */
+  readonly seed: number;
+  readonly coverage: FaultCoverage;
+  readonly end: AbortSignal;
+  /** A node did not do what the fault asks of any node, such as to end when it is told to. */
+  readonly onFailure: (fault: string, error: unknown) => void;
+}
+
+/** For a whole round: a storm with few pauses shows other things than one with many. */
+const meanWaitMs = { from: 700, to: 1800 };
+const maxConcurrentFaults = 5;
+
+/** Lets faults strike, one over the other, until `end`; resolves once all of them are undone. */
+export async function injectFaults(
+  testbed: Testbed,
+  { faults, seed, coverage, end, onFailure }: InjectFaultsOptions,
+): Promise<void> {
+  const random = seededRandom(seed);
+  const waitMs = { from: 0, to: 2 * between(meanWaitMs, random) };
+  const injectOne = async (fault: Fault, durationMs: number, faultSeed: number) => {
+    const undo = await fault.inject(testbed, seededRandom(faultSeed));
+    if (undo === undefined) return;
+    coverage.record(fault.name);
+    await sleep(durationMs, end);
+    await undo();
+  };
+  const inFlight = new Set<Promise<void>>();
+  while (!end.aborted) {
+    const fault = pick(faults, random);
+    const durationMs = between(fault.durationMs, random);
+    const faultSeed = Math.floor(random() * 2 ** 32);
+    await sleep(between(waitMs, random), end);
+    while (inFlight.size >= maxConcurrentFaults) await Promise.race(inFlight);
+    if (end.aborted) break;
+    const running: Promise<void> = injectOne(fault, durationMs, faultSeed)
+      .catch((error: unknown) => onFailure(fault.name, error))
+      .finally(() => inFlight.delete(running));
+    inFlight.add(running);
+  }
+  await Promise.all(inFlight);
+}
+
+/** Resolves early at the end. */
+async function sleep(ms: number, end: AbortSignal): Promise<void> {
+  await delay(ms, undefined, { signal: end }).catch((error: unknown) => {
+    if (!end.aborted) throw error;
+  });
+}

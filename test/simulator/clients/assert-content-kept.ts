@@ -1,0 +1,51 @@
+import { hasCode } from "../../../node/base/errors.ts";
+import type { Grant } from "../../../node/service/request/grant.ts";
+import type { Service } from "../../../node/service/service.ts";
+import type { Retrieval } from "../../../node/service/types.ts";
+import { assertCheck, type CheckName } from "../checkers/violation.ts";
+import { restartExitedNodes } from "../scenarios/wait-until.ts";
+import type { World } from "../world.ts";
+import { bytesOf } from "./call-node.ts";
+import type { SimulatedClient } from "./simulated-client.ts";
+
+const timeoutMs = 120_000;
+const pollIntervalMs = 200;
+/** So long is tried what may be lost. */
+const damagedTimeoutMs = 1000;
+
+/** What somebody was told is kept. */
+interface ExpectedContent {
+  readonly check: CheckName;
+  /** For the message. */
+  readonly what: string;
+  readonly value: string;
+  readonly find: (service: Service, grant: Grant) => Promise<Retrieval>;
+}
+
+/** When all is quiet, a kept content can be read. Where disks were harmed its bytes may be lost with them, but never its row. */
+export async function assertContentKept(
+  world: World,
+  client: SimulatedClient,
+  { check, what, value, find }: ExpectedContent,
+): Promise<void> {
+  const { timeline, hasDamage } = world;
+  for (const startedMs = timeline.nowMs; ; await timeline.sleep(pollIntervalMs)) {
+    const response = await client.call(async (service, grant) => {
+      try {
+        const { record, read } = await find(service, grant);
+        const chunks: Buffer[] = [];
+        const fullRange = { start: 0, end: record.blob.sizeBytes };
+        for await (const chunk of read(fullRange, new AbortController().signal)) chunks.push(Buffer.from(chunk));
+        return Buffer.concat(chunks).equals(bytesOf(value)) ? "found" : "other bytes";
+      } catch (error) {
+        if (hasCode(error, "file-not-found")) return "gone";
+        throw error;
+      }
+    });
+    const found = response.type === "done" ? response.value : undefined;
+    assertCheck(check, found === undefined || found === "found", () => `${what} is ${found}`);
+    if (found === "found" || (hasDamage && timeline.nowMs > startedMs + damagedTimeoutMs)) return;
+    restartExitedNodes(world);
+    assertCheck(check, timeline.nowMs < startedMs + timeoutMs, () => `${what} cannot be read`);
+  }
+}

@@ -1,0 +1,91 @@
+import { createHash } from "node:crypto";
+import type { Clock } from "../../../node/base/clock.ts";
+import { DepositoError } from "../../../node/base/errors.ts";
+import type { ClientId, NodeId } from "../../../node/base/ids.ts";
+import type { BlobInfo } from "../../../node/catalog/model/types.ts";
+import type { Service } from "../../../node/service/service.ts";
+import type { World } from "../world.ts";
+
+/** What a client learns of a call through a door. */
+export type CallResult<T> =
+  | { readonly type: "done"; readonly value: T }
+  | { readonly type: "failed"; readonly error: DepositoError }
+  /** There was no listener: certainly without effect.  */
+  | { readonly type: "not-sent" }
+  /** The connection broke, or no answer came in time. */
+  | { readonly type: "lost" };
+
+export interface Credentials {
+  readonly clientId: ClientId;
+  readonly secret: string;
+}
+
+/**
+ * Calls a door as the API would: in that node's process, with its errors for answers. A process that ends leaves the client
+ * without one.
+ */
+export function callNode<T>(
+  world: World,
+  node: NodeId,
+  work: (service: Service, clock: Clock) => Promise<T>,
+): Promise<CallResult<T>> {
+  const { hosts, timeline } = world;
+  const { promise, resolve } = Promise.withResolvers<CallResult<T>>();
+  const client = "client";
+  const respond = (result: CallResult<T>) => hosts.links.deliver(node, client, () => resolve(result));
+  const cancel = timeline.after(world.clientTimeoutMs, () => resolve({ type: "lost" }));
+  hosts.links.deliver(client, node, () => {
+    const api = hosts.apis.get(node);
+    if (api === undefined) {
+      respond({ type: "not-sent" });
+      return;
+    }
+    const { process, options } = api;
+    const unsubscribe = process.onExit(() => respond({ type: "lost" }));
+    process.run(() => {
+      const settle = (result: CallResult<T>) => {
+        unsubscribe();
+        if (!process.isDead) respond(result);
+      };
+      work(options.service, process.clock).then(
+        (value) => settle({ type: "done", value }),
+        (error: unknown) => {
+          if (error instanceof DepositoError) {
+            if (error.code === "storage-failed" || error.code === "catalog-damaged") {
+              options.onFatal(error);
+              settle({ type: "lost" });
+            } else settle({ type: "failed", error });
+          } else hosts.onBug(`a request at ${node}`, error);
+        },
+      );
+    });
+  });
+  return promise.finally(cancel);
+}
+
+/** It was not even ordered. Were its outcome unknown, a long upgrade would leave more writes open than can be judged. */
+export function isRefusedUntilUpgraded({ message }: DepositoError): boolean {
+  return message.includes("does not take this yet");
+}
+
+/** Whether the blob has the bytes that stand for a value. */
+export function isValueOf(value: string, { sha256 }: Pick<BlobInfo, "sha256">): boolean {
+  return createHash("sha256").update(bytesOf(value)).digest("hex") === sha256;
+}
+
+/** Begins the names of files that are uploaded in parts, which are their values as well. */
+export const uploadPrefix = "upload-";
+/** The larger ones are streamed, so that the node that keeps the upload links it. */
+const uploadSizes = [6000, 70_000];
+
+/** The bytes that stand for a value: no two values have the same. The empty value is the empty file. */
+export function bytesOf(value: string): Buffer {
+  if (value === "") return Buffer.alloc(0);
+  if (value.startsWith(uploadPrefix)) return Buffer.alloc(uploadSizes[Number(value.at(-1)) % 2] ?? 0, `${value}\n`);
+  const digest = createHash("sha256").update(value).digest();
+  const [kind = 0, size = 0] = digest;
+  const line = `${value}\n`;
+  if (kind < 4) return Buffer.from(line.repeat(Math.ceil((300_000 + size) / line.length)));
+  if (kind < 14) return Buffer.from(line.repeat(Math.ceil((66_000 + size) / line.length)));
+  return Buffer.from(line.repeat(1 + (size >> 3)));
+}

@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { fitsSomeOrder } from "../../linearizability/brute-force-checker.ts";
+import { checkHistoryOf, type Invocation } from "../../linearizability/checker.ts";
+import { createPublicationModel, type PublicationOperation, type PublicationResult } from "./publication-model.ts";
+
+type Call = Invocation<PublicationOperation, PublicationResult>;
+
+const model = createPublicationModel({ isUpgraded: false });
+const publish: PublicationOperation = { type: "publish", client: "p1", name: "show", opens: "marked" };
+const withdraw: PublicationOperation = { type: "withdraw", client: "p1" };
+const mark = (isPublic: boolean): PublicationOperation => ({ type: "mark", client: "p1", isPublic });
+const read: PublicationOperation = { type: "look", name: "show" };
+
+function call(calledAt: number, returnedAt: number, operation: PublicationOperation, result?: PublicationResult): Call {
+  return { process: "p", name: "public names", operation, calledAt, outcome: result && { returnedAt, result } };
+}
+
+test("Public names: a withdrawal that would change nothing at first may undo a publication that comes late", () => {
+  const history = (withdrawnAt: number) => [
+    call(0, 1, mark(false), "done"),
+    call(2, 2, publish),
+    call(3, withdrawnAt, withdraw, "done"),
+    call(5, 6, read, "hidden by p1"),
+    call(8, 9, read, "nothing"),
+  ];
+  assert.equal(checkHistoryOf(model, history(7)).type, "linearizable");
+  assert.equal(checkHistoryOf(model, history(4)).type, "violation");
+});
+
+test("Public names: on small histories the checker says what trying every order says", () => {
+  const changes = [publish, withdraw, mark(true), mark(false)].flatMap(
+    (change) => [[change, "done"], [change]] as const,
+  );
+  const reads = (["nothing", "hidden by p1", "shown by p1"] as const).map((result) => [read, result] as const);
+  const step = fc.tuple(fc.nat(8), fc.nat(8), fc.constantFrom(...changes, ...reads));
+  const verdicts = { linearizable: 0, violation: 0 };
+  fc.assert(
+    fc.property(fc.array(step, { minLength: 3, maxLength: 7 }), (steps) => {
+      const history = steps.map(([start, duration, [operation, result]]) =>
+        call(start, start + duration, operation, result),
+      );
+      const expected = fitsSomeOrder(model, history) ? "linearizable" : "violation";
+      verdicts[expected]++;
+      assert.equal(checkHistoryOf(model, history).type, expected);
+    }),
+    { numRuns: 10_000 },
+  );
+  assert.ok(verdicts.linearizable > 500 && verdicts.violation > 500, JSON.stringify(verdicts));
+});

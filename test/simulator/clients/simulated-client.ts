@@ -1,0 +1,75 @@
+import type { NodeId } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { DepositRequest } from "../../../node/service/request/file-requests.ts";
+import type { Grant } from "../../../node/service/request/grant.ts";
+import type { Service } from "../../../node/service/service.ts";
+import type { DepositResult } from "../../../node/service/types.ts";
+import type { SeededRandom } from "../runtime/seeded-random.ts";
+import type { World } from "../world.ts";
+import { type CallResult, type Credentials, callNode } from "./call-node.ts";
+
+const retryDelayMs = 200;
+export const noPreconditions = { ifMatch: undefined, ifNoneMatch: undefined };
+
+/** What a client sends in one piece; through any door, if left out. */
+interface DepositInput extends Partial<Pick<DepositRequest, "metadata">> {
+  readonly name: string;
+  readonly bytes: Uint8Array;
+  readonly coordinator?: NodeId;
+}
+
+/** A client of the world, which asks any door for anything. */
+export class SimulatedClient {
+  readonly credentials: Credentials;
+  readonly #world: World;
+  readonly #random: SeededRandom;
+
+  constructor(world: World, random: SeededRandom, credentials: Credentials) {
+    this.#world = world;
+    this.#random = random;
+    this.credentials = credentials;
+  }
+
+  /** A new one; undefined: no door answered before it was over. */
+  static async register(
+    world: World,
+    random: SeededRandom,
+    isDone: () => boolean,
+  ): Promise<SimulatedClient | undefined> {
+    for (; !isDone(); await world.timeline.sleep(retryDelayMs)) {
+      const response = await callNode(world, random.pick(world.nodes).id, (service) =>
+        service.registerClient("simulated"),
+      );
+      if (response.type !== "done") continue;
+      const { client, secret } = response.value;
+      return new SimulatedClient(world, random, { clientId: client.clientId, secret });
+    }
+    return undefined;
+  }
+
+  call<T>(
+    work: (service: Service, grant: Grant) => Promise<T>,
+    coordinator: NodeId = this.#random.pick(this.#world.nodes).id,
+  ): Promise<CallResult<T>> {
+    return callNode(this.#world, coordinator, async (service) =>
+      work(service, await service.authenticate(this.credentials)),
+    );
+  }
+
+  deposit({ name, bytes, coordinator, metadata = {} }: DepositInput): Promise<CallResult<DepositResult>> {
+    const request = {
+      name: parseFileName(name),
+      declaredBytes: bytes.length,
+      declaredSha256: undefined,
+      metadata,
+      preconditions: noPreconditions,
+      expectsContinue: false,
+      requestBody: () => undefined,
+    };
+    return this.call((service, grant) => service.deposit({ ...request, grant, body: singleChunk(bytes) }), coordinator);
+  }
+}
+
+export async function* singleChunk(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes;
+}

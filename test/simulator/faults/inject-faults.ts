@@ -1,0 +1,35 @@
+import { SeededRandom } from "../runtime/seeded-random.ts";
+import type { World } from "../world.ts";
+import { faultsByName } from "./all-faults.ts";
+import type { FaultName } from "./fault-names.ts";
+
+const maxConcurrentFaults = 3;
+
+/** Strikes again and again until `deadlineMs`, several faults at once; each is undone after a while, all of them at the end. */
+export async function injectFaultsUntil(world: World, deadlineMs: number): Promise<void> {
+  const { plan, timeline } = world;
+  /** Each kind draws from a stream of its own, so that taking one away leaves the others as they were. */
+  await Promise.all(plan.faults.map((name) => injectRepeatedly(world, name, deadlineMs)));
+  await timeline.sleep(Math.max(0, deadlineMs - timeline.nowMs));
+}
+
+async function injectRepeatedly(world: World, name: FaultName, deadlineMs: number): Promise<void> {
+  const { plan, timeline, trace, coverage } = world;
+  const random = new SeededRandom(plan.seed, `fault ${name}`);
+  for (;;) {
+    const waitMs = random.skewed(plan.faultIntervalMs * Math.sqrt(plan.faults.length));
+    if (timeline.nowMs + waitMs >= deadlineMs) return;
+    await timeline.sleep(waitMs);
+    const durationMs = random.skewed(plan.faultDurationMs);
+    if (world.activeFaults >= maxConcurrentFaults) continue;
+    const undo = faultsByName[name].inject(world, random);
+    if (undo === undefined) continue;
+    trace.record("fault", name);
+    coverage.fault(name);
+    world.activeFaults += 1;
+    await timeline.sleep(Math.min(durationMs, Math.max(0, deadlineMs - timeline.nowMs)));
+    trace.record("healed", name);
+    world.activeFaults -= 1;
+    undo();
+  }
+}

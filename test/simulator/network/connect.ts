@@ -1,0 +1,59 @@
+import { DepositoError } from "../../../node/base/errors.ts";
+import type { NodeId } from "../../../node/base/ids.ts";
+import type { PeerDirectory } from "../../../node/peers/peer-directory.ts";
+import { refusalFor } from "../../../node/peers/peer-port.ts";
+import type { DialTarget } from "../../../node/peers/transport/handshake.ts";
+import type { Caller } from "../../../node/peers/transport/peer-authenticator.ts";
+import { errorOfRefusal } from "../../../node/peers/transport/refusal.ts";
+import type { SimulatedProcess } from "../runtime/simulated-process.ts";
+import type { PeerPort, SimulatedHosts } from "./hosts.ts";
+
+/** How long a caller waits for a connection. */
+const connectTimeoutMs = 3000;
+
+/** Opens a connection to the process that answers at an address, which `accept` serves, once each end has accepted the other. */
+export function connect<T>(
+  hosts: SimulatedHosts,
+  process: SimulatedProcess,
+  { directory }: { readonly directory: PeerDirectory },
+  { to, address, purpose, signal }: DialTarget,
+  accept: (port: PeerPort, caller: Caller) => { readonly opened: T; readonly close: () => void },
+): Promise<T> {
+  const host = address.host as NodeId;
+  const { promise, resolve, reject } = Promise.withResolvers<T>();
+  const fail = (reason: string, code?: string) => {
+    const cause = Object.assign(new Error(reason), { code });
+    reject(new DepositoError("peer-unreachable", `node ${host}: ${reason}`, { cause }));
+  };
+  let isSettled = false;
+  const cancel = process.clock.after(connectTimeoutMs, () => fail("does not answer"));
+  const abort = () => reject(signal.reason);
+  signal.addEventListener("abort", abort);
+  const respond = (task: () => void) => hosts.links.deliver(host, process.node, () => process.run(task));
+  const { nodeId, incarnation, clusterId } = directory.self;
+  hosts.links.deliver(process.node, host, () => {
+    const port = hosts.ports.get(host);
+    if (port === undefined) return respond(() => fail("connection refused", "ECONNREFUSED"));
+    port.process.run(() => {
+      if (process.isDead) return; // the other process was paused meanwhile
+      const caller = { nodeId, incarnation, clusterId, to };
+      const refusal = refusalFor(port.options, port.membership, caller, purpose);
+      if (refusal !== undefined) return respond(() => reject(errorOfRefusal(`node ${host}`, refusal)));
+      const { opened, close } = accept(port, caller);
+      const remoteIncarnation = port.options.directory.self.incarnation;
+      respond(() => {
+        if (to !== undefined && !directory.isMember(to, remoteIncarnation)) {
+          reject(new DepositoError("not-a-member", `what answered in place of ${host} is another`));
+          isSettled = true;
+        }
+        if (isSettled) close();
+        else resolve(opened);
+      });
+    });
+  });
+  return promise.finally(() => {
+    isSettled = true;
+    cancel();
+    signal.removeEventListener("abort", abort);
+  });
+}

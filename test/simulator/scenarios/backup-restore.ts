@@ -1,0 +1,95 @@
+import { backupId } from "../../../node/backup/format.ts";
+import { readBackup } from "../../../node/backup/read.ts";
+import { newIncarnation } from "../../../node/base/ids.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import { readMeta } from "../../../node/catalog/apply/apply.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { isFileKey } from "../../../node/catalog/tables/keys.ts";
+import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
+import { restoreDirectory } from "../../../node/storage/restore-directory.ts";
+import { SeededRandom, toRandomSource } from "../runtime/seeded-random.ts";
+import type { World } from "../world.ts";
+
+const quietMs = 10_000;
+
+/** The metadata of a group, as any of its doors gives it. */
+export type Backup = readonly Uint8Array[];
+
+/** Asks one door after the other until one gives a whole backup; undefined when time is over. */
+export async function takeBackup(world: World, isDone: () => boolean): Promise<Backup | undefined> {
+  const random = new SeededRandom(world.plan.seed, "backup");
+  while (!isDone()) {
+    const api = world.hosts.apis.get(random.pick(world.nodes).id);
+    const { promise, resolve } = Promise.withResolvers<Backup | undefined>();
+    const cancel = api?.process.onExit(() => resolve(undefined));
+    world.timeline.after(10_000, () => resolve(undefined));
+    if (api === undefined) resolve(undefined);
+    else api.process.run(() => void collectChunks(api.options.backup()).then(resolve, () => resolve(undefined)));
+    const backup = await promise;
+    cancel?.();
+    if (backup !== undefined) {
+      world.trace.record("backup");
+      return backup;
+    }
+    await world.timeline.sleep(200);
+  }
+  return undefined;
+}
+
+/**
+ * All nodes are stopped, and begin again as another group with the metadata of the backup and the blobs that they have now.
+ * The files that it names.
+ */
+export async function restoreCluster(world: World, backup: Backup): Promise<readonly FileRecord[]> {
+  const random = new SeededRandom(world.plan.seed, "restore");
+  const randomSource = toRandomSource(random);
+  const files: FileRecord[] = [];
+  const header = await readBackup(streamChunks(backup), async (rows) => {
+    for (const row of rows) if (isFileKey(row.key)) files.push(fileOfRow(row));
+  });
+  for (const node of world.nodes) {
+    node.isKeptDown = true;
+    node.crash("kill");
+  }
+  // What is still on its way is of the former group.
+  await world.timeline.sleep(quietMs);
+  world.trace.record("restore");
+  for (const { id, disk } of world.nodes) {
+    await restoreDirectory({
+      path: `/${id}`,
+      nodeId: id,
+      disk: disk.boot(),
+      logger: silentLogger,
+      readApplied: (catalog) => readMeta(catalog).applied,
+      incarnation: newIncarnation(randomSource),
+      restored: backupId(header),
+      replace: true,
+      fill: async (write) => void (await readBackup(streamChunks(backup), (rows) => write(rows))),
+    });
+    disk.crash("kill");
+  }
+  world.resetForNewCluster(files);
+  for (const node of world.nodes) {
+    node.isLost = false;
+    node.isKeptDown = false;
+    // One comes late, or stands still in the middle of it.
+    world.timeline.after(random.skewed(300), () => node.start());
+    if (random.happens(0.4))
+      world.timeline.after(random.between(300, 4000), () => {
+        const { process } = node;
+        process?.pause();
+        world.timeline.after(random.between(2000, 12_000), () => process?.resume());
+      });
+  }
+  return files;
+}
+
+async function collectChunks(bytes: AsyncIterable<Uint8Array>): Promise<Backup> {
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of bytes) chunks.push(chunk);
+  return chunks;
+}
+
+async function* streamChunks(chunks: Backup): AsyncGenerator<Uint8Array> {
+  yield* chunks;
+}

@@ -1,0 +1,38 @@
+import { dirname } from "node:path";
+import { layoutOf } from "../../../node/storage/disk/layout.ts";
+import type { Row, StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
+import type { SimulatedDisk } from "../disk/simulated-disk.ts";
+
+/** A copy of a data directory. */
+export type DirectoryCopy = readonly (
+  | { readonly path: string; readonly bytes: Buffer }
+  | { readonly path: string; readonly rows: readonly Row[] }
+)[];
+
+/** Copies all files and LevelDBs of a node that is down. */
+export function copyDirectory(disk: SimulatedDisk): DirectoryCopy {
+  return disk.contents().map(({ path, type }) => {
+    if (type === "file") return { path, bytes: Buffer.from(disk.visibleFile(path) ?? []) };
+    return { path, rows: disk.rowsOf(path).map(({ key, value }) => ({ key: key.slice(), value: value.slice() })) };
+  });
+}
+
+/** Puts the copy on an empty disk, with the folders of a data directory that are empty. */
+export async function writeDirectoryCopy(disk: StorageDisk, folder: string, copy: DirectoryCopy): Promise<void> {
+  const { blobs, stage, segments, uploads } = layoutOf(folder);
+  const folders = new Set([folder, blobs, stage, segments, `${segments}/mounted`, uploads]);
+  for (const { path } of copy) folders.add(dirname(path));
+  for (const path of [...folders].sort()) await disk.makeDirectory(path);
+  for (const item of copy) {
+    if ("bytes" in item) {
+      const fd = await disk.create(item.path);
+      await disk.write(fd, [item.bytes], 0);
+      await disk.syncFile(fd);
+      disk.close(fd);
+    } else {
+      const db = await disk.createLevelDb(item.path, { writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 });
+      await db.write(item.rows, { sync: true });
+      await db.close();
+    }
+  }
+}

@@ -1,0 +1,296 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { hasCode } from "../../../node/base/errors.ts";
+import type { NodeId } from "../../../node/base/ids.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { ReplicationTuning } from "../../../node/consensus/options.ts";
+import type { DepositRequest } from "../../../node/service/request/file-requests.ts";
+import { grantTo } from "../../support/grants.ts";
+import { callNode } from "../clients/call-node.ts";
+import { faultNames } from "../faults/fault-names.ts";
+import { leaderOf } from "../faults/processes.ts";
+import { drawPlan } from "../plan.ts";
+import type { SimulatedNode } from "../runtime/simulated-node.ts";
+import { World } from "../world.ts";
+import { copyDirectory, type DirectoryCopy, writeDirectoryCopy } from "./directory-copy.ts";
+
+/** A quiet group of three nodes, one of which is about to get an older copy of its data directory. */
+class OlderCopyCluster {
+  readonly world: World;
+  /** The candidates that got votes of nodes running on an older copy. */
+  readonly granted: NodeId[] = [];
+  readonly #onOlderCopy = new Set<NodeId>();
+
+  constructor(tuning: Partial<ReplicationTuning> = {}) {
+    const network = ["frame loss", "frame duplication", "frame reordering", "call breaks"];
+    const plan = drawPlan(1, { nodes: 3, without: [...faultNames, ...network] });
+    this.world = new World({ ...plan, tuning: { ...plan.tuning, ...tuning } }, { keepsTrace: true });
+    const sent = this.world.checks.onSent.bind(this.world.checks);
+    this.world.checks.onSent = (from, to, frame) => {
+      sent(from, to, frame);
+      if (!this.#onOlderCopy.has(from) || frame.type !== "raft") return;
+      if (frame.message.type === "vote-response" && frame.message.granted) this.granted.push(to);
+    };
+    // A node ends only when its clients have been answered.
+    this.world.hosts.drainMs = 10_000;
+  }
+
+  /** Its leader, and the others. */
+  async start(): Promise<readonly [SimulatedNode, SimulatedNode, SimulatedNode]> {
+    for (const node of this.world.nodes) node.start();
+    await this.until(() => this.world.nodes.every((node) => this.isReady(node)));
+    const leader = leaderOf(this.world);
+    const [one, other] = this.world.nodes.filter((node) => node !== leader);
+    assert.ok(leader !== undefined && one !== undefined && other !== undefined);
+    return [leader, one, other];
+  }
+
+  isReady({ id }: SimulatedNode): boolean {
+    return this.world.hosts.apis.get(id)?.options.replication.readiness().ready === true;
+  }
+
+  async until(condition: () => boolean): Promise<void> {
+    while (!condition()) await this.world.timeline.sleep(20);
+  }
+
+  /** Something that a majority commits, and time enough for nodes to tell each other how they are. */
+  async commitChange(coordinator: SimulatedNode): Promise<void> {
+    const register = () => callNode(this.world, coordinator.id, (service) => service.registerClient("c"));
+    // A door that is brought up to date by a snapshot asks for another try.
+    while ((await register()).type !== "done") await this.world.timeline.sleep(20);
+    await this.world.timeline.sleep(3000);
+  }
+
+  /** Of its data directory, taken between two starts. */
+  async copy(node: SimulatedNode): Promise<DirectoryCopy> {
+    node.crash("kill");
+    const copy = copyDirectory(node.disk);
+    node.start();
+    await this.until(() => this.isReady(node));
+    return copy;
+  }
+
+  /** The node is killed, and has the copy for its data directory. */
+  async restoreCopy(node: SimulatedNode, copy: DirectoryCopy): Promise<void> {
+    node.crash("kill");
+    node.replaceDisk();
+    await writeDirectoryCopy(node.disk.boot(), `/${node.id}`, copy);
+    node.disk.crash("kill");
+    // This test is about what the node may do a second time, so the checkers forget the first.
+    this.world.checks.forget(node.id);
+    node.isDamaged = true;
+    this.#onOlderCopy.add(node.id);
+  }
+
+  /** No older copy has voted. */
+  async run(scenario: Promise<void>): Promise<void> {
+    await this.world.run(scenario);
+    this.world.stop();
+    assert.equal(this.world.violation, undefined);
+    assert.deepEqual(this.granted, []);
+  }
+}
+
+async function untilRefused(cluster: OlderCopyCluster, node: SimulatedNode): Promise<void> {
+  await cluster.until(() => node.process === undefined || cluster.isReady(node));
+  assert.ok(hasCode(node.exitError, "data-directory-foreign"), String(node.exitError));
+}
+
+test("Older copy: a node whose data directory is one learns that from its peers, and votes for none of them", async () => {
+  const cluster = new OlderCopyCluster();
+  const scenario = async () => {
+    const [leader, copied] = await cluster.start();
+    const copy = await cluster.copy(copied);
+    await cluster.commitChange(leader);
+    await cluster.restoreCopy(copied, copy);
+    leader.crash("kill");
+    copied.start();
+    await untilRefused(cluster, copied);
+  };
+  await cluster.run(scenario());
+});
+
+test("Older copy: one is known at each start by what the catalog says, where no peer remembers the node", async () => {
+  const cluster = new OlderCopyCluster();
+  const scenario = async () => {
+    const [leader, copied, other] = await cluster.start();
+    const copy = await cluster.copy(copied);
+    await cluster.commitChange(leader);
+    await cluster.restoreCopy(copied, copy);
+    for (const peer of [leader, other]) {
+      peer.crash("kill");
+      peer.start();
+    }
+    await cluster.until(() => cluster.isReady(leader) && cluster.isReady(other));
+    for (const _ of [1, 2, 3]) {
+      copied.start();
+      await untilRefused(cluster, copied);
+    }
+  };
+  await cluster.run(scenario());
+});
+
+test("Older copy: one that was made while the node ran is known by what the node has told since", async () => {
+  const cluster = new OlderCopyCluster();
+  const { links } = cluster.world.hosts;
+  const scenario = async () => {
+    const [leader, copied, behind] = await cluster.start();
+    const copy = copyDirectory(copied.disk);
+    links.cut(leader.id, behind.id);
+    links.cut(behind.id, leader.id);
+    await cluster.commitChange(leader);
+    await cluster.restoreCopy(copied, copy);
+    leader.crash("kill");
+    // The second start finds what the first one did.
+    for (const _ of [1, 2]) {
+      copied.start();
+      await untilRefused(cluster, copied);
+    }
+  };
+  await cluster.run(scenario());
+});
+
+for (const isRemembered of [true, false])
+  test(`Older copy: one stays known as such after starts that ended before they heard a peer, where peers ${isRemembered ? "" : "do not "}remember the node`, async () => {
+    const cluster = new OlderCopyCluster();
+    const { links } = cluster.world.hosts;
+    const scenario = async () => {
+      const [leader, copied, other] = await cluster.start();
+      const peers = [leader, other];
+      const copy = copyDirectory(copied.disk);
+      if (!isRemembered) {
+        copied.crash("kill");
+        copied.start();
+        await cluster.until(() => cluster.isReady(copied));
+      }
+      await cluster.commitChange(leader);
+      await cluster.restoreCopy(copied, copy);
+      for (const peer of isRemembered ? [] : peers) {
+        peer.crash("kill");
+        peer.start();
+      }
+      await cluster.until(() => peers.every((peer) => cluster.isReady(peer)));
+      for (const { id } of peers) {
+        links.cut(id, copied.id);
+        links.cut(copied.id, id);
+      }
+      for (const _ of [1, 2, 3, 4, 5]) {
+        copied.start();
+        await cluster.world.timeline.sleep(1000);
+        copied.crash("kill");
+      }
+      links.healAll();
+      copied.start();
+      await untilRefused(cluster, copied);
+    };
+    await cluster.run(scenario());
+  });
+
+test("Older copy: two of three nodes that have one elect no leader while the third is there", async () => {
+  const cluster = new OlderCopyCluster();
+  const scenario = async () => {
+    const [newest, ...copied] = await cluster.start();
+    const copies = copied.map((node) => {
+      node.crash("kill");
+      const copy = copyDirectory(node.disk);
+      node.start();
+      return { node, copy };
+    });
+    await cluster.until(() => copied.every((node) => cluster.isReady(node)));
+    await cluster.commitChange(newest);
+    for (const { node, copy } of copies) await cluster.restoreCopy(node, copy);
+    for (const node of copied) node.start();
+    for (const node of copied) await untilRefused(cluster, node);
+  };
+  await cluster.run(scenario());
+});
+
+const trimming = { syncEveryEntries: 1, keepEntries: 0 };
+
+for (const { where, changes, tuning, reports, isKilled = reports } of [
+  { where: "they have their log since", changes: 1, tuning: {}, reports: true },
+  // Its catalog does not say what is committed at the end of its log.
+  { where: "it was killed after one change of a client", changes: 1, tuning: {}, reports: false, isKilled: true },
+  // It would be sent a snapshot, which takes the place of its catalog.
+  { where: "they do not have their log since", changes: 10, tuning: trimming, reports: true },
+  { where: "all that they lost are changes of clients", changes: 10, tuning: trimming, reports: false },
+])
+  test(`Older copy: what two nodes lost stays with the third that comes late, where ${where}`, async () => {
+    const cluster = new OlderCopyCluster(tuning);
+    const { world } = cluster;
+    const scenario = async () => {
+      const [newest, ...copied] = await cluster.start();
+      const copies = copied.map((node) => ({ node, copy: copyDirectory(node.disk) }));
+      for (const node of reports ? world.nodes : []) {
+        node.crash("kill");
+        node.start();
+        await cluster.until(() => cluster.isReady(node));
+      }
+      await cluster.commitChange(newest);
+      if (isKilled) newest.crash("kill");
+      else newest.stop();
+      await cluster.until(() => newest.process === undefined);
+      for (const { node, copy } of copies) await cluster.restoreCopy(node, copy);
+      // This test makes two histories of one group, which the checkers would report.
+      world.resetForNewCluster([]);
+      const fail = world.fail.bind(world);
+      world.fail = (violation) =>
+        ["EqualCatalogs", "Invariant", "StateMachineSafety", "WholeStaysIn"].includes(violation.check) ||
+        fail(violation);
+      for (const node of copied) node.start();
+      await cluster.until(() => copied.every((node) => cluster.isReady(node)));
+      for (let count = 0; count < changes; count += 1)
+        for (const coordinator of copied) await cluster.commitChange(coordinator);
+      // The second start finds everything as the first one did.
+      for (const start of [1, 2]) {
+        newest.start();
+        await world.timeline.sleep(12_000);
+        assert.match(String(newest.exitError), /begin again from this directory/, `start ${start}`);
+      }
+      assert.ok(copied.every((node) => cluster.isReady(node)));
+    };
+    await cluster.run(scenario());
+  });
+
+test("Older copy: no deposit is acknowledged that lies on one alone", async () => {
+  const cluster = new OlderCopyCluster();
+  const { world } = cluster;
+  const scenario = async () => {
+    const [leader, copied] = await cluster.start();
+    const copy = await cluster.copy(copied);
+    const registered = await callNode(world, leader.id, (service) => service.registerClient("c"));
+    assert.ok(registered.type === "done");
+    const grant = grantTo(registered.value.client);
+    await cluster.commitChange(leader);
+    await cluster.restoreCopy(copied, copy);
+    const placed: NodeId[] = [];
+    const depositing = async (name: string) => {
+      while (copied.process !== undefined) {
+        const bytes = Buffer.from(`${name} ${world.timeline.nowMs}`);
+        const request: DepositRequest = {
+          grant,
+          name: parseFileName(name),
+          body: singleChunk(bytes),
+          declaredBytes: bytes.length,
+          declaredSha256: undefined,
+          metadata: { replicas: 1 },
+          preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
+          expectsContinue: false,
+          requestBody: () => undefined,
+        };
+        const response = await callNode(world, leader.id, (service) => service.deposit(request));
+        if (response.type === "done") placed.push(...response.value.record.holders.map(({ node }) => node));
+      }
+    };
+    while (placed.length <= 100) {
+      copied.start();
+      await Promise.all(Array.from({ length: 40 }, (_, number) => depositing(`file-${number}`)));
+    }
+    assert.equal(placed.filter((node) => node === copied.id).length, 0);
+  };
+  await cluster.run(scenario());
+});
+
+async function* singleChunk(bytes: Buffer): AsyncGenerator<Uint8Array> {
+  yield bytes;
+}

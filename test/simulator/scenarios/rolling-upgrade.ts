@@ -1,0 +1,70 @@
+import { DepositoError } from "../../../node/base/errors.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
+import { currentLevel, firstLevel } from "../../../node/catalog/model/level.ts";
+import { allRowsRange, migrationKey } from "../../../node/catalog/tables/keys.ts";
+import { readMeta } from "../../../node/catalog/tables/meta.ts";
+import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
+import type { Replication } from "../../../node/consensus/types.ts";
+import { openDataDirectory } from "../../../node/storage/data-directory.ts";
+import { rowsOfFirstFormat } from "../../support/first-format.ts";
+import { SeededRandom } from "../runtime/seeded-random.ts";
+import type { SimulatedNode } from "../runtime/simulated-node.ts";
+import type { World } from "../world.ts";
+
+const rewriteTimeoutMs = 5000;
+
+/** An operator installs a newer release on one node after the other, while clients go on and faults strike. */
+export async function upgradeNodes(world: World): Promise<void> {
+  const { plan, timeline } = world;
+  if (plan.upgradesAfter === undefined) return;
+  const random = new SeededRandom(plan.seed, "upgrade");
+  await timeline.sleep(plan.upgradesAfter * plan.durationMs);
+  for (const node of random.shuffled(world.nodes)) {
+    world.trace.record("upgrade", node.id);
+    node.crash("kill");
+    node.installedLevel = currentLevel;
+    node.isKeptDown = true;
+    // Another fault may take the disk away meanwhile; then the data stays as it is.
+    if (plan.upgradesFrom === firstLevel)
+      await Promise.race([rewriteInFirstFormat(world, node), timeline.sleep(rewriteTimeoutMs)]);
+    node.disk.crash("kill");
+    node.isKeptDown = false;
+    await timeline.sleep(random.skewed(200));
+    node.start();
+    await timeline.sleep(random.skewed(500));
+  }
+}
+
+/** The node's catalog becomes what the first release would have left: the newer one takes it over. */
+async function rewriteInFirstFormat({ coverage }: World, { id, disk }: SimulatedNode): Promise<void> {
+  try {
+    const directory = await openDataDirectory({
+      path: `/${id}`,
+      nodeId: id,
+      disk: disk.boot(),
+      logger: silentLogger,
+      readApplied: (catalog) => readMeta(catalog).applied,
+    });
+    const stores = directory.identity?.clusterId === undefined ? undefined : await directory.open();
+    if (stores?.catalog === undefined) return;
+    const rows = await stores.catalog.range({ ...allRowsRange, limit: Number.MAX_SAFE_INTEGER });
+    const installer = await stores.installCatalog();
+    await installer.write(rowsOfFirstFormat(rows));
+    await installer.complete();
+    coverage.count("catalogs of the first release");
+  } catch (error) {
+    if (!(error instanceof DepositoError)) throw error;
+  }
+}
+
+/** Whether every node that serves decides by the newest rules, and has migrated its rows. */
+export function isUpgraded(world: World): boolean {
+  return [...world.hosts.apis.values()].every(({ options }) => {
+    const { catalog }: Partial<Pick<Replication, "catalog" | "raft">> = options.replication;
+    try {
+      return catalog !== undefined && readLevel(catalog) === currentLevel && catalog.get(migrationKey) === undefined;
+    } catch {
+      return false; // its catalog is being installed anew
+    }
+  });
+}
