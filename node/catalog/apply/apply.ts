@@ -1,12 +1,13 @@
 /**
- * How the log becomes the catalog.
+ * The catalog's state machine: turns committed Raft log entries into row writes. Every node runs it on the same entries
+ * and gets the same rows.
  *
- *   entries ──► for each: known id? ──► nothing: its door has seen its outcome
+ *   entries ──► for each: known id? ──► skipped: a duplicate, whose coordinator has seen the first outcome
  *                     └─► expired?  ──► refused, nothing changes
- *                     └─► decide ──► writes, remembered under its id
+ *                     └─► decide ──► writes; the command's id is recorded
  *           ──► all changes merged, one write per row, and the meta row with applied index, digest and totals
  *
- * How entries are cut into batches makes no difference to the rows.
+ * The resulting rows do not depend on how the entries are split into batches.
  */
 import type { ClientId, CommandId, LogIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -37,26 +38,28 @@ export interface CommandResult {
 }
 
 export interface AppliedEntries {
-  /** To be written all or nothing; each key once, the meta row among them. */
+  /** The caller must write these atomically. Each key occurs once, and the meta row is included. */
   readonly writes: readonly Write[];
   readonly meta: CatalogMeta;
-  /** One for each command, in log order; none for a duplicate of an earlier one. */
+  /** One result for each command, in log order. A duplicate of an earlier command has none. */
   readonly results: readonly CommandResult[];
-  /** New tasks of nodes that are not done by the end of the batch. */
+  /** The replica tasks that this batch created and that are still open at its end. */
   readonly tasks: readonly TaskRow[];
   /** Changed rows of the file table. */
   readonly fileRows: readonly ChangedRow[];
-  /** The members, when these entries changed them. */
+  /** The new member list, if these entries changed it. */
   readonly members: readonly MemberRecord[] | undefined;
-  /** Whether one of these entries is a configuration. */
+  /** Whether the entries include a Raft configuration entry. */
   readonly configured: boolean;
 }
 
 /**
- * Applies the entries that follow `meta.applied` to the catalog in `view`. Pure: the caller writes `writes`, and passes
- * `meta` on. `windowEntries` is the same on every node, and never changes.
- * @throws {DepositoError} `catalog-damaged` when a row it needs does not decode.
- * @throws {InvariantError} on a gap, and on a command that does not decode: it was checked before it was appended.
+ * Applies the entries that follow `meta.applied` to the catalog in `view`. The function is pure: the caller stores the
+ * returned `writes` and passes the returned `meta` to the next call. `windowEntries` must be the same on every node and
+ * must never change.
+ * @throws {DepositoError} `catalog-damaged` when a required row does not decode.
+ * @throws {InvariantError} on a gap in the entries, or on a command that does not decode (commands are validated before
+ * they are appended).
  */
 export function applyEntries(
   view: CatalogView,
@@ -90,8 +93,14 @@ class ApplyBatch {
 
   apply({ index, term, kind, data }: Entry): void {
     const applied = this.#applied;
-    invariant(index === applied.index + 1, () => `entry ${index} after ${applied.index}`);
-    invariant(term >= applied.term, () => `entry ${index} of term ${term} after term ${applied.term}`);
+    invariant(
+      index === applied.index + 1,
+      () => `entry ${index} does not directly follow the applied entry ${applied.index}`,
+    );
+    invariant(
+      term >= applied.term,
+      () => `entry ${index} has term ${term}, lower than the applied term ${applied.term}`,
+    );
     if (kind === "configuration") {
       this.#configuration = decodeConfiguration(data);
       this.#configured = true;

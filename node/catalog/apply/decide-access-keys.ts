@@ -1,3 +1,8 @@
+/**
+ * Decides the commands that add and remove a client's access keys and record their last use. Also resolves which key
+ * authenticated a command, and therefore which limits apply to the command.
+ */
+
 import type { Command } from "../commands/command-types.ts";
 import { refuse } from "../model/preconditions.ts";
 import { secretFingerprint } from "../model/secret-fingerprint.ts";
@@ -7,7 +12,9 @@ import type { Draft } from "../tables/draft.ts";
 import { readClient } from "../tables/read-rows.ts";
 import { isClientIdTaken, refuseByClient } from "./decide-client.ts";
 
-/** The same request may come again: then its key is there, or was removed since, and is not made again. */
+/**
+ * Adds an access key. A retry is idempotent: it does not create the key again, even if the key was removed in between.
+ */
 export function decideAddKey(draft: Draft, command: Extract<Command, { type: "add-key" }>): Outcome {
   const { keyId, clientId, secretHash, label, can, folder, endsAt, at, sealedSecret } = command;
   const client = readClient(draft, clientId);
@@ -21,12 +28,12 @@ export function decideAddKey(draft: Draft, command: Extract<Command, { type: "ad
     isClientIdTaken(draft, keyId) ||
     readKeyBySecret(draft, clientId, fingerprint) !== undefined ||
     (client !== undefined && secretFingerprint(client.secretHash) === fingerprint);
-  if (isTaken) return refuse("unauthenticated", "this key's id is taken: ask for another key");
+  if (isTaken) return refuse("unauthenticated", "this key's id is taken: request another key");
   draft.putAccessKey({ keyId, clientId, secretHash, label, can, folder, endsAt, createdAt: at, sealedSecret });
   return { type: "done" };
 }
 
-/** One that is not there is removed already. */
+/** Removes an access key. Succeeds if the key does not exist. */
 export function decideRemoveKey(draft: Draft, command: Extract<Command, { type: "remove-key" }>): Outcome {
   const refusal = refuseByClient(readClient(draft, command.clientId), command);
   if (refusal !== undefined) return refusal;
@@ -35,7 +42,10 @@ export function decideRemoveKey(draft: Draft, command: Extract<Command, { type: 
   return { type: "done" };
 }
 
-/** Later uses than those that are known. Doors leave most out, so that each key costs a row an hour at most. */
+/**
+ * Advances the last-use time of keys and clients. Coordinators report only a few uses, so each key costs at most one
+ * row write per hour.
+ */
 export function decideNoteUses(draft: Draft, { uses }: Extract<Command, { type: "note-uses" }>): Outcome {
   for (const { keyId, at: usedAt } of uses) {
     const key = readAccessKey(draft, keyId);
@@ -47,8 +57,9 @@ export function decideNoteUses(draft: Draft, { uses }: Extract<Command, { type: 
 }
 
 /**
- * A command that a key has proved is as good as one of the client's own secret while the key is there: its door has seen
- * to what the key may do. Only the own secret replaces itself.
+ * Finds the access key that authenticated a command. While that key exists, the command is treated as if the client's
+ * own secret had authenticated it, because the coordinator has already checked the key's permissions. Only the client's
+ * own secret can authorize `rotate-secret`.
  */
 export function resolveActor<C extends Command>(
   view: CatalogView,

@@ -1,3 +1,8 @@
+/**
+ * Decides the commands that register, edit and remove clients (accounts) and change their secrets. Also holds
+ * `refuseByClient`, the authentication check that other commands run first.
+ */
+
 import type { ClientId } from "../../base/ids.ts";
 import type { Command } from "../commands/command-types.ts";
 import { refuse } from "../model/preconditions.ts";
@@ -54,7 +59,10 @@ export function decideEditClient(draft: Draft, edit: Extract<Command, { type: "e
   return { type: "done" };
 }
 
-/** Its keys were removed before; one that is left opens nothing, since no client gets this id again. */
+/**
+ * Removes a client that has no files or buckets. Its keys are removed beforehand; a leftover key grants no access,
+ * because the client id is never reused.
+ */
 export function decideRemoveClient(
   draft: Draft,
   { clientId, at }: Extract<Command, { type: "remove-client" }>,
@@ -70,12 +78,18 @@ export function decideRemoveClient(
   return { type: "done" };
 }
 
-/** Whether a client has this id, or it was that of a removed client or key: old secrets and links would open things again. */
+/**
+ * Whether the id belongs to a client, or belonged to a removed client or key. Reusing such an id would make old secrets
+ * and links valid again.
+ */
 export function isClientIdTaken(view: CatalogView, id: ClientId): boolean {
   return readClient(view, id) !== undefined || view.get(clientTombstoneKey(id)) !== undefined;
 }
 
-/** Refuses requests of unknown and disabled clients, and of those whose secret was replaced since they proved it. */
+/**
+ * Refuses a command if its client is unknown or disabled, or if the secret that authenticated it has since been
+ * replaced.
+ */
 export function refuseByClient(
   client: ClientRecord | undefined,
   { provenBy }: { readonly provenBy?: SecretFingerprint | undefined },

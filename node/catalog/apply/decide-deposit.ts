@@ -1,4 +1,8 @@
-/** Deposits, from level 4 on. */
+/**
+ * Decides the `deposit` command, which stores a file under a name: it creates a new version, or updates the current one
+ * if the bytes are identical. Applies from cluster level 4 on; `legacy/decide-deposit.ts` has the rules of earlier
+ * levels.
+ */
 
 import { hasPublicAcl } from "../folders/public-access.ts";
 import { isSameForReaders, withAttributes } from "../model/attributes.ts";
@@ -37,9 +41,9 @@ import {
 } from "./make-current.ts";
 
 /**
- * What would be refused whatever the name has comes before the preconditions (RFC 9110 §13.2.1). The bytes that the name has
- * already are no new version, unless S3 or a lock demands one: the current version is edited, and keeps its replicas unless the
- * deposit brings fresher ones.
+ * Decides a deposit. Refusals that do not depend on the existing file come before the preconditions (RFC 9110 §13.2.1).
+ * Bytes identical to the current version's create no new version, unless S3 or a lock requires one. Instead the current
+ * version is edited, and keeps its replicas unless the deposit brings fresher copies.
  */
 export function decideDeposit(draft: Draft, context: FileContext, deposit: Deposit): Outcome {
   const target = writeTargetOf(draft, context, deposit, deposit.name);
@@ -56,7 +60,7 @@ export function decideDeposit(draft: Draft, context: FileContext, deposit: Depos
     if (isReadable(current.holders, cluster.members) && !replacesCopies(deposit, current, cluster))
       return keepBytes(draft, target, deposit, current);
     if (!isWithBytes(deposit)) return { type: "bytes-needed" };
-    // The id of an S3 version is that of its blob, so fresher copies make a new version. Lost bytes are restored in any case.
+    // An S3 version's id is its blob id, so fresher copies create a new version. Lost bytes are restored in any case.
     if (!isProtected(target, current) || (deposit.isNewVersion !== true && countPresent(current.holders) === 0))
       return replaceCopies(draft, target, deposit, current);
   }
@@ -68,7 +72,7 @@ export function decideDeposit(draft: Draft, context: FileContext, deposit: Depos
   return isWithBytes(deposit) ? storeVersion(draft, target, deposit, isSame) : { type: "bytes-needed" };
 }
 
-/** Whether the current version stays as it is beside whatever replaces it. */
+/** Whether the current version must be preserved unchanged when another version replaces it. */
 function isProtected({ rules, time }: WriteTarget, current: FileRecord): boolean {
   return rules.s3Versions === "enabled" || current.s3Version === "own" || isLocked(current, expiryTime(time));
 }
@@ -84,7 +88,9 @@ function makesVersion(target: WriteTarget, deposit: Deposit, current: FileRecord
   );
 }
 
-/** S3 names all attributes of an object at once; any other deposit keeps those that it does not name. */
+/**
+ * An S3 request replaces all attributes of an object. Any other deposit keeps the attributes that it does not specify.
+ */
 function metadataForSameBytes(deposit: Deposit, current: FileRecord): StoredMetadata {
   const namesAll = deposit.isNewVersion === true && deposit.attributes !== undefined;
   return mergeMetadata(
@@ -109,7 +115,7 @@ function keepBytes(draft: Draft, target: WriteTarget, deposit: Deposit, current:
   return { type: "deposited", how: depositOutcomeOf(current, record), record };
 }
 
-/** The same version with another blob. */
+/** Keeps the current version, but replaces its blob with the newly deposited copies. */
 function replaceCopies(draft: Draft, target: WriteTarget, deposit: DepositWithBytes, current: FileRecord): Outcome {
   const updated = redeposited(draft, target, deposit, current);
   const holders = placeCopies(deposit, updated.replicas, draft.cluster.members);
@@ -125,7 +131,7 @@ function storeVersion(draft: Draft, target: WriteTarget, deposit: DepositWithByt
   const { current, clientId, name } = target;
   const { members } = draft.cluster;
   const keepsAttributes = current !== undefined && hasSameBytes(current, deposit) && deposit.isNewVersion !== true;
-  // A lock and an ACL belong to one version, and pass only to one that differs in nothing but its copies.
+  // A lock and an ACL belong to one version. A new version inherits them only if it differs in nothing but its copies.
   const versionAttributes =
     isSame && current !== undefined
       ? { isPublic: hasPublicAcl(draft, clientId, name, current) }

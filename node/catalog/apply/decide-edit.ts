@@ -1,4 +1,7 @@
-/** Edits, moves and restores, from level 4 on. */
+/**
+ * Decides the `edit` command (change a file's metadata, or move the file) and the `restore` command (make an earlier
+ * version current again). Applies from cluster level 4 on; `legacy/decide-edit.ts` has the rules of earlier levels.
+ */
 import type { LogIndex, NodeId, ReplicaCount } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import { epochForAcl, staysPublic } from "../folders/public-access.ts";
@@ -34,8 +37,9 @@ import { migrateVersion } from "./migrate.ts";
 type Edit = CommandOf<"edit">;
 
 /**
- * Changes a version's count, type or attributes, or moves a file. A missing file and an impossible count are refused before the
- * preconditions (RFC 9110 §13.2.1); an edit that changes nothing leaves the record's version as it is.
+ * Changes a version's replica count, content type or attributes, or moves a file. A missing file and an impossible
+ * replica count are refused before the preconditions are checked (RFC 9110 §13.2.1). An edit that changes nothing keeps
+ * the record's version.
  */
 export function decideEdit(draft: Draft, context: FileContext, edit: Edit): Outcome {
   const { clientId, name, newName = name } = edit;
@@ -53,7 +57,7 @@ export function decideEdit(draft: Draft, context: FileContext, edit: Edit): Outc
   if (refusal !== undefined) return refusal;
   if (newName !== name) return move(draft, writeTargetOf(draft, context, edit, newName), file, edit);
   if (edit.isByRule !== true) return editInPlace(draft, context.index, file, edit);
-  // The rule may have been changed since it was read, or another count have been asked for.
+  // Since the proposer read the rule, the rule may have changed or the client may have set an explicit replica count.
   const now = { nowMs: expiryTime(edit), maxReplicas: storingMembers(members).length };
   const work = dueRuleAction(rulesOfClient(draft, client, name), file, now);
   const isDue = work?.type === "recount" && work.replicas === edit.replicas;
@@ -72,7 +76,9 @@ function editInPlace(draft: Draft, index: LogIndex, file: FileRecord, edit: Edit
   return { type: "edited", record };
 }
 
-/** An ACL that is set to public counts in the bucket's present epoch, also where the file had one from an earlier epoch. */
+/**
+ * If the request sets a public ACL, stamps the file with the bucket's current ACL epoch, replacing any earlier epoch.
+ */
 export function withAclEpoch(
   view: CatalogView,
   index: LogIndex,
@@ -85,8 +91,8 @@ export function withAclEpoch(
 }
 
 /**
- * Makes a version the current file of a name without copying its bytes. It is named by its blob, so that the restores of one
- * batch can swap files. A version of S3 never moves this way: it is copied.
+ * Makes a version the current file of a name without copying its bytes. The command identifies the version by its blob
+ * id, so the restores in one batch can swap files. An S3 version is never moved this way; it is copied instead.
  */
 export function decideRestore(draft: Draft, context: FileContext, restore: CommandOf<"restore">): Outcome {
   const { clientId, name, blobId } = restore;
@@ -117,8 +123,9 @@ interface Relocation extends FileMetadata<ReplicaCount> {
 }
 
 /**
- * A version that stays in the history of its name is deleted there, and the new name gets the copy that the command brings.
- * Without a copy of the file's present bytes nothing changes, and the proposer has to make one.
+ * Moves a file to a new name. If the source version must stay in the history of its old name, it becomes a deleted
+ * version there, and the new name gets the copy that the command carries. If the command has no copy of the file's
+ * current bytes, nothing changes and the outcome `bytes-needed` makes the proposer create one.
  */
 function move(draft: Draft, target: WriteTarget, source: FileRecord, edit: Edit): Outcome {
   const isCopied = staysInHistory(source, rulesOfClient(draft, target.client, source.name), edit);
@@ -138,7 +145,10 @@ function move(draft: Draft, target: WriteTarget, source: FileRecord, edit: Edit)
   return { type: "edited", record };
 }
 
-/** `isCopied`: the source stays, so the bytes count twice. `pendingTotals`: as for `refuseOverQuota`. */
+/**
+ * Checks whether `source` may move to the target. With `isCopied` the source is kept, so its bytes count twice towards
+ * the quota. For `pendingTotals` see `refuseOverQuota`.
+ */
 export function refuseMove(
   target: WriteTarget,
   source: FileRecord,
@@ -163,7 +173,7 @@ function relocate(draft: Draft, target: WriteTarget, source: FileRecord, change:
 
 function metadataAfterMove(draft: Draft, target: WriteTarget, source: FileRecord, change: Relocation): StoredMetadata {
   const isPublic = staysPublic(draft, source, target.name);
-  // Only an unlocked version gets here, so a retention that it has is over.
+  // Only an unlocked version can move, so any retention on it has expired.
   const attributes = withAttributes(source.attributes, { isPublic, retention: undefined });
   return mergeMetadata(
     { ...countAfterMove(draft, target, source, change), contentType: source.contentType, attributes },
@@ -177,7 +187,7 @@ function countAfterMove(draft: Draft, target: WriteTarget, source: FileRecord, {
   return initialReplicaCount(target, undefined, defaultReplicas ?? source.replicas, draft.cluster.members);
 }
 
-/** Where an edit may replace no other file. */
+/** Refuses a move with `noOverwrite` if a file already exists under the new name. */
 export function refuseByNewName(
   view: CatalogView,
   { clientId, name, newName = name, noOverwrite }: Pick<Edit, "clientId" | "name" | "newName" | "noOverwrite">,

@@ -1,6 +1,7 @@
 /**
- * Decides the command of a committed entry, which is read only as far as that takes: its leader has checked it before it was
- * appended.
+ * The step between `apply.ts` and `decide.ts`: decodes the command of a committed entry, splits a batch into single
+ * commands, and encodes the response that is stored for retries. It decodes only as much as it needs, because the
+ * leader validated the command before appending it.
  */
 import type { LogIndex } from "../../base/ids.ts";
 import { InvariantError, invariant } from "../../base/invariant.ts";
@@ -15,15 +16,15 @@ import { encodeFile } from "../tables/row-codec.ts";
 import { decide, type SingleCommand } from "./decide.ts";
 
 const batchType = commandTypes.indexOf("batch");
-/** Where the name stands among the fields of a command for one file. */
+/** The index of the file name among the fields of a single-file command. */
 const nameIndex = 1;
 
-/** A proposal with the fields of its command as they are encoded, the type first. */
+/** A proposal whose command is still a list of raw fields, starting with the command type. */
 export interface EncodedProposal extends Pick<Proposal, "id" | "basis"> {
   readonly fields: Fields;
 }
 
-/** @throws {InvariantError} */
+/** Decodes the id and basis of a committed proposal. @throws {InvariantError} if the entry does not decode. */
 export function decodeCommitted(index: LogIndex, data: Uint8Array): EncodedProposal {
   return decodeOrFail(index, () =>
     decodeFields(data, "invalid-request", "a proposal", (values) => {
@@ -34,7 +35,7 @@ export function decodeCommitted(index: LogIndex, data: Uint8Array): EncodedPropo
 
 export interface Decision {
   readonly outcome: Outcome;
-  /** Encoded, if the command keeps it for a repeated request. */
+  /** The encoded response, if the command stores one for retries. */
   readonly response: Uint8Array | undefined;
 }
 
@@ -44,7 +45,10 @@ export function decideEncoded(draft: Draft, context: DecisionContext, fields: Fi
   return decideOne(draft, context, commandTypes[type as number], fields.slice(1));
 }
 
-/** Each command on what the former ones have left. An entry has one answer: the last that is kept. */
+/**
+ * Decides the commands in order, so each sees the writes of the earlier ones. A log entry stores only one response:
+ * that of the whole batch if the batch requests it, otherwise the last response that a command stores.
+ */
 function decideBatch(draft: Draft, context: DecisionContext, [commands, storesResponse]: Fields): Decision {
   let response: Uint8Array | undefined;
   const results = listOf(commands).map((command) => {
@@ -73,7 +77,7 @@ function decideOne(
   const outcome = decide(draft, { index, configuration, command });
   invariant(
     outcome.type !== "refused" || draft.writeCount === writeCount,
-    () => `entry ${index} is refused and writes`,
+    () => `entry ${index} was refused, but it wrote rows`,
   );
   if (!("storesResponse" in command) || !isFinalOutcome(outcome)) return { outcome, response: undefined };
   return { outcome, response: encodeStoredResponse(index, outcome, (record) => draft.fileRow(record)) };

@@ -1,4 +1,7 @@
-/** The commands that change the settings of folders, from level 4 on. */
+/**
+ * Decides the commands that create and delete buckets and that change the rules, publication or bucket settings of a
+ * folder. Applies from cluster level 4 on; `legacy/` has the rules of earlier levels.
+ */
 import type { ClientId, LogIndex } from "../../base/ids.ts";
 import type { Command, CommandOf } from "../commands/command-types.ts";
 import { applyPatch, bucketOf, type Folder } from "../folders/folder.ts";
@@ -31,7 +34,7 @@ export type FolderCommand = Extract<
   }
 >;
 
-/** The rows to write, or why none is. */
+/** The folder rows to write, or a refusal. */
 type Decision = readonly Folder[] | Outcome;
 
 export function decideFolders(draft: Draft, index: LogIndex, command: FolderCommand): Outcome {
@@ -42,7 +45,7 @@ export function decideFolders(draft: Draft, index: LogIndex, command: FolderComm
   migrateBucket(draft, index, clientId, bucketOf(folder));
   putFolders(draft, index, clientId, rows);
   if (command.type !== "delete-bucket") cancelBucketDeletion(draft, index, clientId, folder);
-  // The empty file that earlier releases made for a bucket goes with it.
+  // Earlier releases represented a bucket by an empty marker file, which is deleted with the bucket.
   const marker = command.type === "delete-bucket" && command.emptyAt !== undefined && markerFile(draft, command);
   if (marker) draft.changeFile(marker, undefined);
   return { type: "done" };
@@ -88,14 +91,20 @@ function setRules(draft: Draft, before: Folder, command: CommandOf<"set-rules">)
   );
 }
 
-/** Object lock needs versioning to be enabled, and to stay so. `after`: the folder's rules with the change. */
+/**
+ * Refuses a change that would leave object lock on without versioning enabled. `after` is the folder's rules with the
+ * change applied.
+ */
 export function refuseByVersioning(after: Rules | undefined, change: RulesChange): Outcome | undefined {
   if (after?.hasLocks !== true || after.s3Versions === "enabled") return undefined;
   if (change.hasLocks === undefined && change.s3Versions === undefined) return undefined;
   return refuse("precondition-failed", "object lock needs versioning to be enabled, and to stay so");
 }
 
-/** A lifecycle configuration is the rules of several folders, which change together. */
+/**
+ * Replaces the rules of all folders in a bucket atomically, because an S3 lifecycle configuration spans several
+ * folders.
+ */
 function setBucketRules(draft: Draft, { clientId, folder, seen, rules }: CommandOf<"set-bucket-rules">): Decision {
   const before = foldersIn(draft, clientId, folder);
   if (rulesDigest(rulesIn(before)) !== seen)
@@ -108,32 +117,35 @@ function setBucketRules(draft: Draft, { clientId, folder, seen, rules }: Command
   return [...after.values()];
 }
 
-/** The first client that asks for a public name has it. */
+/** Changes a folder's publication. A public name belongs to the first client that requests it. */
 function publish(draft: Draft, index: LogIndex, before: Folder, change: PublicationChange): Decision {
   const { name } = change;
   if (typeof name === "string" && name !== before.publication?.name && readPublicNameOwner(draft, name) !== undefined)
     return refuse("precondition-failed", `the public name ${name} is taken`);
   const { name: publicName, ...access }: Partial<PublicationSettings> =
     applyPatch<PublicationSettings>(before.publication, change) ?? {};
-  // Where nothing is public any more, the name is free again.
+  // A publication that grants no access is removed, which releases its public name.
   const publication =
     publicName === undefined || Object.keys(access).length === 0 ? undefined : { name: publicName, ...access };
   if (publication?.readsMarked !== true) return [{ ...before, publication, aclEpoch: undefined }];
   return [{ ...before, publication, aclEpoch: before.publication?.readsMarked === true ? before.aclEpoch : index }];
 }
 
-/** Afterwards nothing in the folder is public, so this ends the publications below it too. */
+/** Makes everything in the folder private, which also removes the publications of its subfolders. */
 function unpublish(draft: Draft, clientId: ClientId, { prefix }: Folder): Decision {
   const published = foldersIn(draft, clientId, bucketOf(prefix)).filter(({ publication }) => publication !== undefined);
   const above = published.find((row) => !row.prefix.startsWith(prefix) && exposes(row, prefix));
   if (above !== undefined)
-    return refuse("forbidden", `${prefix} is public because ${above.prefix} is: unpublish that, or move the files out`);
+    return refuse(
+      "forbidden",
+      `${prefix} is public because ${above.prefix} is published: unpublish that folder, or move the files out`,
+    );
   return published
     .filter((row) => row.prefix.startsWith(prefix))
     .map((row) => ({ ...row, publication: undefined, aclEpoch: undefined }));
 }
 
-/** A bucket that has settings already stays as it is. */
+/** Creates the bucket's row. A bucket that already has settings is left unchanged. */
 function createBucket(draft: Draft, index: LogIndex, command: CommandOf<"create-bucket">): Decision {
   const { clientId, folder: prefix, at, settings, hasLocks, listedAs } = command;
   if (foldersIn(draft, clientId, prefix).length > 0) return [];
@@ -143,8 +155,9 @@ function createBucket(draft: Draft, index: LogIndex, command: CommandOf<"create-
 }
 
 /**
- * `decide` cannot scan a bucket, so the proposer does. Without `emptyAt` the command only marks the bucket, and every arrival
- * or change of a setting removes the mark. If the mark from before the scan is still there, the bucket is still empty.
+ * Deletes a bucket in two steps, because `decide` cannot scan it and the proposer has to. The first command, without
+ * `emptyAt`, only marks the bucket; any new file or changed setting clears the mark. The proposer then scans the bucket
+ * and sends the second command. If the mark from before the scan is still set, the bucket is still empty.
  */
 function deleteBucket(draft: Draft, index: LogIndex, bucket: Folder, command: CommandOf<"delete-bucket">): Decision {
   const { clientId, folder, emptyAt } = command;

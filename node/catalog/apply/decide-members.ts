@@ -1,3 +1,8 @@
+/**
+ * Decides the commands that change the catalog's list of cluster members: adding, draining and removing a node, and
+ * marking a node as away. The Raft configuration is only read here, to detect changes that are still in progress.
+ */
+
 import { type NodeId, staged } from "../../base/ids.ts";
 import { isVoter } from "../../raft/configuration.ts";
 import type { Command } from "../commands/command-types.ts";
@@ -8,7 +13,10 @@ import { isStaying, memberInEpoch, nodesInTransition, stayingMembers, storingMem
 import type { Draft } from "../tables/draft.ts";
 import { readCluster, readMembers, readTask } from "../tables/read-rows.ts";
 
-/** Adds a node, which first catches up, whatever its role. A former incarnation of the id must be removed before. */
+/**
+ * Adds a node, which first catches up with the log, whatever its role. An earlier incarnation with the same id must be
+ * removed first.
+ */
 export function decideAddMember(
   draft: Draft,
   { index, configuration }: DecisionContext,
@@ -18,7 +26,7 @@ export function decideAddMember(
   const known = members.find(({ id }) => id === facts.id);
   if (known !== undefined && isStaying(known))
     return refuse("already-a-member", alreadyMemberMessage(known, facts.incarnation));
-  // A removal may wait for the very room that this node brings.
+  // A removal in progress may be waiting for the free space that the new node brings.
   const isBlocking = (node: NodeId) =>
     !hasFeature(level, "addDuringRemoval") || node === facts.id || isStayingNode(members, node);
   const busy = refuseWhileBusy(members, nodesInTransition(members, configuration).filter(isBlocking));
@@ -29,11 +37,13 @@ export function decideAddMember(
 }
 
 function alreadyMemberMessage({ id, incarnation }: MemberRecord, other: MemberRecord["incarnation"]): string {
-  if (incarnation === other) return `node ${id} is a member already: there is nothing to do`;
+  if (incarnation === other) return `node ${id} is already a member: there is nothing to do`;
   return `node ${id} is a member with another data directory: remove it first, then add it again`;
 }
 
-/** Removes a node for an operator. If it is still being added, that ends here. */
+/**
+ * Starts the removal of a node at an operator's request. If the node is still being added, this cancels the addition.
+ */
 export function decideRemoveMember(
   draft: Draft,
   { configuration }: DecisionContext,
@@ -41,14 +51,14 @@ export function decideRemoveMember(
 ): Outcome {
   const { members, level } = readCluster(draft);
   const member = members.find(({ id }) => id === node);
-  if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the group`);
+  if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the cluster`);
   const state = acceptLoss || member.state === "lost" ? "lost" : "leaving";
   if (member.state === state) return { type: "done" };
   const isLastVoter = !stayingMembers(members).some(({ id, role }) => role === "voter" && id !== node);
   if (isLastVoter) return refuse("last-voter", `node ${node} is the last voter: add another one first`);
   if (!hasOtherStoringMember(members, node)) return refuseLastStoring(node);
   const unsettled = nodesInTransition(members, configuration);
-  // One that never comes to take part must not stand in the way of the next.
+  // A node that never finishes joining must not block the next membership change.
   const isAbandonedJoin = hasFeature(level, "addDuringRemoval") && isStaying(member) && unsettled.includes(node);
   const busy = refuseWhileBusy(members, isAbandonedJoin ? [] : unsettled.filter((other) => other !== node));
   if (busy !== undefined) return busy;
@@ -56,21 +66,24 @@ export function decideRemoveMember(
   return { type: "done" };
 }
 
-/** Starts or cancels the emptying of a node. Consensus does not change, so other changes may be under way. */
+/**
+ * Starts or cancels the drain of a node. The Raft configuration does not change, so other membership changes may be in
+ * progress.
+ */
 export function decideDrainMember(
   draft: Draft,
   { node, life, cancel }: Extract<Command, { type: "drain-member" }>,
 ): Outcome {
   const members = readMembers(draft);
   const member = memberInEpoch(members, node, life);
-  if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the group`);
+  if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the cluster`);
   if (!isStaying(member)) return refuse("node-busy", `node ${node} is being removed`);
   if (!cancel && !hasOtherStoringMember(members, node)) return refuseLastStoring(node);
   draft.changeMember(members, member, { state: cancel ? "member" : "draining" });
   return { type: "done" };
 }
 
-/** Notes whether a node is away; ignored for a membership that has ended. */
+/** Records whether a node is away. Ignored if the command names a membership epoch that has ended. */
 export function decideNoteAway(draft: Draft, { node, life, away }: Extract<Command, { type: "note-away" }>): Outcome {
   const members = readMembers(draft);
   const member = memberInEpoch(members, node, life);
@@ -78,27 +91,27 @@ export function decideNoteAway(draft: Draft, { node, life, away }: Extract<Comma
   return { type: "done" };
 }
 
-/** Whether another member may take replicas, because every file needs one. */
+/** Whether a member other than `node` accepts replicas. Every file needs at least one such member. */
 function hasOtherStoringMember(members: readonly MemberRecord[], node: NodeId): boolean {
   return storingMembers(members).some(({ id }) => id !== node);
 }
 
 function refuseLastStoring(node: NodeId): Outcome {
-  return refuse("node-busy", `no other node than ${node} takes replicas: add one, or cancel the drain of one, first`);
+  return refuse("node-busy", `no node other than ${node} accepts replicas: first add a node, or cancel a drain`);
 }
 
-/** Refuses while these nodes are being added or removed. */
+/** Refuses a membership change while any of `others` is being added or removed. */
 function refuseWhileBusy(members: readonly MemberRecord[], others: readonly NodeId[]): Outcome | undefined {
   if (others.length === 0) return undefined;
   const reasons = others.map((node) => `node ${node} is being ${isStayingNode(members, node) ? "added" : "removed"}`);
-  return refuse("node-busy", `${reasons.join(", ")}: wait until GET /v1/cluster shows that it has ended`);
+  return refuse("node-busy", `${reasons.join(", ")}: wait until GET /v1/cluster shows that the change is complete`);
 }
 
 function isStayingNode(members: readonly MemberRecord[], node: NodeId): boolean {
   return stayingMembers(members).some(({ id }) => id === node);
 }
 
-/** Removes pending deletions of a leaving node that will not report them any more. */
+/** Removes the pending deletions of a leaving node that will never report them as done. */
 export function decideForgetReplicas(
   draft: Draft,
   { node, life, blobIds }: Extract<Command, { type: "forget-replicas" }>,
@@ -112,7 +125,7 @@ export function decideForgetReplicas(
   return { type: "done" };
 }
 
-/** Ends a removal, once consensus does not count the node any more. */
+/** Completes the removal of a node once the node is not a Raft voter. */
 export function decideForgetMember(
   draft: Draft,
   { configuration }: DecisionContext,
@@ -122,7 +135,7 @@ export function decideForgetMember(
   const member = memberInEpoch(members, node, life);
   if (member === undefined) return { type: "done" };
   if (isStaying(member) || isVoter(configuration, node))
-    return refuse("node-busy", `node ${node} still votes, or is not to be removed`);
+    return refuse("node-busy", `node ${node} is still a voter, or is not being removed`);
   draft.putMembers(members.filter(({ id }) => id !== node));
   draft.putLastReport(node, undefined);
   return { type: "done" };

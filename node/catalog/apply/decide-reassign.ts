@@ -1,3 +1,8 @@
+/**
+ * Decides the maintenance commands that change which nodes hold a file: `reassign-replicas` (repair) and
+ * `move-replicas` (rebalancing).
+ */
+
 import type { Command, Reassignment } from "../commands/command-types.ts";
 import { hasFeature } from "../model/level.ts";
 import type { FileRecord, Outcome } from "../model/types.ts";
@@ -5,14 +10,14 @@ import { moveHolder, reconcileHolders } from "../placement/holders.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readCluster, readFile, readMembers } from "../tables/read-rows.ts";
 
-/** Gives files other holders, one by one. Their versions do not change, because clients see the same files. */
+/** Assigns new holders to each file. File versions do not change, because clients see no difference. */
 export function decideReassign(draft: Draft, { files }: Extract<Command, { type: "reassign-replicas" }>): Outcome {
   const cluster = readCluster(draft);
   for (const file of files) {
     const record = recordOf(draft, file);
     if (record === undefined) continue;
     const holders = reconcileHolders(record, file.ranking, cluster);
-    // Without any row, a node that still has the bytes would remove them as an orphaned blob.
+    // If the file had no holder, a node that still has the bytes would delete them as an orphaned blob.
     if (holders.length === 0 && hasFeature(cluster.level, "keepLastHolder")) continue;
     draft.changeFile(record, { ...record, holders });
   }
@@ -31,7 +36,7 @@ export function decideMoveReplicas(draft: Draft, { files }: Extract<Command, { t
   return { type: "done" };
 }
 
-/** The file with these bytes; undefined if it was replaced or removed meanwhile. */
+/** The file's record; undefined if the file was replaced or removed after the command was proposed. */
 function recordOf(
   draft: Draft,
   { clientId, name, blobId }: Pick<Reassignment, "clientId" | "name" | "blobId">,

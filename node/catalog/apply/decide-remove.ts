@@ -1,4 +1,7 @@
-/** Deletions of files and of entries of their history, from level 4 on. */
+/**
+ * Decides the `remove` command (delete a file) and the `remove-entry` command (permanently delete one entry of a
+ * version history). Applies from cluster level 4 on; `legacy/decide-remove.ts` has the rules of earlier levels.
+ */
 import { type LogIndex, version } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
 import { dueRuleAction } from "../folders/rule-actions.ts";
@@ -21,7 +24,10 @@ import { isMigrated, migrateVersion } from "./migrate.ts";
 type Remove = CommandOf<"remove">;
 type RemoveEntry = CommandOf<"remove-entry">;
 
-/** Deletes a file, which joins the history of its name if a rule keeps that; or destroys a version, if it is named as such. */
+/**
+ * Deletes a file, which becomes a noncurrent version if a rule keeps versions. If the command is permanent or names a
+ * noncurrent version, the version is destroyed.
+ */
 export function decideRemove(draft: Draft, context: FileContext, remove: Remove): Outcome {
   const change = writeTargetOf(draft, context, remove, remove.name);
   const { client, current: file, rules } = change;
@@ -41,7 +47,9 @@ export function decideRemove(draft: Draft, context: FileContext, remove: Remove)
   return markDeleted(draft, change);
 }
 
-/** The file is not the one that the proposer meant. */
+/**
+ * Refuses the removal if the file is not the version that the proposer saw, or is not due for deletion by its age rule.
+ */
 function refuseIfChanged({ rules }: WriteTarget, file: FileRecord, remove: Remove): Outcome | undefined {
   if (remove.blobId !== undefined && remove.blobId !== file.blob.blobId)
     return refuse("precondition-failed", "the name has another version now");
@@ -68,11 +76,11 @@ function markDeleted(draft: Draft, change: WriteTarget): Outcome {
 }
 
 /**
- * Removes one entry of a history for good. If S3 had it as the latest, the entry before it takes its place: a version becomes
- * the current file again, with the id, time and ACL that it had.
+ * Permanently removes one entry of a version history. If the entry was the latest for S3, the previous entry becomes
+ * the latest. A previous version becomes the current file again, with its original id, time and ACL.
  *
- * `decide` cannot search a history, so the proposer names that entry in `next`. Entries are only added at the newest end: if
- * `next` still exists, it is still the right one.
+ * `decide` cannot search a history, so the proposer names the previous entry in `next`. Entries are only added at the
+ * newest end, so if `next` still exists, it is still the right entry.
  */
 export function decideRemoveEntry(draft: Draft, { index }: FileContext, command: RemoveEntry): Outcome {
   const { clientId, name } = command;
@@ -97,7 +105,7 @@ export function decideRemoveEntry(draft: Draft, { index }: FileContext, command:
 function isLatestMarker(draft: Draft, { clientId, name, entry, wasLatest }: RemoveEntry): boolean {
   if (entry.type !== "marker" || readFile(draft, clientId, name) !== undefined) return false;
   const { latest } = readMarkerPositions(draft, clientId, name);
-  // Only a marker that was migrated can be the latest without that row saying so.
+  // Only a migrated marker can be the latest without being recorded as such in the marker positions.
   return latest === undefined ? wasLatest === true : latest === entry.position;
 }
 

@@ -1,19 +1,19 @@
 /**
- * A node's reports about its own replicas. Rows go through these states; a report that does not fit the row's state is
- * stale, and changes nothing.
+ * Decides the `report-replicas` command, by which a node reports that it has made, lost or dropped replicas. A replica
+ * row moves through the states below. A report that does not fit the row's state is stale and changes nothing.
  *
  *              made                        count lowered, file replaced or removed
  *   missing ──────────► present         missing, present ──────────────────────────► doomed ──dropped──► no row
  *           ◄──────────                                                                │
  *              lost                     missing ◄──────────── count raised ────────────┘
  *
- * `doomed` is a pending deletion. One that is still whole becomes `present` again if no node that is up has the file
- * any more.
+ * `doomed` means pending deletion. Such a replica becomes `present` again if it is still intact and no live node has
+ * the file.
  *
- * A stale report must count for nothing, because its copy may be deleted by now. So reports have positions, and are
- * accepted only in that order.
+ * A stale report must be ignored, because the copy that it names may have been deleted since. Reports therefore carry a
+ * sequence number (`position`) and are accepted only in that order.
  *
- * None of this changes a file's version, because clients see the same file.
+ * Reports never change a file's version, because clients see no difference.
  */
 import { invariant } from "../../base/invariant.ts";
 import type { Command, ReplicaReport } from "../commands/command-types.ts";
@@ -51,12 +51,12 @@ function isStaleReport(draft: Draft, { node, life, position }: LastReport): bool
 
 function applyReport(draft: Draft, cluster: ClusterState, member: MemberRecord, report: ReplicaReport): void {
   const row = readReplica(draft, member.id, report.blobId);
-  // Without a row the bytes are an orphaned blob.
+  // Bytes without a row are an orphaned blob.
   if (row === undefined) return;
   switch (report.type) {
     case "made":
       if (row.state === "present") return;
-      // Writes the same row again, so that its node gets the task: it must delete the copy, or fetch it anew.
+      // Rewriting the unchanged row sends the task to the node again: it must delete the copy or fetch it again.
       if (!isWanted(draft, row) || report.staged <= member.collectionFence) return draft.putTask(row);
       return changeHolder(draft, cluster, row, {
         node: row.node,
@@ -78,7 +78,7 @@ function isWanted(draft: Draft, row: Replica): boolean {
   return row.state !== "doomed" || unreadableFileOf(draft, row) !== undefined;
 }
 
-/** Replaces a holder's entry, and drops replicas that are surplus then. */
+/** Replaces a holder's entry in the file's record, and drops the replicas that become surplus. */
 function changeHolder(draft: Draft, cluster: ClusterState, row: Replica, holder: Holder): void {
   const record = recordOf(draft, row);
   const holders =
@@ -88,20 +88,23 @@ function changeHolder(draft: Draft, cluster: ClusterState, row: Replica, holder:
   draft.changeFile(record, { ...record, holders: trimHolders(holders, record.replicas, cluster) });
 }
 
-/** A row that is not `doomed` has its file, and its place among the file's holders; a `doomed` one that is wanted has its file. */
+/**
+ * The file that a replica belongs to. A replica that is not `doomed` always has a file and is among its holders. A
+ * `doomed` replica gets here only if it is wanted again, so its file exists too.
+ */
 function recordOf(draft: Draft, row: Replica): FileRecord {
-  // A row that was `doomed` before the file got another name still has the former one.
+  // Look up by blob id: a row that became `doomed` before the file was moved still has the old name.
   const record = readFileByBlob(draft, row.blob.blobId);
   invariant(
     record?.holders.some(({ node }) => node === row.node) === (row.state !== "doomed"),
-    () => `the ${row.state} replica ${row.blob.blobId} of ${row.node} has no place in its file`,
+    () => `the ${row.state} replica ${row.blob.blobId} on ${row.node} does not match its file's holders`,
   );
   return record;
 }
 
 /**
- * The file of a replica's bytes, if no node that is up has them any more. A node that has not yet deleted its replica
- * may then have the last whole copy, because others were damaged or lost since.
+ * The file that a replica belongs to, if no live node holds that file; otherwise undefined. A replica that is pending
+ * deletion may then be the last intact copy, because the others have since been damaged or lost.
  */
 export function unreadableFileOf(view: CatalogView, { blob }: Replica): FileRecord | undefined {
   const record = readFileByBlob(view, blob.blobId);

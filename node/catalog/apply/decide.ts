@@ -1,3 +1,11 @@
+/**
+ * Decides one committed command: dispatches on the command's type to the function that checks it against the catalog,
+ * writes its changes to the draft and returns its outcome.
+ *
+ * The details of `precondition-failed` and `file-not-found` refusals must never be reworded. They are stored for
+ * retries (`journal/stored-responses.ts`) and are therefore part of the catalog's digest.
+ */
+
 import type { LogIndex } from "../../base/ids.ts";
 import { encodeFields } from "../codec/fields.ts";
 import type { Command } from "../commands/command-types.ts";
@@ -33,13 +41,13 @@ import { decideReports } from "./decide-reports.ts";
 import { decideLegacy } from "./legacy/decide-legacy.ts";
 import { decideFinishMigration, decideMigrate } from "./migrate.ts";
 
-/** Every command but batches, of which each is decided by itself (`decide-encoded.ts`). */
+/** Any command except a batch. `decide-encoded.ts` splits a batch and decides its commands one by one. */
 export type SingleCommand = Exclude<Command, { readonly type: "batch" }>;
 
 /**
- * Decides a command at its place in the log, with the same result on every node: it depends only on the catalog before
- * it, the command, the configuration applied before it, and `index`, which becomes the version of a changed file. A
- * refused command writes nothing.
+ * Decides a command at its log index, with the same result on every node. The result depends only on the catalog before
+ * the command, the command itself, the last applied Raft configuration, and `index`, which becomes the version of a
+ * changed file. A refused command writes nothing.
  */
 export function decide(draft: Draft, context: DecisionContext & { readonly command: SingleCommand }): Outcome {
   const { index } = context;
@@ -111,7 +119,10 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
   }
 }
 
-/** Sets a collection fence: later commands cannot name copies on `node` up to `upTo`, so it may delete the orphaned ones. */
+/**
+ * Advances a node's collection fence. Later commands cannot refer to copies that the node staged up to `upTo`, so the
+ * node may delete the orphaned blobs among them.
+ */
 export function decideCollectionFence(
   draft: Draft,
   { node, life, upTo }: Extract<Command, { type: "collection-fence" }>,
@@ -124,8 +135,9 @@ export function decideCollectionFence(
 }
 
 /**
- * Raises the level of the group, whose rules hold for all later entries.
- * @throws {DepositoError} `data-directory-foreign`: this node is too old for its group, and must end before it decides any of them.
+ * Raises the cluster's level. The rules of the new level apply to all later entries.
+ * @throws {DepositoError} `data-directory-foreign` if this build does not know the level. The node must exit before it
+ * decides any later entry.
  */
 export function decideRaiseLevel(
   draft: Draft,

@@ -1,4 +1,7 @@
-/** What deposits have in common at every level: the copies that they bring, and how they compare with the file that is there. */
+/**
+ * Deposit logic shared by all cluster levels: validates the staged copies that a deposit carries, turns them into
+ * holders, and compares the deposit with the existing file.
+ */
 import type { ReplicaCount } from "../../base/ids.ts";
 import type { CommandOf, Copy } from "../commands/command-types.ts";
 import { hasFeature } from "../model/level.ts";
@@ -26,16 +29,22 @@ export type DepositWithBytes = Deposit & { readonly blobId: BlobInfo["blobId"] }
 
 export const defaultContentType = "application/octet-stream";
 
-/** Without a rule that goes by age, a file's row is rewritten for its age no more often than this. */
+/** Unless an age-based rule applies, a file's `renewedAt` is updated at most this often. */
 const renewIntervalMs = 3_600_000;
 
-/** Deposited again, a file is young again for the rules that go by its age, also for those that come later. */
+/**
+ * Resets the age of a file that is deposited again. This matters to age-based rules, including rules that are added
+ * later.
+ */
 export function withRenewedAge({ removeAfterMs = 0, later }: Rules, at: WallMs, record: FileRecord): FileRecord {
   const hasAgeRule = removeAfterMs > 0 || later !== undefined;
   return at > ageStartOf(record) + (hasAgeRule ? 0 : renewIntervalMs) ? { ...record, renewedAt: at } : record;
 }
 
-/** The holders of a file with the deposit's copies; a refusal if those are too few, or may be collected already. */
+/**
+ * Turns the deposit's copies into the file's holders. Returns a refusal if the copies are too few or may already have
+ * been garbage-collected.
+ */
 export function placeCopies(
   deposit: DepositWithBytes,
   replicas: ReplicaCount,
@@ -50,7 +59,9 @@ export function placeCopies(
   return growHolders(present, replicas, { ranking: deposit.ranking, members, lane: "repair" });
 }
 
-/** Has the deposit's copies on other nodes than `holders` deleted now, and not with the next garbage collection. */
+/**
+ * Schedules the deposit's copies on nodes outside `holders` for deletion now, without waiting for garbage collection.
+ */
 export function discardCopies(draft: Draft, deposit: DepositWithBytes, holders: readonly Holder[]): void {
   const { clientId, name } = deposit;
   const surplus = deposit.copies.filter(({ node }) => !holders.some((holder) => holder.node === node));
@@ -63,29 +74,36 @@ export function refuseByUpload(draft: Draft, { clientId, completes }: Deposit): 
   return refuse("file-not-found", "the upload was completed or aborted meanwhile");
 }
 
-/** A file whose type changes is another one to its readers. */
+/**
+ * Classifies a deposit of identical bytes. A metadata change, such as a new content type, counts as `replaced`, because
+ * readers see a different file.
+ */
 export function depositOutcomeOf(before: FileRecord, after: FileRecord): DepositOutcome {
   if (after.version === before.version) return "unchanged";
   return after.replicas === before.replicas ? "replaced" : "replicas-changed";
 }
 
-/** Copies that must not be named any more, for they may be collected already. */
+/**
+ * Refuses a deposit that has no usable copy, or has a copy behind its node's collection fence, which may already be
+ * deleted.
+ */
 function refuseByCopies(copies: readonly Copy[], members: readonly MemberRecord[]): Outcome | undefined {
-  if (copies.length === 0) return refuse("behind-fence", "no copy lies on a node that stays: deposit again");
+  if (copies.length === 0)
+    return refuse("behind-fence", "no copy is on a node that remains in the cluster: deposit again");
   for (const { node, staged } of copies) {
     const collectionFence = members.find(({ id }) => id === node)?.collectionFence ?? 0;
     if (staged <= collectionFence)
       return refuse(
         "behind-fence",
-        `the copy ${staged} on ${node} may be deleted, up to ${collectionFence}: deposit again`,
+        `copy ${staged} on ${node} is behind the collection fence ${collectionFence} and may be deleted: deposit again`,
       );
   }
   return undefined;
 }
 
 /**
- * A door makes enough copies. But where it was given no count, the one that stood when it began may have been raised
- * since; and nodes that made one may have left.
+ * Refuses a deposit with fewer copies than the write quorum. The coordinator makes enough copies, but two things can
+ * change afterwards: the replica count may be raised (if the deposit specifies none), and nodes with a copy may leave.
  */
 function refuseTooFew(
   deposit: Deposit,
@@ -100,8 +118,9 @@ function refuseTooFew(
 }
 
 /**
- * Those on nodes that keep them: a leaving node gets no new row, and an earlier incarnation of one has nothing any more. A copy on a
- * node that began to be drained meanwhile is as good as any until others are made; it comes last.
+ * The copies on nodes that will keep them. A leaving node gets no new replicas, and a copy made by an earlier
+ * incarnation of a node is gone. A copy on a node that has started draining counts until replacements are made, but is
+ * listed last.
  */
 function usableCopies(copies: readonly Copy[], members: readonly MemberRecord[]): readonly Copy[] {
   const copiesInState = (state: MemberRecord["state"]) =>
@@ -114,7 +133,7 @@ export function isWithBytes(deposit: Deposit): deposit is DepositWithBytes {
   return deposit.blobId !== undefined;
 }
 
-/** Whether the copies that were just made take the place of those that are there. */
+/** Whether the deposit's new copies replace the file's existing replicas. */
 export function replacesCopies(
   deposit: Deposit,
   { blob, replicas }: FileRecord,

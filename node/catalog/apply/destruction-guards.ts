@@ -1,4 +1,7 @@
-/** May these bytes be destroyed or weakened, by this actor, now? Every deletion, expiry, eviction and edit asks here. */
+/**
+ * Checks whether a command may destroy a version or weaken its protection. Every deletion, expiry, eviction and edit
+ * goes through these checks, which enforce object locks and the limits on eviction.
+ */
 import { isDeepStrictEqual } from "node:util";
 import type { StoredMetadata } from "../model/file-metadata.ts";
 import { expiryTime, isLocked, type LockRequest, refuseByLock, refuseShorterLock } from "../model/locks.ts";
@@ -7,23 +10,28 @@ import type { FileAttributes, FileRecord, Outcome } from "../model/types.ts";
 import { isS3Version } from "../versions/history-entries.ts";
 
 export interface DestroyRequest extends LockRequest {
-  /** The cluster needs the space. */
+  /** The version is being evicted because the cluster needs the space. */
   readonly isEviction?: true | undefined;
 }
 
-/** For whatever removes a version for good, or takes it away from its name. */
+/** Checks a command that permanently removes a version or moves it away from its name. */
 export function refuseDestruction(file: FileRecord, request: DestroyRequest): Outcome | undefined {
   if (request.isEviction === true && !isEvictable(file))
-    return refuse("forbidden", "only the undo history is evicted for space");
+    return refuse("forbidden", "only the undo history may be evicted to free space");
   return refuseByLock(file, request);
 }
 
-/** Current files and the versions of S3 go only by their client's requests and rules. */
+/**
+ * Whether a version is in the undo history. Current files and S3 versions are deleted only by their client's requests
+ * and rules.
+ */
 export function isEvictable(file: Pick<FileRecord, "ended" | "s3Version">): boolean {
   return file.ended !== undefined && !isS3Version(file);
 }
 
-/** For an edit in place. A locked version keeps its metadata and its replicas; its tags, ACL and lock may change. */
+/**
+ * Checks an in-place edit. A locked version must keep its metadata and its replicas; its tags, ACL and lock may change.
+ */
 export function refuseWeakening(
   file: FileRecord,
   after: StoredMetadata,

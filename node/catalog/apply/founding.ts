@@ -1,3 +1,8 @@
+/**
+ * Builds the initial catalog of a new cluster, either empty or from a backup. These rows are written directly, before
+ * any log entry is applied.
+ */
+
 import { type LogIndex, logIndex, staged, term } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Configuration } from "../../raft/types.ts";
@@ -12,8 +17,8 @@ import { encodeLevel } from "../tables/row-codec.ts";
 import { noTotals } from "../tables/totals.ts";
 
 /**
- * The first catalog of a group, the same on every seed: its members, as if a snapshot at index 1 of term 1. Members with
- * the role `storage` are learners.
+ * The initial catalog of a cluster, identical on every seed node. It holds the founding members and acts as a snapshot
+ * at index 1 of term 1. Members with the role `storage` are Raft learners.
  */
 export function foundingWrites(founding: Founding): { readonly writes: readonly Write[]; readonly meta: CatalogMeta } {
   const members = founders(founding, logIndex(1));
@@ -37,9 +42,9 @@ export function foundingWrites(founding: Founding): { readonly writes: readonly 
 }
 
 /**
- * The writes that make the catalog of a backup the first one of a new group. Its index continues, and so do the
- * versions; the memberships are new. Nodes that the new group does not have are given up, so that others take their
- * replicas.
+ * The writes that turn a backup's catalog into the initial catalog of a new cluster. The log index and the file
+ * versions continue from the backup, but the memberships are new. Nodes that are not in the new cluster are marked as
+ * lost, so that their replicas are reassigned.
  */
 export function restoredWrites(backup: CatalogView, founding: Founding): readonly Write[] {
   const before = readMeta(backup);
@@ -64,7 +69,10 @@ function founders(founding: Founding, life: LogIndex): readonly MemberRecord[] {
   const members = founding.members.map(
     (info): MemberRecord => ({ ...info, state: "member", away: false, life, collectionFence: staged(0) }),
   );
-  invariant(new Set(members.map(({ id }) => id)).size === members.length, () => "two founding members with one id");
+  invariant(
+    new Set(members.map(({ id }) => id)).size === members.length,
+    () => "two founding members have the same id",
+  );
   return sorted(members);
 }
 

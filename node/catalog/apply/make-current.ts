@@ -1,7 +1,7 @@
 /**
- * What happens when a file arrives under a name? Deposits of every kind, copies, moves and reverts all come here.
+ * Makes a file the current version of a name. Deposits of every kind, copies, moves and reverts all share these steps:
  *
- *   quota ──► what becomes of the version that it replaces ──► replica count, default retention, version id, ACL ──► its row
+ *   check quota ──► retire the replaced version ──► replica count, default retention, version id, ACL ──► write the row
  */
 import { type ClientId, type ReplicaCount, version } from "../../base/ids.ts";
 import { epochForAcl } from "../folders/public-access.ts";
@@ -44,16 +44,16 @@ import {
 export interface WriteTarget extends NameChange {
   readonly client: ClientRecord | undefined;
   readonly actor: Actor;
-  /** The current version, which it replaces. */
+  /** The name's current version, which the write replaces. */
   readonly current: FileRecord | undefined;
 }
 
-/** What arrives. */
+/** The bytes that a write brings to a name, for the quota check. */
 export interface IncomingBytes {
   readonly sizeBytes: number;
-  /** The version whose bytes move here; undefined for new bytes. */
+  /** The version whose bytes move to this name; undefined for new bytes. */
   readonly source?: FileRecord | undefined;
-  /** The bytes of the upload's parts, which are removed next. */
+  /** The total size of the multipart upload's parts, which are removed next. */
   readonly partsBytes?: number | undefined;
 }
 
@@ -85,7 +85,10 @@ export function writeTargetOf(
   };
 }
 
-/** `pendingTotals`: what the client's row lacks of the commands that were decided since it was written. */
+/**
+ * Refuses a write that would exceed the client's quota. `pendingTotals` are the changes decided since the client's row
+ * was last written.
+ */
 export function refuseOverQuota(
   target: WriteTarget,
   incoming: IncomingBytes,
@@ -94,7 +97,7 @@ export function refuseOverQuota(
   const { client, current, actor } = target;
   if (client?.quotaBytes === undefined) return undefined;
   const { bytes, noncurrent, versionBytes = 0 } = addToClient(client, pendingTotals, 1);
-  // The undo history is evicted to make room, but never for a limited key.
+  // The undo history is evicted to free space, but never for a limited key.
   const countsTowardsQuota = (file: FileRecord | undefined) =>
     file !== undefined && (actor.isLimited || file.ended === undefined || isS3Version(file));
   const historyBytes = actor.isLimited ? (noncurrent?.bytes ?? 0) : versionBytes;
@@ -102,19 +105,17 @@ export function refuseOverQuota(
     current === undefined || countsTowardsQuota(asNoncurrent(target, current, "replaced")) ? 0 : current.blob.sizeBytes;
   const addedBytes =
     (countsTowardsQuota(incoming.source) ? 0 : incoming.sizeBytes) - freedBytes - (incoming.partsBytes ?? 0);
-  // What takes no more room is accepted also where the quota was lowered since.
+  // A write that needs no additional space is accepted even if the quota has been lowered below current usage.
   if (addedBytes <= 0 || bytes + historyBytes + addedBytes <= client.quotaBytes) return undefined;
   const used = `the client may store ${client.quotaBytes} bytes, and has ${bytes - freedBytes} besides this file`;
-  const history = actor.isLimited
-    ? "noncurrent versions, which this key may not push out"
-    : "noncurrent versions of S3";
+  const history = actor.isLimited ? "noncurrent versions, which this key may not evict" : "noncurrent S3 versions";
   return refuse(
     "not-enough-space",
     historyBytes === 0 ? used : `${used}, and ${historyBytes} in ${history}: delete some`,
   );
 }
 
-/** A revert loses nothing. */
+/** Refuses a revert that would destroy the current version's bytes. A revert must never lose data. */
 export function refuseLossyRevert(target: WriteTarget): Outcome | undefined {
   const { current, name } = target;
   if (current === undefined || countPresent(current.holders) === 0) return undefined;
@@ -125,7 +126,10 @@ export function refuseLossyRevert(target: WriteTarget): Outcome | undefined {
   );
 }
 
-/** The replica count of what arrives without asking for one. `before`: the file whose count it keeps where no rule gives one. */
+/**
+ * The replica count of a new file whose command specifies none. If no rule sets a count, the file keeps the count of
+ * `before`.
+ */
 export function initialReplicaCount(
   { rules }: Pick<WriteTarget, "rules">,
   before: FileRecord | undefined,
@@ -133,23 +137,30 @@ export function initialReplicaCount(
   members: readonly MemberRecord[],
 ): StoredReplicaCount {
   const defaultValue = defaultReplicaCount(rules, before, defaultReplicas);
-  // That count may be from a time with more nodes, which come back.
+  // The previous count is not capped: it may date from a time with more nodes, and those nodes may return.
   if (defaultValue === before?.replicas) return pickReplicaCount(before);
   return { replicas: cappedReplicaCount(defaultValue, members), hasDefaultCount: true };
 }
 
-/** Whether a moved file keeps its count. One that nobody asked for may come from `later`, and the file's age starts again. */
+/**
+ * Whether a moved file keeps its replica count. An explicit count is always kept. A default count is recomputed if the
+ * folders' counts differ or either has a `later` rule, because a move resets the file's age.
+ */
 export function keepsCountOnMove(source: FileRecord, from: Rules, to: Rules): boolean {
   if (source.hasDefaultCount !== true) return true;
   return from.replicas === to.replicas && from.later === undefined && to.later === undefined;
 }
 
-/** What arrives, as far as its command decides it. `attributes.isPublic` means that it shall be public here. */
+/**
+ * The fields of a new version that its command determines. `attributes.isPublic` means that it should be public under
+ * its new name.
+ */
 export type NewVersion = StoredMetadata & Pick<FileRecord, "blob" | "holders"> & Partial<Pick<FileRecord, "createdAt">>;
 
 /**
- * Makes the content the current version of its name. `source`: the version that moves here; if the content has another blob, that
- * is its copy, and its own name is deleted. `requested`: the attributes that the command itself names.
+ * Makes `content` the current version of the target name. `source` is the version that moves to this name; if `content`
+ * has a different blob, that blob is a copy and the source is deleted under its old name. `requested` holds the
+ * attributes that the command itself specifies.
  */
 export function makeCurrent(
   draft: Draft,
@@ -193,7 +204,10 @@ function isSameBlob(source: FileRecord | undefined, { blob }: FileRecord): boole
   return source?.blob.blobId === blob.blobId;
 }
 
-/** Records in the history of the source's name where it went, or that it was deleted there. */
+/**
+ * Records in the history of the source's old name that the version was moved, or that it was deleted if a copy moved
+ * instead.
+ */
 function recordMoveFromSource(draft: Draft, target: WriteTarget, source: FileRecord, record: FileRecord): void {
   const name = originalName(source.name) ?? source.name;
   const change = { ...target, name, rules: rulesOfClient(draft, target.client, name) };
@@ -205,7 +219,7 @@ function recordMoveFromSource(draft: Draft, target: WriteTarget, source: FileRec
   if (marker?.s3Version !== undefined) cancelBucketDeletion(draft, change.index, change.clientId, name);
 }
 
-/** The default retention of a bucket shortens none that came with the file. */
+/** Applies the bucket's default retention, unless that would shorten a retention that the file already has. */
 function withDefaultRetention(
   attributes: FileAttributes | undefined,
   { retention }: Rules,

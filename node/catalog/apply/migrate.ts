@@ -1,7 +1,7 @@
 /**
- * Brings rows from the form of level 3 into that of level 4. Raising the level only notes that a migration is due. The leader
- * then proposes the rows a few at a time, and any command migrates the rows that it touches first. Each step is idempotent, and
- * readers see the same before and after it, so clients go on and the next leader resumes.
+ * Migrates catalog rows from the level 3 format to the level 4 format. Raising the level only records that a migration
+ * is due; the leader then proposes the rows in small batches, and every command first migrates the rows that it
+ * touches. Each step is idempotent and invisible to readers, so clients keep working and a new leader can resume.
  */
 import type { ClientId, LogIndex } from "../../base/ids.ts";
 import type { CommandOf } from "../commands/command-types.ts";
@@ -36,7 +36,10 @@ export function decideFinishMigration(draft: Draft): Outcome {
   return { type: "done" };
 }
 
-/** Migrates all rules and publications of the client, and the marker file of one bucket, which stays as an ordinary file. */
+/**
+ * Migrates all rules and publications of the client, and the marker file of one bucket. The marker remains as an
+ * ordinary file.
+ */
 export function migrateBucket(draft: Draft, index: LogIndex, clientId: ClientId, bucket: string): void {
   const client = readClient(draft, clientId);
   if (client === undefined || !hasLegacyRows(draft)) return;
@@ -56,11 +59,11 @@ export function isMigrated({ ended, namedAt }: FileRecord): boolean {
   return ended === undefined || namedAt !== undefined;
 }
 
-/** Stores the delete marker that a noncurrent version implies, and returns the version as it is then. */
+/** Stores the delete marker that a level 3 noncurrent version implies, and returns the migrated version. */
 export function migrateVersion(draft: Draft, file: FileRecord, isNewest = false): FileRecord {
   if (isMigrated(file)) return file;
   changeEvent(draft, undefined, impliedMarker(draft, file, isNewest));
-  // A key that may only add could leave a name with two versions `null`.
+  // At level 3, an add-only key could leave a name with two `null` versions.
   const current =
     file.s3Version === "null" ? readFile(draft, file.clientId, originalName(file.name) ?? file.name) : undefined;
   const isSecondNull = current !== undefined && current.s3Version !== "own";
@@ -70,8 +73,9 @@ export function migrateVersion(draft: Draft, file: FileRecord, isNewest = false)
 }
 
 /**
- * Level 3 stores no delete markers. It shows one behind a version that was deleted, and behind the newest version of S3 where the
- * name has no file. Its id is made of the version's, which S3's clients may hold, and so stays.
+ * The delete marker that level 3 reports, but does not store, after this version. It reports one after a deleted
+ * version, and after the newest S3 version of a name that has no current file. The marker's id is derived from the
+ * version's id and must not change, because S3 clients may have saved it.
  */
 export function impliedMarker(view: CatalogView, file: FileRecord, isNewest: boolean): DeleteMarker | undefined {
   const { clientId, ended } = file;

@@ -1,3 +1,8 @@
+/**
+ * Predicts which members will be added by log entries that are not applied yet, by deciding them on a scratch draft.
+ * `consensus/membership/log-membership.ts` uses this to learn of new nodes before the catalog has them.
+ */
+
 import type { CommandId } from "../../base/ids.ts";
 import { decodeConfiguration } from "../../raft/configuration.ts";
 import type { Configuration, Entry } from "../../raft/types.ts";
@@ -13,7 +18,7 @@ import { readMembers } from "../tables/read-rows.ts";
 import { encodeLevel } from "../tables/row-codec.ts";
 import { decide } from "./decide.ts";
 
-/** The group at one place in the log. */
+/** The cluster's state at one log index. */
 export interface ClusterAtIndex extends Pick<ClusterState, "members"> {
   /** Undefined while there is no catalog to read it from. */
   readonly level?: number | undefined;
@@ -21,8 +26,8 @@ export interface ClusterAtIndex extends Pick<ClusterState, "members"> {
 }
 
 /**
- * The members that `entries` will have added once all of them are applied, decided as the catalog will. `entries` are
- * those of the log after `from` that may change members or configuration; `isKnown` recognises a repeated command.
+ * The members that `entries` will have added once they are all applied. `entries` are the log entries after `from` that
+ * may change the members or the Raft configuration. `isKnown` recognises a command that was already decided.
  */
 export function pendingMembers(
   from: ClusterAtIndex,
@@ -30,7 +35,7 @@ export function pendingMembers(
   isKnown: (id: CommandId) => boolean,
   windowEntries = commandWindowEntries,
 ): readonly MemberRecord[] {
-  // Commands about members read and write no other rows.
+  // Membership commands read and write only these two rows.
   const before = new Map([
     [keyText(membersKey), encodeMembers(from.members)],
     [keyText(levelKey), encodeLevel(from.level ?? firstLevel)],
@@ -44,7 +49,7 @@ export function pendingMembers(
     const proposal = decodeProposal(data);
     const { id, command } = proposal;
     if (command.type === "batch") continue;
-    // This node will end there, and may not know the kinds of later entries.
+    // This node will exit at this entry, and may not be able to decode later ones.
     if (command.type === "raise-level" && command.level > currentLevel) break;
     if (seen.has(id) || isKnown(id) || refuseExpired(proposal, index, windowEntries) !== undefined) continue;
     seen.add(id);

@@ -1,10 +1,11 @@
 /**
- * Remembers decoded values by their array of bytes, which the store's cache returns again, and which is never changed.
+ * Caches decoded catalog rows, keyed by the identity of their byte array. This works because the store's row cache
+ * returns the same array on each read and never modifies it.
  */
 export class DecodeCache<T extends object> {
   readonly #decoded = new WeakMap<Uint8Array, T>();
 
-  /** The decoded `value`. `decode` may depend on nothing else that could differ for the same array. */
+  /** Returns the decoded `value`. For a given array, `decode` must always produce the same result. */
   getOrDecode(value: Uint8Array, decode: () => T): T {
     const cached = this.#decoded.get(value);
     if (cached !== undefined) return cached;

@@ -1,12 +1,13 @@
 /**
- * Writes the part of msgpack that rows and commands use, in its shortest form and with 64-bit floats for numbers beyond 32 bits.
- * These bytes enter the digest, so they never change. msgpackr writes the same, but needs a Buffer for each id and digest, and
- * making those takes longer than the rest of a row.
+ * A fast encoder for the subset of msgpack that catalog rows and commands use: always the shortest form, with 64-bit
+ * floats for numbers beyond 32 bits. The output is part of the catalog's digest, so it must never change. msgpackr
+ * produces the same bytes, but needs a Buffer for each id and digest, and allocating those takes longer than encoding
+ * the rest of a row.
  */
 import { Packr } from "msgpackr";
 import { hexSizeBytes, writeHex } from "./uuid-bytes.ts";
 
-/** Raw bytes that are given as hexadecimal digits in lower case, with the hyphens of a UUID or without. */
+/** Raw bytes given as lower-case hexadecimal digits, with or without the hyphens of a UUID. */
 export class HexBytes {
   declare readonly text: string;
 
@@ -17,11 +18,11 @@ export class HexBytes {
 
 const packr = new Packr({ useRecords: false, encodeUndefinedAsNil: true });
 
-/** Values are cut from slabs of this size, as Buffers are from their pool. */
+/** Encoded values are slices of slabs of this size, like Buffers from Node's pool. */
 const slabBytes = 8192;
-/** The longest head of a value: a mark and a float. */
+/** The longest header of a value: a tag byte and a 64-bit float. */
 const maxHeaderBytes = 9;
-/** For longer texts the native encoder is faster than a loop. */
+/** For longer strings the native encoder is faster than a loop. */
 const maxCopiedLength = 64;
 
 export class FieldWriter {
@@ -29,7 +30,7 @@ export class FieldWriter {
   #start = 0;
   #offset = 0;
 
-  /** Undefined is written as nil. The result is never overwritten. */
+  /** Encodes a value, with undefined as nil. Later calls never overwrite the returned bytes. */
   encode(value: unknown): Uint8Array {
     this.#start = this.#offset;
     this.#write(value);
@@ -55,7 +56,10 @@ export class FieldWriter {
     } else this.#writeEncoded(packr.pack(value));
   }
 
-  /** No layout has such a value, so the command that brought it is refused when it is read back. */
+  /**
+   * Appends a value that msgpackr encoded. No layout allows such a value, so its command is refused when it is decoded
+   * for validation.
+   */
   #writeEncoded(encoded: Buffer): void {
     this.#reserve(encoded.length);
     this.#offset += encoded.copy(this.#slab, this.#offset);
@@ -89,7 +93,7 @@ export class FieldWriter {
     this.#offset += this.#slab.write(text, this.#offset, sizeBytes);
   }
 
-  /** Writes nothing, and returns false, if the text is not ASCII. */
+  /** Writes an ASCII string. For any other string it writes nothing and returns false. */
   #ascii(text: string): boolean {
     const { length } = text;
     const before = this.#offset - this.#start;
@@ -112,7 +116,10 @@ export class FieldWriter {
     else this.#sized(0xd9, sizeBytes);
   }
 
-  /** Returns where the caller puts the bytes. */
+  /**
+   * Writes the header for raw bytes, reserves space for them, and returns the offset at which the caller must write
+   * them.
+   */
   #raw(sizeBytes: number): number {
     this.#reserve(maxHeaderBytes + sizeBytes);
     this.#sized(0xc4, sizeBytes);
@@ -120,7 +127,10 @@ export class FieldWriter {
     return this.#offset - sizeBytes;
   }
 
-  /** `tag` is that for one byte; those for two and four follow it. */
+  /**
+   * Writes `value` in one, two or four bytes. `tag` is the msgpack tag for one byte; the next two tags are for two and
+   * four.
+   */
   #sized(tag: number, value: number): void {
     if (value < 0x100) this.#header(tag, value, 1);
     else if (value < 0x1_0000) this.#header(tag + 1, value, 2);

@@ -1,8 +1,10 @@
 /**
- * How records, commands and outcomes are written: one msgpack array of plain fields each, in a fixed order, so that the
- * same record has the same bytes on every node. UUIDs and digests are raw bytes; a field that is not set is nil.
+ * The base encoding of catalog records, commands and outcomes. Each is one msgpack array of plain fields in a fixed
+ * order, so the same record has the same bytes on every node. UUIDs and digests are raw bytes, and an unset field is
+ * nil.
  *
- * Reading is strict: every field goes through one of the `…Of` functions here, which throw `Malformed` on anything else.
+ * Decoding is strict: every field goes through one of the `…Of` functions here, which throw `Malformed` on an invalid
+ * value.
  */
 import { isNativeAccelerationEnabled, Unpackr } from "msgpackr";
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
@@ -32,10 +34,10 @@ const writer = new FieldWriter();
 const unpackr = new Unpackr({ useRecords: false });
 const byteOrderMark = Buffer.from("\ufeff");
 
-/** Fields from a disk or a peer that were not checked yet. */
+/** Unvalidated fields read from disk or received from a peer. */
 export type Fields = readonly unknown[];
 
-/** A field is not what it must be; `decodeFields` turns it into a `DepositoError`. */
+/** A field has an invalid value. `decodeFields` converts this error into a `DepositoError`. */
 class Malformed extends Error {
   override readonly name = "Malformed";
 }
@@ -44,9 +46,9 @@ export function encodeFields(fields: Fields): Uint8Array {
   return writer.encode(fields);
 }
 
-/** The same as `encodeFields([...fields, last])`, where `last` is encoded already. */
+/** The same as `encodeFields([...fields, last])`, but `last` is already encoded. */
 export function encodeFieldsBefore(fields: Fields, last: Uint8Array): Uint8Array {
-  // Nil holds its place in the list, and takes one byte.
+  // A one-byte nil is the placeholder for `last`.
   const head = encodeFields([...fields, null]);
   const bytes = Buffer.allocUnsafe(head.length - 1 + last.length);
   bytes.set(head);
@@ -61,7 +63,8 @@ export function encodeFieldsBefore(fields: Fields, last: Uint8Array): Uint8Array
 export function decodeFields<T>(bytes: Uint8Array, code: ErrorCode, subject: string, parse: (fields: Fields) => T): T {
   let value: unknown;
   try {
-    // A Buffer of its own: the decoder makes byte fields of the same class, and leaves a property on what it reads.
+    // Wrap the bytes in a new Buffer: the decoder returns byte fields of its input's class, and adds a property to its
+    // input.
     value = unpack(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
   } catch (cause) {
     throw new DepositoError(code, `${subject} does not decode: it is not msgpack`, { cause });
@@ -75,23 +78,23 @@ export function decodeFields<T>(bytes: Uint8Array, code: ErrorCode, subject: str
 }
 
 /**
- * Where its native part is not installed, msgpackr drops a byte order mark at the beginning of a longer text. That name would
- * become another one, on some nodes only.
+ * Decodes msgpack. Without its native addon, msgpackr drops a byte order mark at the start of a long string, which
+ * would change a file name on some nodes only. Such input is decoded with `RowCursor` instead.
  */
 function unpack(bytes: Buffer): unknown {
   if (isNativeAccelerationEnabled || !bytes.includes(byteOrderMark)) return unpackr.unpack(bytes);
   const cursor = new RowCursor(bytes);
   const value = cursor.any();
-  if (cursor.offset !== bytes.length) throw new Error("bytes follow the value");
+  if (cursor.offset !== bytes.length) throw new Error("unexpected bytes follow the value");
   return value;
 }
 
 export function malformed(expected: string, value: unknown): Malformed {
   const shown = typeof value === "string" ? `"${value.slice(0, 40)}"` : typeof value;
-  return new Malformed(`${expected} expected, not ${shown}`);
+  return new Malformed(`expected ${expected}, found ${shown}`);
 }
 
-/** Names the field in the message of a `Malformed` error; any other error stays as it is. */
+/** Prefixes the message of a `Malformed` error with the field's name. Returns any other error unchanged. */
 export function withFieldName(name: string, error: unknown): unknown {
   return error instanceof Malformed ? new Malformed(`${name}: ${error.message}`) : error;
 }
@@ -107,14 +110,14 @@ export function fieldsOf(value: unknown, length: number): Fields {
   return value;
 }
 
-/** Nil stands for undefined. */
+/** Reads nil as undefined, and any other value with `parse`. */
 export function optionalOf<T>(value: unknown, parse: (value: unknown) => T): T | undefined {
   return value === null ? undefined : parse(value);
 }
 
 export function textOf(value: unknown, maxLength: number): string {
   if (typeof value !== "string" || value.length > maxLength || !value.isWellFormed())
-    throw malformed(`a text of at most ${maxLength} characters`, value);
+    throw malformed(`a string of at most ${maxLength} characters`, value);
   return value;
 }
 
@@ -129,20 +132,21 @@ export function flagOf(value: unknown): true {
   return value;
 }
 
-/** A whole number from 0. */
+/** A non-negative safe integer. */
 export function integerOf(value: unknown): number {
-  if (typeof value !== "number" || !Number.isSafeInteger(value) || value < 0) throw malformed("a whole number", value);
+  if (typeof value !== "number" || !Number.isSafeInteger(value) || value < 0)
+    throw malformed("a non-negative integer", value);
   return value;
 }
 
-/** The value of `values` at an encoded place; so `values` may only grow at its end. */
+/** The element of `values` at the encoded index. Indexes are stored, so new values may only be appended. */
 export function choiceOf<T extends string>(value: unknown, values: readonly T[]): T {
   const chosen = typeof value === "number" ? values[value] : undefined;
   if (chosen === undefined) throw malformed(`one of ${values.join(", ")}`, value);
   return chosen;
 }
 
-/** A UUID v4, checked by its bytes, because rows are decoded by the thousand. */
+/** A UUID v4. It is validated in binary form for speed, because rows are decoded by the thousand. */
 export function idOf<T extends BlobId | ClientId | CommandId | Incarnation>(value: unknown): T {
   if (!Buffer.isBuffer(value) || value.length !== uuidSizeBytes || !isUuidV4(value))
     throw malformed("a UUID v4", value);
@@ -190,7 +194,7 @@ export function distinctOf<T>(value: unknown, parse: (element: unknown) => T, ke
   return parsed;
 }
 
-/** Most lists are of a few nodes, for which a Set costs more than comparing all pairs. */
+/** Most lists hold only a few nodes, and for those comparing all pairs is faster than building a Set. */
 const maxComparedPairwise = 8;
 
 export function areDistinct<T>(values: readonly T[], key: (element: T) => string): boolean {

@@ -1,6 +1,6 @@
 /**
- * Encodes values of several fields: a layout names the fields in their order, and how each is written. Reading uses the
- * strict readers of `fields.ts`.
+ * Building blocks for declaring how a command or row is encoded. A layout lists the fields in order, with a writer and
+ * a reader for each. The readers are the strict ones from `fields.ts`.
  */
 import {
   booleanOf,
@@ -21,7 +21,7 @@ import {
 export interface Field<T> {
   readonly write: (value: T) => unknown;
   readonly read: (value: unknown) => T;
-  /** The lowest level of a group that allows the value; the first if left out. */
+  /** The lowest cluster level that allows the value. If omitted, every level does. */
   readonly levelOf?: ((value: T) => number) | undefined;
 }
 
@@ -37,7 +37,7 @@ export const repeated = <T>({ write, read }: Field<T>): Field<readonly T[]> => (
   read: (value) => listOf(value).map(read),
 });
 
-/** The place of the value in `choices`, which may only grow at its end. */
+/** Encodes a value as its index in `choices`. New choices may only be appended. */
 export const choice = <T extends string>(choices: readonly T[]): Field<T> => ({
   write: (value) => choices.indexOf(value),
   read: (value) => choiceOf(value, choices),
@@ -52,7 +52,7 @@ export const distinctNodes = verbatim<readonly ReturnType<typeof nodeIdOf>[]>((v
   distinctOf(value, nodeIdOf, (id) => id),
 );
 
-/** A value with fields, written as a list in their order. */
+/** Encodes an object as the list of its fields, in layout order. */
 export function rowOf<T extends object>(fields: Layout<T>): Field<T> {
   const row = columnsOf(fields);
   return {
@@ -63,7 +63,7 @@ export function rowOf<T extends object>(fields: Layout<T>): Field<T> {
 
 export type Column = Field<unknown> & { readonly key: never };
 
-/** All of one shape, so that the loops below stay monomorphic. */
+/** Lists a layout's fields as objects of identical shape, so that the loops below stay monomorphic. */
 export function columnsOf(fields: object): readonly Column[] {
   return Object.entries<Field<unknown>>(fields as never).map(([key, { write, read, levelOf }]) => ({
     key: key as never,

@@ -1,20 +1,20 @@
 /**
- * Fields that only some rows and commands of a kind have. They follow the common ones, as one list of number and value
- * in turn, in the order of the numbers:
+ * Encodes the optional fields of catalog rows and commands. They follow the required fields as one list of alternating
+ * field numbers and values, sorted by number:
  *
- *   [ …fields of all, [1, value, 4, value] ]       without any of them there is no list
+ *   [ …required fields, [1, value, 4, value] ]       the list is omitted if no optional field is set
  *
- * So a field can be added without changing the bytes of older values. Each belongs to a level of the group
- * (`level.ts`), and no node writes it before. An unknown number is refused: it belongs to a level that this build does
- * not know, and a node that ignored it would come to another catalog than the others.
+ * A field can therefore be added without changing the bytes of older values. Each field belongs to a cluster level
+ * (`level.ts`), and no node writes it below that level. An unknown field number is refused: it belongs to a level that
+ * this build does not know, and a node that ignored it would diverge from the other nodes.
  */
 import { type Fields, fieldsOf, integerOf, listOf, malformed } from "./fields.ts";
 import type { RowCursor } from "./row-cursor.ts";
 
-/** `number` is the field's number in the encoding, for ever. */
+/** `number` identifies the field in the encoding and must never change. */
 interface OptionalField<T> {
   readonly number: number;
-  /** Of the group that may have it, where some of its values are newer than the field. */
+  /** The lowest cluster level that allows the field. A function if some values need a higher level than others. */
   readonly level: number | ((value: T) => number);
   readonly write: (value: T) => unknown;
   readonly read: (value: unknown) => T;
@@ -33,7 +33,7 @@ export class OptionalFields<T extends object> {
   constructor(definitions: Definitions<T>) {
     this.#definitions = definitions;
     const entries = Object.entries(definitions) as [keyof T, OptionalField<unknown>][];
-    // All of one shape, whatever else their definitions have, so that the loops below stay monomorphic.
+    // Copy the definitions into objects of identical shape, so that the loops below stay monomorphic.
     this.#inOrder = entries
       .map(([name, { number, level, write, read }]) => ({ name, number, level, write, read }))
       .toSorted((one, other) => one.number - other.number);
@@ -47,7 +47,7 @@ export class OptionalFields<T extends object> {
     return fields;
   }
 
-  /** The list alone, for a value that consists of optional fields only. */
+  /** The list of numbers and values by itself, for a value that has only optional fields. */
   list(values: T): Fields {
     const list: unknown[] = [];
     for (const { name, number, write } of this.#inOrder) {
@@ -57,10 +57,10 @@ export class OptionalFields<T extends object> {
     return list;
   }
 
-  /** Reads what `appendTo` added, which is undefined without a list, into `into`. */
+  /** Reads the list that `appendTo` added into `into`. `list` is undefined if `appendTo` added none. */
   readTrailing<Into extends object>(list: unknown, into: Into): Into & T {
     if (list === undefined) return into as Into & T;
-    if (listOf(list).length === 0) throw malformed("optional fields", list);
+    if (listOf(list).length === 0) throw malformed("a non-empty list of optional fields", list);
     return this.readList(list, into) as Into & T;
   }
 
@@ -71,14 +71,17 @@ export class OptionalFields<T extends object> {
     for (let index = 0; index < list.length; index += 2) {
       const number = integerOf(list[index]);
       const known = this.#byNumber.get(number);
-      if (known === undefined || number <= latest) throw malformed("optional fields in their order", value);
+      if (known === undefined || number <= latest) throw malformed("known optional fields in ascending order", value);
       values[known.name] = known.read(list[index + 1]);
       latest = number;
     }
     return values as T;
   }
 
-  /** Moves the cursor from the beginning of a list to the value of one field; false if it has none. */
+  /**
+   * Moves the cursor from the start of a list to the value of the named field. Returns false if the list lacks that
+   * field.
+   */
   find(name: keyof T, cursor: RowCursor): boolean {
     const { number } = this.#definitions[name];
     for (let remaining = cursor.listLength(); remaining > 0; remaining -= 2) {
@@ -89,7 +92,7 @@ export class OptionalFields<T extends object> {
     return false;
   }
 
-  /** Whether the list at the cursor has any of these. */
+  /** Whether the list at the cursor contains any of the named fields. */
   hasAny(names: readonly (keyof T)[], cursor: RowCursor): boolean {
     const numbers = names.map((name) => this.#definitions[name].number);
     for (let remaining = cursor.listLength(); remaining > 0; remaining -= 2) {
@@ -99,7 +102,7 @@ export class OptionalFields<T extends object> {
     return false;
   }
 
-  /** The lowest level at which all of these may be written. */
+  /** The lowest cluster level that allows all fields set in `values`. */
   levelOf(values: T): number {
     let lowest = 1;
     for (const { name, level } of this.#inOrder) {
@@ -110,7 +113,7 @@ export class OptionalFields<T extends object> {
   }
 }
 
-/** The same fields for a command that changes them: null removes one. */
+/** Makes the fields nullable, for a command that patches them: null removes a field. */
 export function orNull<T extends object>(definitions: Definitions<T>): Definitions<OrNull<T>> {
   const entries = Object.entries<OptionalField<unknown>>(definitions as never).map(
     ([name, { write, read, ...field }]) => {
@@ -124,10 +127,13 @@ export function orNull<T extends object>(definitions: Definitions<T>): Definitio
   );
   return Object.fromEntries(entries) as never;
 }
-/** Left out: it stays. */
+/** A patch of `T`: an omitted field is kept, and null removes the field. */
 export type OrNull<T> = { readonly [Name in keyof T]?: Exclude<T[Name], undefined> | null | undefined };
 
-/** What is said of each folder, in their order, after the change of one; it goes where `hasSettings` says that nothing is said of it any more. */
+/**
+ * Applies `change` to one folder in a list of per-folder settings that is sorted by folder name. The folder's entry is
+ * dropped if `hasSettings` returns false for it.
+ */
 export function patchFolderList<T extends { readonly folder: string }>(
   entries: readonly T[],
   folder: string,
@@ -144,7 +150,7 @@ export function patchFolderList<T extends { readonly folder: string }>(
   return [...others, after].toSorted((one, other) => Buffer.compare(bytesOf(one), bytesOf(other)));
 }
 
-/** An array of `length` fields, followed by the list of optional ones if there are any. */
+/** An array of `length` required fields, followed by the list of optional fields if there is one. */
 export function fieldsWithExtrasOf(value: unknown, length: number): Fields {
   return fieldsOf(value, Array.isArray(value) && value.length > length ? length + 1 : length);
 }

@@ -1,11 +1,16 @@
-/** A part of a buffer. */
+/**
+ * A cursor over the msgpack bytes of a catalog row. It reads or skips one value at a time, so hot paths such as file
+ * listings need not decode the whole row.
+ */
+
+/** A byte range within a buffer. */
 export interface ByteSlice {
   readonly bytes: Buffer;
   readonly from: number;
   readonly to: number;
 }
 
-/** Reads the values that `encodeFields` wrote one after the other, without a list of all. @throws on any other encoding */
+/** Reads the values that `encodeFields` wrote, in order. @throws on any other encoding */
 export class RowCursor {
   readonly #bytes: Buffer;
   #offset: number;
@@ -23,7 +28,7 @@ export class RowCursor {
     this.#offset = offset;
   }
 
-  /** The length of the list that begins here. */
+  /** Reads the header of a list and returns the list's length. */
   listLength(): number {
     const tag = this.#next();
     if (tag >> 4 === 0x9) return tag & 0xf;
@@ -42,18 +47,18 @@ export class RowCursor {
     return bytes.toString("utf8", from, to);
   }
 
-  /** The UTF-8 of a text. */
+  /** Reads a string as its UTF-8 bytes, without decoding them. */
   rawText(): ByteSlice {
     const from = this.skip(this.#textLength(this.#next()));
     return { bytes: this.#bytes, from, to: this.#offset };
   }
 
-  /** Where `length` raw bytes begin, which must stand here. */
+  /** Skips a binary value, which must have exactly `length` bytes, and returns the offset of those bytes. */
   bytes(length: number): number {
     return this.#next() === 0xc4 && this.#next() === length ? this.skip(length) : failUnexpected();
   }
 
-  /** Any value that `encodeFields` writes; raw bytes are a part of the buffer. */
+  /** Reads any value that `encodeFields` writes. A binary value is returned as a view into the buffer. */
   any(): unknown {
     const tag = this.#bytes[this.#offset] ?? failUnexpected();
     if (isList(tag)) {
@@ -86,7 +91,7 @@ export class RowCursor {
     else this.any();
   }
 
-  /** Skips `length` bytes, and returns where they begin. */
+  /** Skips `length` bytes and returns their offset. */
   skip(length: number): number {
     const from = this.#offset;
     this.#offset += length;
@@ -109,11 +114,11 @@ export class RowCursor {
   }
 }
 
-/** Whether a value that begins with this byte is true or false. */
+/** Whether this msgpack tag encodes a boolean. */
 export const isBoolean = (tag: number | undefined): boolean => tag === 0xc2 || tag === 0xc3;
 const isList = (tag: number): boolean => tag >> 4 === 0x9 || tag === 0xdc;
 const isText = (tag: number): boolean => tag >> 5 === 0x5 || tag === 0xd9 || tag === 0xda;
 
 function failUnexpected(): never {
-  throw new Error("a row is not written as usual");
+  throw new Error("a row has an unexpected encoding");
 }

@@ -1,3 +1,9 @@
+/**
+ * Defines the binary layout of every command in the Raft log: its type number, the order of its fields, and the cluster
+ * level that each field requires. The types are in `command-types.ts`; `proposal-codec.ts` uses these layouts to encode
+ * and decode proposals.
+ */
+
 import type { BlobId, ClientId, Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import {
@@ -52,9 +58,9 @@ import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } 
 
 type Extras<C> = { readonly [Name in keyof C as object extends Pick<C, Name> ? Name : never]: C[Name] };
 
-/** The fields of every such command in their order, and the optional ones after them. */
+/** The layout of one command type: its required fields in order, followed by its optional fields (`extras`). */
 type CommandLayout<C> = {
-  /** The lowest level of a group that has such commands. */
+  /** The lowest cluster level that supports this command type. */
   readonly level: number;
   readonly fields: Layout<Omit<C, "type" | keyof Extras<C>>>;
 } & (keyof Extras<C> extends never ? { readonly extras?: object } : { readonly extras: Definitions<Extras<C>> });
@@ -71,7 +77,7 @@ const sealedSecret = verbatim(sealedSecretOf);
 const label = text(maxLabelLength);
 const contentType = optional(text(maxContentTypeLength));
 const name: Field<FileName> = { ...verbatim(fileNameOf), levelOf: levelOfName };
-/** Without a layout, whose stores by name are slow: each deposit has several. */
+/** Written by hand instead of with `rowOf`, whose property stores by name are slow. Each deposit has several copies. */
 const copy: Field<Copy> = {
   write: (value) => [value.node, value.life, value.staged],
   read(value) {
@@ -84,14 +90,14 @@ const copies: Field<readonly Copy[]> = {
   read: (value) => distinctOf(value, copy.read, (of) => of.node),
 };
 
-/** `any` is `true`, tags are their list. */
+/** `any` is encoded as `true`, and tags as a list. */
 const match: Field<Match> = {
   write: (value) => (value.type === "any" ? true : value.tags),
   read: (value) =>
     value === true ? { type: "any" } : { type: "tags", tags: listOf(value).map((tag) => textOf(tag, maxTagLength)) },
 };
 const bothMatches = rowOf<Preconditions>({ ifMatch: optional(match), ifNoneMatch: optional(match) });
-/** Most commands have no precondition, and then it is one nil. */
+/** Most commands have no preconditions, which is encoded as a single nil. */
 const preconditions: Field<Preconditions> = {
   write: (value) =>
     value.ifMatch === undefined && value.ifNoneMatch === undefined ? undefined : bothMatches.write(value),
@@ -130,7 +136,10 @@ const requestExtras = {
 } as const;
 const operatorExtras = { storesResponse: { number: 1, level: 3, ...flag } } as const;
 
-/** All changes of an entry give the version of that entry, which names one state of a file: so each file changes once. */
+/**
+ * The commands of a batch. A file may change only once per batch, because every change gets the entry's index as its
+ * version, and a version must identify one state of a file.
+ */
 const fileCommands: Field<readonly FileCommand[]> = {
   write: (commands) => commands.map((command) => [fileCommandTypes.indexOf(command.type), ...commandFields(command)]),
   read(value) {
@@ -140,12 +149,12 @@ const fileCommands: Field<readonly FileCommand[]> = {
     });
     const names = commands.flatMap(namesChangedBy);
     if (commands.length === 0 || commands.length > maxBatchCommands || new Set(names).size !== names.length)
-      throw malformed(`1 to ${maxBatchCommands} commands, each for files of its own`, value);
+      throw malformed(`1 to ${maxBatchCommands} commands, each for different files`, value);
     return commands;
   },
   levelOf: (commands) => Math.max(...commands.map(levelOfCommand)),
 };
-/** Those of a batch, by their numbers there. */
+/** The command types allowed in a batch. A type's index is its number in the batch encoding. */
 export const fileCommandTypes = [
   "deposit",
   "edit",
@@ -154,14 +163,16 @@ export const fileCommandTypes = [
   "remove-entry",
 ] as const satisfies readonly FileCommand["type"][];
 
-/** The names to which the command may add an entry, or whose file it may edit. */
+/** The names whose history the command may extend, or whose file it may edit. */
 export function namesChangedBy(command: FileCommand): readonly FileName[] {
   if (command.type === "remove-entry") return [];
   const { newName } = command.type === "edit" ? command : {};
   return newName === undefined || newName === command.name ? [command.name] : [command.name, newName];
 }
 
-/** A command's place here is its number in the encoding, for ever: new ones come last. */
+/**
+ * A command's position in this table is its type number in the encoding. Never reorder; append new commands at the end.
+ */
 const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command, { readonly type: T }>> } = {
   "register-client": {
     level: 1,
@@ -356,7 +367,7 @@ export const commandTypes = Object.keys(layouts) as Command["type"][];
 
 const codecs = new Map(commandTypes.map((type) => [type, codecOf(type, layouts[type] as CommandLayout<object>)]));
 
-/** The fields of a command, without its type. */
+/** The fields of a command, ready to encode, without its type number. */
 export function commandFields(command: Command): Fields {
   return codecs.get(command.type)?.write(command) ?? [];
 }
@@ -366,7 +377,10 @@ export function commandOf(type: Command["type"], fields: Fields): Command {
   return codecs.get(type)?.read(fields) as Command;
 }
 
-/** The lowest level of a group in which the command may be proposed: nodes of an older build could not read it. */
+/**
+ * The lowest cluster level at which the command may be proposed. Below that level, nodes of an older build could not
+ * decode it.
+ */
 export function levelOfCommand(command: Command): number {
   return codecs.get(command.type)?.levelOf(command) ?? firstLevel;
 }
@@ -386,8 +400,8 @@ function codecOf(type: string, { fields, extras = {}, level }: CommandLayout<obj
   };
 }
 
-/** A time comes from a clock, never from a request. */
+/** Timestamps come from a clock, never from a request, so an invalid one is a bug. */
 function checkedAt(at: number): number {
-  invariant(Number.isSafeInteger(at) && at >= 0, () => `not milliseconds since 1970: ${at}`);
+  invariant(Number.isSafeInteger(at) && at >= 0, () => `expected milliseconds since 1970, found ${at}`);
   return at;
 }

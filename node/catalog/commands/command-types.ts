@@ -1,3 +1,8 @@
+/**
+ * The types of all commands in the Raft log. Every change to the catalog is one of these commands: a node proposes it,
+ * `command-layouts.ts` encodes it, and `apply/decide.ts` decides it on every node.
+ */
+
 import type { BlobId, ClientId, CommandId, LogIndex, NodeId, ReplicaCount, Sha256, Staged } from "../../base/ids.ts";
 import type { BucketChange, BucketSettings } from "../folders/folder.ts";
 import type { FileName, PublicName } from "../model/names.ts";
@@ -8,7 +13,10 @@ import type { PublicationChange } from "../tables/publications.ts";
 import type { FolderRules, RulesChange } from "../tables/rules.ts";
 import type { EntryRef } from "../versions/history-entries.ts";
 
-/** A copy that a node has made durable. Each incarnation of a node numbers its copies from the start. */
+/**
+ * A copy of a blob that a node has made durable. `staged` is its sequence number, which restarts with each incarnation
+ * of the node.
+ */
 export interface Copy {
   readonly node: NodeId;
   readonly life: LogIndex;
@@ -23,15 +31,15 @@ export interface Preconditions {
 }
 
 /**
- * An S3 upload in parts that a deposit completes, or adds a part to: the hidden file that represents it, and the bytes of the parts that are
- * removed next.
+ * The S3 multipart upload that a deposit completes or adds a part to. `name` is the hidden file that represents the
+ * upload, and `partsBytes` is the total size of the parts that are removed next.
  */
 export interface CompletedUpload {
   readonly name: FileName;
   readonly partsBytes: number;
 }
 
-/** That a key, or a client by its own secret, has asked for something. */
+/** Records that an access key, or a client's own secret, was used for a request. */
 export interface KeyUse {
   readonly keyId: KeyId;
   readonly at: WallMs;
@@ -39,13 +47,16 @@ export interface KeyUse {
 
 interface BucketCommandBase {
   readonly clientId: ClientId;
-  /** The bucket, with its `/`. */
+  /** The bucket's name, with a trailing `/`. */
   readonly folder: string;
   readonly storesResponse?: true | undefined;
   readonly provenBy?: SecretFingerprint | undefined;
 }
 
-/** The commands of the log. Doors rank the nodes; `decide` chooses from their lists, so that every node agrees. */
+/**
+ * A command in the log. The coordinator ranks the candidate nodes, and `decide` chooses from that ranking, so every
+ * node reaches the same placement.
+ */
 export type Command =
   | {
       readonly type: "register-client";
@@ -61,17 +72,19 @@ export type Command =
       readonly secretHash: Sha256;
       readonly at: WallMs;
       readonly sealedSecret?: Uint8Array | undefined;
-      /** The secret that the request was authenticated with, which may have been replaced since. */
+      /** The fingerprint of the secret that authenticated the request. The secret may have been replaced since. */
       readonly provenBy?: SecretFingerprint | undefined;
     }
-  /** Adds the sealed form of a secret that was registered without it; ignored if the secret was replaced meanwhile. */
+  /**
+   * Adds the sealed form of a secret that was registered without one. Ignored if the secret has since been replaced.
+   */
   | {
       readonly type: "seal-secret";
       readonly clientId: ClientId;
       readonly secretHash: Sha256;
       readonly sealedSecret: Uint8Array;
     }
-  /** Omitted terms stay; an empty label or a quota of 0 removes it. */
+  /** Changes a client's settings. Omitted fields are kept; an empty label or a quota of 0 removes that setting. */
   | {
       readonly type: "edit-client";
       readonly clientId: ClientId;
@@ -79,7 +92,7 @@ export type Command =
       readonly quotaBytes?: number | undefined;
       readonly isDisabled?: boolean | undefined;
     }
-  /** Gives the client a further key (`access-keys.ts`). */
+  /** Adds an access key to the client (`access-keys.ts`). */
   | ({ readonly type: "add-key"; readonly at: WallMs; readonly provenBy?: SecretFingerprint | undefined } & Omit<
       AccessKey,
       "createdAt" | "usedAt"
@@ -93,7 +106,7 @@ export type Command =
     }
   /** Refused while the client has files. */
   | { readonly type: "remove-client"; readonly clientId: ClientId; readonly at: WallMs }
-  /** What doors have gathered for a while. */
+  /** Records the key uses that a coordinator has collected over some time. */
   | { readonly type: "note-uses"; readonly uses: readonly KeyUse[] }
   /** Changes the rules of a folder (`rules.ts`). */
   | ({
@@ -102,10 +115,10 @@ export type Command =
       readonly folder: string;
       readonly storesResponse?: true | undefined;
       readonly provenBy?: SecretFingerprint | undefined;
-      /** From level 4 on; left out for a new client, which has no history that could have gaps. */
+      /** Set from level 4 on. Omitted for a new client, which has no history that could have gaps. */
       readonly at?: WallMs | undefined;
     } & RulesChange)
-  /** Gives a client other rules, where it still has those that the door saw. */
+  /** Replaces all rules of a client, if they still match the digest `seen` that the coordinator read. */
   | {
       readonly type: "replace-rules";
       readonly clientId: ClientId;
@@ -114,7 +127,7 @@ export type Command =
       readonly storesResponse?: true | undefined;
       readonly provenBy?: SecretFingerprint | undefined;
     }
-  /** Changes what everyone may do in a folder (`publications.ts`). */
+  /** Changes public access to a folder (`publications.ts`). */
   | ({
       readonly type: "set-publication";
       readonly clientId: ClientId;
@@ -127,37 +140,40 @@ export type Command =
       readonly clientId: ClientId;
       readonly name: FileName;
       /**
-       * Made for this command: no other deposit names it. Undefined: the door has only a digest, and asks whether
-       * the file has identical bytes already.
+       * The blob created for this command; no other deposit refers to it. Undefined if the coordinator has only a
+       * digest and is checking whether the file already has identical bytes.
        */
       readonly blobId: BlobId | undefined;
       readonly sizeBytes: number;
       readonly sha256: Sha256;
-      /** Undefined: the file's present type, `application/octet-stream` for a new one. */
+      /** If undefined, an existing file keeps its type and a new file gets `application/octet-stream`. */
       readonly contentType: string | undefined;
-      /** Undefined: the file's present count, `defaultReplicas` for a new one. */
+      /** If undefined, an existing file keeps its replica count and a new file gets `defaultReplicas`. */
       readonly replicas: ReplicaCount | undefined;
       readonly defaultReplicas: ReplicaCount;
       readonly copies: readonly Copy[];
-      /** Nodes by preference for replicas that no copy covers. */
+      /** Candidate nodes, in order of preference, for the replicas that `copies` does not cover. */
       readonly ranking: readonly NodeId[];
       readonly preconditions: Preconditions;
       readonly at: WallMs;
-      /** The file's blob with the same bytes, which the new copies replace because it may be damaged. */
+      /** The file's existing blob with the same bytes. The new copies replace that blob because it may be damaged. */
       readonly renews?: BlobId | undefined;
-      /** Replace the file's attributes. Left out: those stay if the bytes do, and are removed with them. */
+      /** Replaces the file's attributes. If omitted, the attributes are kept only if the bytes are the same. */
       readonly attributes?: FileAttributes | undefined;
       /** Gives even identical bytes a new version and time, as S3 requires. */
       readonly isNewVersion?: true | undefined;
-      /** Refused once that upload has ended: its object may have been replaced since. */
+      /** The deposit is refused if this upload has already ended, because its object may have been replaced since. */
       readonly completes?: CompletedUpload | undefined;
-      /** Refused where former versions would have to make room for it. */
+      /** The deposit is refused if noncurrent versions would have to be evicted to make space for it. */
       readonly sparesFormer?: true | undefined;
-      /** Where the nodes' clocks disagree: the earlier time, by which locks and ages are judged. `at` is the later one then. */
+      /**
+       * Set if the nodes' clocks disagree: the earlier time, used to evaluate locks and ages. `at` is then the later
+       * time.
+       */
       readonly expiryAt?: WallMs | undefined;
-      /** It copies a version back: it is a new version in any case, and destroys none. */
+      /** The deposit copies an earlier version back. It always creates a new version and never destroys one. */
       readonly isRevert?: true | undefined;
-      /** Keeps the answer for a repeated request, as long as the command is known (`stored-responses.ts`). */
+      /** Stores the response for retries, for as long as the command's id is remembered (`stored-responses.ts`). */
       readonly storesResponse?: true | undefined;
       readonly provenBy?: SecretFingerprint | undefined;
     }
@@ -168,32 +184,44 @@ export type Command =
       readonly replicas: ReplicaCount | undefined;
       readonly contentType: string | undefined;
       readonly ranking: readonly NodeId[];
-      /** Against the record's tag `"v<version>"`. */
+      /** Evaluated against the record's tag `"v<version>"`. */
       readonly preconditions: Preconditions;
       readonly at: WallMs;
-      /** Each named attribute replaces the former one; an empty one removes it. */
+      /** Each given attribute replaces the existing value; an empty value removes the attribute. */
       readonly attributes?: FileAttributes | undefined;
-      /** Gives even a file that stays as it is a new version and time, as S3 requires. */
+      /** Gives even an unchanged file a new version and time, as S3 requires. */
       readonly isNewVersion?: true | undefined;
       readonly storesResponse?: true | undefined;
       readonly provenBy?: SecretFingerprint | undefined;
-      /** The file moves there, in the place of one that stands there. */
+      /** Moves the file to this name, replacing any file that exists there. */
       readonly newName?: FileName | undefined;
-      /** Refused where a file stands under the new name. */
+      /** The edit is refused if a file exists under the new name. */
       readonly noOverwrite?: true | undefined;
-      /** This and the next two are for level 3 only. The blob of the file that is replaced for good; refused if it is another. */
+      /**
+       * Level 3 only. The blob of the file under the new name, which is permanently replaced. The edit is refused if
+       * that file has a different blob.
+       */
       readonly replaces?: BlobId | undefined;
-      /** The last entry that is known of. Refused where the new name had another file since that is a former version by now. */
+      /**
+       * Level 3 only. The last log entry that the proposer has seen. The edit is refused if the new name got a version
+       * after that entry which is now noncurrent.
+       */
       readonly seen?: LogIndex | undefined;
-      /** How S3 sees a former version from now on: without the delete marker behind it. */
+      /**
+       * Level 3 only. Marks a noncurrent version as replaced instead of removed, so S3 stops showing a delete marker
+       * after it.
+       */
       readonly countsAs?: "replaced" | undefined;
-      /** Who asks may shorten a retention of the mode `governance` (`locks.ts`). */
+      /** The requester may shorten a retention in `governance` mode (`locks.ts`). */
       readonly bypassesGovernance?: true | undefined;
-      /** For a move into a folder without a rule for the count. */
+      /** The replica count for a move into a folder that has no rule for it. */
       readonly defaultReplicas?: ReplicaCount | undefined;
-      /** For a move of a version that stays in the history of its name: the same bytes as a new blob, for the new name. */
+      /**
+       * A new blob with the same bytes, for the new name. Needed to move a version that must stay in the history of its
+       * old name.
+       */
       readonly copy?: (BlobInfo & { readonly copies: readonly Copy[] }) | undefined;
-      /** The count is that of a rule, and is ignored where one was asked for. */
+      /** The replica count comes from a folder rule. It is ignored if the file has an explicitly requested count. */
       readonly isByRule?: true | undefined;
       /** As in `deposit`. */
       readonly expiryAt?: WallMs | undefined;
@@ -206,26 +234,31 @@ export type Command =
       readonly at: WallMs;
       readonly storesResponse?: true | undefined;
       readonly provenBy?: SecretFingerprint | undefined;
-      /** Refused where the file has changed since, or its bytes were deposited again. */
+      /** Set for expiry by age. The removal is refused if the file was changed or deposited again after this time. */
       readonly agesFrom?: WallMs | undefined;
-      /** It becomes no former version. */
+      /** The file is destroyed instead of becoming a noncurrent version. */
       readonly isPermanent?: true | undefined;
-      /** Refused where the file has another blob. */
+      /** The removal is refused if the file has a different blob. */
       readonly blobId?: BlobId | undefined;
       /** As in `edit`. */
       readonly bypassesGovernance?: true | undefined;
-      /** As S3 deletes: in a bucket with versioning it leaves a delete marker also where there is no file. */
+      /**
+       * S3's delete semantics: in a bucket with versioning, a delete marker is added even if the file does not exist.
+       */
       readonly allowsMissing?: true | undefined;
-      /** The version `null` stays. */
+      /** Keeps the noncurrent `null` version. */
       readonly sparesFormer?: true | undefined;
-      /** Refused unless the file is kept as a version. */
+      /** The removal is refused unless the file is kept as a noncurrent version. */
       readonly isRevert?: true | undefined;
-      /** The cluster needs the space: refused for anything but the undo history. */
+      /** The cluster needs the space. The removal is refused unless the version is in the undo history. */
       readonly isEviction?: true | undefined;
       /** As in `deposit`. */
       readonly expiryAt?: WallMs | undefined;
     }
-  /** Makes the version with this blob the current file of `name`; the file that it replaces is kept. */
+  /**
+   * Makes the version with this blob the current file of `name`. The file that it replaces is kept as a noncurrent
+   * version.
+   */
   | {
       readonly type: "restore";
       readonly clientId: ClientId;
@@ -234,24 +267,24 @@ export type Command =
       readonly ranking: readonly NodeId[];
       readonly defaultReplicas: ReplicaCount;
       readonly at: WallMs;
-      /** The version may be taken from any name that begins with this; left out: only from the history of `name`. */
+      /** The version may come from any name with this prefix. If omitted, it must come from the history of `name`. */
       readonly within?: string | undefined;
-      /** Refused if the name has a file that arrived after this entry. */
+      /** The restore is refused if the name's current file was written after this log entry. */
       readonly seen?: LogIndex | undefined;
       readonly storesResponse?: true | undefined;
       readonly provenBy?: SecretFingerprint | undefined;
       readonly expiryAt?: WallMs | undefined;
     }
-  /** Removes a version, a delete marker or a move from the history of `name`, for good. */
+  /** Permanently removes a version, a delete marker or a move from the history of `name`. */
   | {
       readonly type: "remove-entry";
       readonly clientId: ClientId;
       readonly name: FileName;
       readonly entry: EntryRef;
       readonly at: WallMs;
-      /** The entry that S3 lists before it, which takes its place if it is the latest. */
+      /** The next older entry that S3 lists. It becomes the latest if `entry` is the latest. */
       readonly next?: EntryRef | undefined;
-      /** It was the latest when the proposer read the history. */
+      /** `entry` was the latest when the proposer read the history. */
       readonly wasLatest?: true | undefined;
       /** As in `edit`. */
       readonly bypassesGovernance?: true | undefined;
@@ -259,18 +292,18 @@ export type Command =
       readonly provenBy?: SecretFingerprint | undefined;
       readonly expiryAt?: WallMs | undefined;
     }
-  /** Changes nothing if the bucket has settings already. */
+  /** Creates a bucket. Changes nothing if the bucket already has settings. */
   | ({
       readonly type: "create-bucket";
       readonly at: WallMs;
       readonly settings?: BucketSettings | undefined;
-      /** With versioning and object lock. */
+      /** Enables versioning and object lock. */
       readonly hasLocks?: true | undefined;
-      /** Everyone may list it by this name, as S3's ACL `public-read` says. */
+      /** The public name under which anyone may list the bucket, as S3's `public-read` ACL allows. */
       readonly listedAs?: PublicName | undefined;
     } & BucketCommandBase)
   | ({ readonly type: "set-bucket"; readonly change: BucketChange; readonly at: WallMs } & BucketCommandBase)
-  /** Replaces the rules of all folders in a bucket, if they are still those that the proposer saw. */
+  /** Replaces the rules of all folders in a bucket, if they still match the digest `seen` that the proposer read. */
   | ({
       readonly type: "set-bucket-rules";
       readonly at: WallMs;
@@ -283,23 +316,32 @@ export type Command =
       readonly at: WallMs;
       readonly emptyAt?: LogIndex | undefined;
     } & BucketCommandBase)
-  /** A step of `apply/migrate.ts`: the client's settings, these buckets' marker files, and these noncurrent versions. */
+  /**
+   * One migration step (`apply/migrate.ts`): migrates the client's settings, the marker files of these buckets, and
+   * these noncurrent versions.
+   */
   | {
       readonly type: "migrate";
       readonly clientId: ClientId;
       readonly buckets: readonly string[];
-      /** `isNewest`: S3 lists no newer noncurrent version of its name. */
+      /** `isNewest` means that S3 lists no newer noncurrent version of the same name. */
       readonly versions: readonly { readonly name: FileName; readonly isNewest: boolean }[];
     }
   | { readonly type: "finish-migration" }
-  /** Changes of many files in one entry; a refused one stops no other. No name is in two of them. */
+  /**
+   * Changes many files in one log entry. A refused command does not affect the others. No two commands change the same
+   * name.
+   */
   | { readonly type: "batch"; readonly commands: readonly FileCommand[]; readonly storesResponse?: true | undefined }
   | {
-      /** A node's report about its own replicas; those that do not fit the present rows are ignored, one by one. */
+      /** A node's reports about its own replicas. Each report that does not fit the current rows is ignored. */
       readonly type: "report-replicas";
       readonly node: NodeId;
       readonly life: LogIndex;
-      /** Grows with every report of this incarnation, across restarts too: a lower one than the last is stale. */
+      /**
+       * A sequence number that grows with every report of this incarnation, also across restarts. A report that is not
+       * above the last accepted one is stale.
+       */
       readonly position: number;
       readonly reports: readonly ReplicaReport[];
     }
@@ -308,51 +350,56 @@ export type Command =
   | {
       readonly type: "remove-member";
       readonly node: NodeId;
-      /** Gives up replicas that only this node may have. */
+      /** Accepts the loss of replicas that may exist only on this node. */
       readonly acceptLoss: boolean;
       readonly storesResponse?: true | undefined;
     }
   | {
-      /** Has the node's replicas made on others, so that it can be removed; or cancels that. */
+      /** Starts or cancels a drain, which recreates the node's replicas on other nodes so that it can be removed. */
       readonly type: "drain-member";
       readonly node: NodeId;
       readonly life: LogIndex;
       readonly cancel: boolean;
       readonly storesResponse?: true | undefined;
     }
-  /** The leader has not received anything from this node for long, or does again. */
+  /** Records that the leader has received nothing from this node for a long time, or that the node is back. */
   | { readonly type: "note-away"; readonly node: NodeId; readonly life: LogIndex; readonly away: boolean }
-  /** Gives files further holders where a node has to be replaced, or nodes were lacking before. */
+  /** Assigns additional holders to files, when a node must be replaced or there were too few nodes before. */
   | { readonly type: "reassign-replicas"; readonly files: readonly Reassignment[] }
-  /** Evens out the disks: each file gets one holder instead of another. */
+  /** Rebalances the disks: each file moves one replica to another node. */
   | { readonly type: "move-replicas"; readonly files: readonly ReplicaMove[] }
-  /** Removes the pending deletions of a leaving node that does not answer. */
+  /** Removes the pending deletions of a leaving node that does not respond. */
   | {
       readonly type: "forget-replicas";
       readonly node: NodeId;
       readonly life: LogIndex;
       readonly blobIds: readonly BlobId[];
     }
-  /** Raises the group to this level (`level.ts`); ignored if it has it already. */
+  /** Raises the cluster to this level (`level.ts`). Ignored if the cluster has already reached it. */
   | { readonly type: "raise-level"; readonly level: number }
-  /** Ends the membership of a leaving node. Proposed once it has no rows left; leaving nodes never get new ones. */
+  /**
+   * Ends the membership of a leaving node. Proposed once the node has no replica rows left; leaving nodes never get new
+   * ones.
+   */
   | { readonly type: "forget-member"; readonly node: NodeId; readonly life: LogIndex };
 
-/** What clients order of one file. */
+/** A command that changes a single file. Only these commands may be part of a batch. */
 export type FileCommand = CommandOf<"deposit" | "edit" | "remove" | "restore" | "remove-entry">;
 
 export type CommandOf<Type extends Command["type"]> = Extract<Command, { readonly type: Type }>;
 
-/** One file that needs other holders; ignored if it has other bytes meanwhile. */
+/** A file that needs new holders. Ignored if the file's blob has changed since the proposal. */
 export interface Reassignment {
   readonly clientId: ClientId;
   readonly name: FileName;
   readonly blobId: BlobId;
-  /** Nodes by preference for replicas that have no holder. */
+  /** Candidate nodes, in order of preference, for replicas that have no holder. */
   readonly ranking: readonly NodeId[];
 }
 
-/** One replica that moves between nodes; ignored if the file lacks replicas, or has other bytes meanwhile. */
+/**
+ * A replica that moves between nodes. Ignored if the file lacks replicas or its blob has changed since the proposal.
+ */
 export interface ReplicaMove {
   readonly clientId: ClientId;
   readonly name: FileName;
@@ -363,10 +410,13 @@ export interface ReplicaMove {
 
 export type ReplicaReport =
   | { readonly type: "made"; readonly blobId: BlobId; readonly staged: Staged }
-  | { readonly type: "lost"; readonly blobId: BlobId } // damaged or gone: the row turns from present to missing
-  | { readonly type: "dropped"; readonly blobId: BlobId }; // a row that was pending deletion may be forgotten
+  | { readonly type: "lost"; readonly blobId: BlobId } // damaged or gone: the row changes from present to missing
+  | { readonly type: "dropped"; readonly blobId: BlobId }; // the pending deletion is done: the row may be removed
 
-/** A command as it is proposed. A retry has the same `id`; `basis` is the proposer's applied index when it was first made. */
+/**
+ * A command as it is proposed to the leader. A retry has the same `id`. `basis` is the proposer's applied index at the
+ * first attempt.
+ */
 export interface Proposal {
   readonly id: CommandId;
   readonly basis: LogIndex;

@@ -1,7 +1,6 @@
 /**
- * The encoding of proposals, on the way to the leader and in the log: `[id, basis, command, …its fields]`.
- *
- * They come from peers, so decoding checks everything.
+ * Encodes and decodes proposals, both for forwarding to the leader and for the Raft log:
+ * `[id, basis, command, …its fields]`. Proposals arrive from peers, so decoding validates every field.
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
@@ -10,15 +9,16 @@ import { maxProposalBytes } from "../model/limits.ts";
 import { commandFields, commandOf, commandTypes } from "./command-layouts.ts";
 import type { Command, Proposal } from "./command-types.ts";
 
-// Whether a node may be removed depends on which others take replicas: so a drain decides with. Behind another level not all can be read here.
+// `drain-member` is included because a node may be removed only if other nodes accept replicas. `raise-level` is
+// included because this build may be unable to decode the entries that follow it.
 const membershipTypes = (["add-member", "remove-member", "forget-member", "drain-member", "raise-level"] as const).map(
   (type) => commandTypes.indexOf(type),
 );
-/** The 16 bytes of the id, with their two bytes of length. */
+/** The 16 bytes of the id plus their two-byte msgpack header. */
 const idBytes = 18;
-/** How msgpack begins an array of more than 15 elements: with this byte, and two for how many there are. */
+/** The msgpack tag of an array with more than 15 elements. A two-byte length follows it. */
 const array16Tag = 0xdc;
-/** How msgpack writes whole numbers that do not fit into one byte: the first byte, and how many there are with it. */
+/** For integers that do not fit in one byte: maps the msgpack tag to the encoded size, including the tag. */
 const numberBytes: ReadonlyMap<number, number> = new Map([
   [0xcc, 2],
   [0xcd, 3],
@@ -28,9 +28,9 @@ const numberBytes: ReadonlyMap<number, number> = new Map([
 ]);
 
 /**
- * The bytes of a proposal; the same in every retry. Commands carry outside input, and a committed entry that does not decode
- * would stop every node. So the bytes are read back here, by the decoder that the nodes use.
- * @throws {DepositoError} `invalid-request`, when a field or the whole is beyond the codec's limits.
+ * Encodes a proposal; every retry yields the same bytes. Commands carry external input, and a committed entry that does
+ * not decode would stop every node. The bytes are therefore verified here with the decoder that the nodes use.
+ * @throws {DepositoError} `invalid-request` if a field or the whole proposal exceeds the codec's limits.
  */
 export function encodeProposal(proposal: Proposal): Uint8Array {
   const fields = proposalFields(proposal);
@@ -40,13 +40,16 @@ export function encodeProposal(proposal: Proposal): Uint8Array {
   return bytes;
 }
 
-/** The bytes of a proposal whose command has passed `encodeProposal`, under another id or basis. */
+/**
+ * Encodes a proposal with a new id or basis, without validation. Its command must already have passed `encodeProposal`.
+ */
 export function reencodeProposal(proposal: Proposal): Uint8Array {
   return encodeFields(proposalFields(proposal));
 }
 
 /**
- * The encoded size of a command that is to join a batch. It is checked by itself, so that it cannot fail the others.
+ * Validates a command that will join a batch, and returns its encoded size. Validating it separately keeps an invalid
+ * command from failing the whole batch.
  * @throws {DepositoError} `invalid-request`, as `encodeProposal`
  */
 export function checkedCommandBytes(command: Command, maxBytes: number): number {
@@ -64,7 +67,7 @@ function proposalFields({ id, basis, command }: Proposal): Fields {
 function requireDecodable(fields: Fields, bytes: Uint8Array, parse: (fields: Fields) => unknown): void {
   // The encoder would silently replace an unpaired surrogate.
   if (!isWellFormed(fields))
-    throw new DepositoError("invalid-request", "a text has an unpaired surrogate: send it as valid Unicode");
+    throw new DepositoError("invalid-request", "a string contains an unpaired surrogate: send it as valid Unicode");
   try {
     decodeFields(bytes, "invalid-request", "a command", parse);
   } catch (error) {
@@ -79,7 +82,7 @@ function isWellFormed(value: unknown): boolean {
 }
 
 function tooLarge(sizeBytes: number, maxBytes: number): DepositoError {
-  const limit = `this change takes ${sizeBytes} bytes, and the limit is ${maxBytes}`;
+  const limit = `this change needs ${sizeBytes} bytes, but the limit is ${maxBytes}`;
   return new DepositoError("invalid-request", `${limit}: send fewer or shorter conditions and metadata`);
 }
 
@@ -94,8 +97,9 @@ export function proposalOf([id, basis, type, ...rest]: Fields): Proposal {
 }
 
 /**
- * Whether the proposal may change the members, or influence such a change or the reading of later entries. Decided by
- * its first bytes, because every entry is checked. Also true for bytes that `encodeProposal` never writes.
+ * Whether the proposal may change the members, influence such a change, or affect how later entries are decoded. Only
+ * the first bytes are inspected, because this runs for every entry. Also true for bytes that `encodeProposal` never
+ * writes.
  */
 export function mayChangeMembers(bytes: Uint8Array): boolean {
   const idOffset = bytes[0] === array16Tag ? 3 : 1;
@@ -108,7 +112,10 @@ export function mayChangeMembers(bytes: Uint8Array): boolean {
   return membershipTypes.includes(type);
 }
 
-/** What is wrong with proposals of a peer: an entry that does not decode could never be applied, by any node. */
+/**
+ * Validates a peer's proposals and returns the first error message, or undefined if all are valid. No node could ever
+ * apply an entry that does not decode.
+ */
 export function validateProposals(proposals: readonly Uint8Array[]): string | undefined {
   try {
     for (const proposal of proposals) decodeProposal(proposal);

@@ -1,9 +1,12 @@
+/** Converts a command's refusal, which is replicated data, into the error that the client receives. */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { Outcome } from "../model/types.ts";
 
 /**
- * The error for a refusal by `decide`. A command that came too late to be distinguished from a duplicate, or that names
- * copies which may be collected, did not happen: the client can ask again.
+ * The error for a refusal by `decide`. Some commands are refused only because they took too long: they are too old for
+ * duplicate detection, or their copies are too few or may have been garbage-collected. Such a command had no effect, so
+ * the client can retry.
  */
 export function refusalError({ code, detail }: Extract<Outcome, { readonly type: "refused" }>): DepositoError {
   switch (code) {
@@ -22,6 +25,9 @@ export function refusalError({ code, detail }: Extract<Outcome, { readonly type:
     case "behind-fence":
     case "too-few-copies":
     case "expired":
-      return new DepositoError("not-enough-nodes", `the cluster was too slow for this request: ask again (${detail})`);
+      return new DepositoError(
+        "not-enough-nodes",
+        `the cluster was too slow for this request; retry the request (${detail})`,
+      );
   }
 }

@@ -1,3 +1,8 @@
+/**
+ * Decides the `deposit` command, which stores a file under a name, at cluster levels 1 to 3. These rules are frozen
+ * (see `decide-legacy.ts`); `../decide-deposit.ts` has the current ones.
+ */
+
 import { type LogIndex, version } from "../../../base/ids.ts";
 import { rulesOf } from "../../folders/read-folders.ts";
 import { maxDateMs, withAttributes } from "../../model/attributes.ts";
@@ -44,9 +49,9 @@ import {
 import { displaceNull, replaceFile, s3VersionFields } from "./noncurrent-versions.ts";
 
 /**
- * A deposit. What would be refused whatever stands there comes before the preconditions (RFC 9110 §13.2.1). Identical
- * bytes are kept where they are, unless the deposit brings them, or no node that is there has a replica of them any more: those
- * of a lost node are in no file, whether or not the file was settled since.
+ * Decides a deposit. Refusals that do not depend on the existing file come before the preconditions (RFC 9110 §13.2.1).
+ * If the bytes are identical, the existing replicas are kept, unless the deposit's copies replace them or no live node
+ * has a replica. Replicas on a lost node never count, even if the file's holders have not been reassigned yet.
  */
 export function decideLegacyDeposit(draft: Draft, index: LogIndex, deposit: Deposit): Outcome {
   const client = readClient(draft, deposit.clientId);
@@ -75,8 +80,8 @@ export function decideLegacyDeposit(draft: Draft, index: LogIndex, deposit: Depo
 }
 
 /**
- * A file may always be replaced by a smaller one, and lost bytes be brought back, also where the quota was lowered since. The counters of
- * a client lack what was decided since they were last written.
+ * Checks the client's quota. Replacing a file with a smaller one and restoring lost bytes are always allowed, even if
+ * the quota has been lowered. `pendingTotals` are the changes decided since the client's counters were last written.
  */
 export function refuseOverLegacyQuota(
   client: ClientRecord | undefined,
@@ -94,12 +99,15 @@ export function refuseOverLegacyQuota(
   const suffix =
     noncurrentBytes === 0
       ? ""
-      : `, and ${noncurrentBytes} in former versions, which this key may not push out: the client can remove some`;
+      : `, and ${noncurrentBytes} in noncurrent versions, which this key may not evict: the client can delete some`;
   const used = `the client may store ${quotaBytes} bytes, and has ${usedBytes} besides this file`;
   return refuse("not-enough-space", used + suffix);
 }
 
-/** Former versions make room for files, but locked ones cannot, and nobody could remove what a client piles up by them. */
+/**
+ * Refuses a deposit under object lock while noncurrent versions exceed the quota. Such versions are normally evicted to
+ * free space, but locked ones cannot be, so a client could otherwise pile up data that nobody can remove.
+ */
 function refuseByLockedVersions(
   draft: Draft,
   client: ClientRecord | undefined,
@@ -109,19 +117,19 @@ function refuseByLockedVersions(
   const { quotaBytes = Number.POSITIVE_INFINITY } = client ?? {};
   const noncurrentBytes = (client?.noncurrent?.bytes ?? 0) + (pendingTotals.noncurrent?.bytes ?? 0);
   if (noncurrentBytes <= quotaBytes || rulesOf(draft, deposit).hasLocks !== true) return undefined;
-  const reason = `former versions take ${noncurrentBytes} bytes, and the client may store ${quotaBytes}`;
-  return refuse("not-enough-space", `${reason}: remove some, or wait until their locks have ended`);
+  const reason = `noncurrent versions use ${noncurrentBytes} bytes, and the client may store ${quotaBytes}`;
+  return refuse("not-enough-space", `${reason}: delete some, or wait until their locks expire`);
 }
 
-/** Whether the same bytes, where they come again, are kept beside those that are there. */
+/** Whether depositing identical bytes creates a separate version beside the existing one. */
 function makesVersions(draft: Draft, deposit: Deposit, existing: FileRecord | undefined): boolean {
   const { s3Versions } = rulesOf(draft, deposit);
-  // Switched off again, S3 still keeps what has an id.
+  // With versioning suspended, S3 still keeps a version that has its own id.
   const isMade = s3Versions === "enabled" || (s3Versions === "suspended" && existing?.s3Version === "own");
   return isMade || (existing !== undefined && isLocked(existing, expiryTime(deposit)));
 }
 
-/** The same bytes: what is said of them changes, the blob does not. */
+/** Handles a deposit of identical bytes: the metadata may change, the blob does not. */
 function keepBytes(
   draft: Draft,
   index: LogIndex,
@@ -137,7 +145,7 @@ function keepBytes(
   return { type: "deposited", how: depositOutcomeOf(existing, record), record };
 }
 
-/** What identical bytes make of the file that has them already. */
+/** The existing record, updated for a deposit of identical bytes. */
 function redeposited(draft: Draft, index: LogIndex, deposit: Deposit, existing: FileRecord): FileRecord {
   const { level } = draft.cluster;
   const { at, isNewVersion = false } = deposit;
@@ -146,7 +154,10 @@ function redeposited(draft: Draft, index: LogIndex, deposit: Deposit, existing: 
   return hasFeature(level, "renewalTime") ? withRenewedAge(rulesOf(draft, deposit), at, record) : record;
 }
 
-/** Other bytes, the first, or the same anew: what stood there is to be deleted, and so are copies beyond the count. */
+/**
+ * Stores the deposit's blob: a new file, different bytes, or fresh copies of the same bytes. The previous blob and any
+ * copies beyond the replica count are scheduled for deletion, unless the previous blob is kept as a noncurrent version.
+ */
 function storeBytes(
   draft: Draft,
   index: LogIndex,
@@ -172,13 +183,13 @@ function storeBytes(
   const how = isRenewed ? depositOutcomeOf(existing, record) : existing === undefined ? "created" : "replaced";
   if (isSame) draft.changeFile(existing, record);
   else replaceFile(draft, existing, record, deposit);
-  // A key that only adds ends no version.
+  // An add-only key must not displace any version.
   if (deposit.sparesFormer !== true) displaceNull(draft, record);
   discardCopies(draft, deposit, holders);
   return { type: "deposited", how, record };
 }
 
-/** What other bytes make of a file, or the same where no node has them any more. */
+/** The record fields for a deposit of different bytes, or of the same bytes when no node has them any more. */
 function newRecordFields(
   draft: Draft,
   index: LogIndex,
@@ -202,7 +213,7 @@ function newRecordFields(
   };
 }
 
-/** The usual retention of a folder makes none shorter that came with the same bytes. */
+/** Applies the folder's default retention, unless that would shorten a retention inherited with the same bytes. */
 function withDefaultRetention(
   attributes: FileAttributes | undefined,
   { retention }: Rules,
@@ -216,7 +227,7 @@ function withDefaultRetention(
     : attributes;
 }
 
-/** The count of new bytes where the deposit names none. */
+/** The replica count for new bytes: the requested count, or else the default. */
 function initialCountOf(
   draft: Draft,
   { clientId, name, replicas: requested, defaultReplicas }: Deposit,
@@ -225,20 +236,26 @@ function initialCountOf(
 ): StoredReplicaCount {
   if (requested !== undefined) return { replicas: requested };
   const defaultValue = defaultReplicaCount(rulesOf(draft, { clientId, name }), existing, defaultReplicas);
-  // That of a file may be from a time with more nodes, which come back.
+  // The file's count is not capped: it may date from a time with more nodes, and those nodes may return.
   if (defaultValue === existing?.replicas) return pickReplicaCount(existing);
   const replicas = cappedReplicaCount(defaultValue, members);
   return hasFeature(level, "defaultCountFlag") ? { replicas, hasDefaultCount: true } : { replicas };
 }
 
-/** What stays where the deposit does not say it: attributes stay with their bytes, and go with them. */
+/**
+ * The metadata that carries over where the deposit does not specify it. Attributes carry over only if the bytes are the
+ * same.
+ */
 function inheritedMetadata(deposit: Deposit, existing: FileRecord, level: number): StoredMetadata {
   const namesAll = deposit.isNewVersion === true || !hasFeature(level, "redepositKeepsAttributes");
   const isKept = hasSameBytes(existing, deposit) && !(namesAll && deposit.attributes !== undefined);
   return { ...pickMetadata(existing), ...pickReplicaCount(existing), ...(isKept ? {} : { attributes: undefined }) };
 }
 
-/** Whether these are the same bytes for a client to whom they are no further version: what it does not say stays. */
+/**
+ * Whether the deposit has the existing file's bytes and requests no new version. Metadata that it does not specify is
+ * then kept.
+ */
 function keepsExisting(deposit: Deposit, existing: FileRecord | undefined): existing is FileRecord {
   return existing !== undefined && deposit.isNewVersion !== true && hasSameBytes(existing, deposit);
 }

@@ -1,3 +1,8 @@
+/**
+ * Decides the `edit` command, which changes a file's metadata or moves the file, at cluster levels 1 to 3. These rules
+ * are frozen (see `decide-legacy.ts`); `../decide-edit.ts` has the current ones.
+ */
+
 import { type LogIndex, version } from "../../../base/ids.ts";
 import type { Command } from "../../commands/command-types.ts";
 import { dueRuleAction } from "../../folders/rule-actions.ts";
@@ -22,8 +27,9 @@ import { displaceNull, retireFile, s3VersionFields } from "./noncurrent-versions
 type Edit = Extract<Command, { type: "edit" }>;
 
 /**
- * Changes a file's count, type, attributes or name. A missing file and an impossible count are refused before the preconditions
- * (RFC 9110 §13.2.1); an edit that changes nothing leaves the version as it is.
+ * Changes a file's replica count, content type, attributes or name. A missing file and an impossible replica count are
+ * refused before the preconditions are checked (RFC 9110 §13.2.1). An edit that changes nothing keeps the record's
+ * version.
  */
 export function decideLegacyEdit(draft: Draft, index: LogIndex, edit: Edit): Outcome {
   const client = readClient(draft, edit.clientId);
@@ -54,7 +60,8 @@ export function decideLegacyEdit(draft: Draft, index: LogIndex, edit: Edit): Out
     const locked = file && refuseByLock(file, edit);
     if (locked !== undefined) return locked;
   }
-  // What takes the place of a version that goes for good makes no more of them.
+  // A version that replaces a permanently deleted one does not increase the number of versions, so it skips the quota
+  // check.
   if (existing.ended !== undefined && newName !== existing.name && edit.replaces === undefined) {
     const pendingTotals = draft.totalsDelta.clients.get(edit.clientId);
     const overQuota = refuseOverLegacyQuota(client, existing.blob, overwritten, pendingTotals);
@@ -77,10 +84,13 @@ export function decideLegacyEdit(draft: Draft, index: LogIndex, edit: Edit): Out
   return { type: "edited", record };
 }
 
-/** Who asks looks again when there were more entries of the log since. */
+/** If more log entries than this follow `seen`, the edit is refused and the proposer reads the history again. */
 const maxUnseenEntries = 1024;
 
-/** Whether the name had a file after the entry `seen` that is a former version by now: those names tell which entry brought them. */
+/**
+ * Whether a version of this name was created after the entry `seen` and has since become noncurrent. Point reads
+ * suffice, because a noncurrent version's hidden name contains the index of the entry that created it.
+ */
 function hasUnseen(
   view: CatalogView,
   file: Pick<FileRecord, "clientId" | "name">,
@@ -93,7 +103,10 @@ function hasUnseen(
   return false;
 }
 
-/** What has a name among versions keeps it, unless the file moves away from them. */
+/**
+ * Sets the record's `s3Version` after an edit. A noncurrent S3 version and a file that keeps its name keep the value;
+ * any other moved file gets the value for its new folder.
+ */
 function withS3Version(draft: Draft, { name, ended }: FileRecord, updated: FileRecord): FileRecord {
   const { s3Version, ...record } = updated;
   const isVersion = s3Version === "own" || s3Version === "null";
@@ -108,7 +121,10 @@ function setEndReason(draft: Draft, existing: FileRecord, how: "replaced"): Outc
   return { type: "edited", record };
 }
 
-/** The rule may have been changed since it was looked at, or another count have been asked for. */
+/**
+ * Checks the rule again: since the proposer read it, the rule may have changed or the client may have set an explicit
+ * replica count.
+ */
 function isStillDue(draft: Draft, client: ClientRecord | undefined, existing: FileRecord, edit: Edit): boolean {
   const maxReplicas = storingMembers(readMembers(draft)).length;
   const work = dueRuleAction(rulesFor(readRules(draft, client), existing.name), existing, {
@@ -118,7 +134,10 @@ function isStillDue(draft: Draft, client: ClientRecord | undefined, existing: Fi
   return work?.type === "recount" && work.replicas === edit.replicas;
 }
 
-/** A count that a rule gives is the usual one. A former version that comes back is public only if the file is that it replaces. */
+/**
+ * The file's metadata after the edit. A replica count set by a rule is marked as the default. A restored noncurrent
+ * version is public only if the file that it replaces is public.
+ */
 function metadataAfter(existing: FileRecord, edit: Edit, overwritten: FileRecord | undefined): StoredMetadata {
   const metadata = mergeMetadata(existing, edit);
   if (edit.isByRule === true) return { ...metadata, hasDefaultCount: true };

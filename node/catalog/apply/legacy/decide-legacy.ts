@@ -1,6 +1,7 @@
 /**
- * The rules for files and folders of levels 1 to 3. They are frozen: `test/catalog/released-log.test.ts` holds them to recorded
- * logs. A cluster is decided by them until its level is raised.
+ * Dispatches file and folder commands to the rules of cluster levels 1 to 3, which a cluster uses until its level is
+ * raised to 4. These rules are frozen: `test/catalog/released-log.test.ts` checks them against logs recorded from the
+ * releases.
  */
 import type { LogIndex } from "../../../base/ids.ts";
 import type { Command } from "../../commands/command-types.ts";
@@ -12,7 +13,7 @@ import { decideSetPublication } from "./decide-publications.ts";
 import { decideLegacyRemove } from "./decide-remove.ts";
 import { decideReplaceRules, decideSetRules } from "./decide-rules.ts";
 
-/** Undefined: the command is decided alike at every level. */
+/** Returns undefined for a command that is decided the same way at every level. */
 export function decideLegacy(draft: Draft, index: LogIndex, command: Command): Outcome | undefined {
   if (command.type === "deposit") return decideLegacyDeposit(draft, index, command);
   if (command.type === "edit") return decideLegacyEdit(draft, index, command);

@@ -1,3 +1,8 @@
+/**
+ * Decides the `set-publication` command, which controls public access to a folder, at cluster levels 1 to 3. These
+ * rules are frozen (see `decide-legacy.ts`); `../decide-folders.ts` has the current ones.
+ */
+
 import type { Command } from "../../commands/command-types.ts";
 import { refuse } from "../../model/preconditions.ts";
 import type { Outcome } from "../../model/types.ts";
@@ -6,7 +11,7 @@ import { patchPublications, readPublications, readPublicNameOwner } from "../../
 import { readClient } from "../../tables/read-rows.ts";
 import { refuseByClient } from "../decide-client.ts";
 
-/** Changes what everyone may do in a folder. The first client that asks for a public name has it. */
+/** Changes a folder's publication. A public name belongs to the first client that requests it. */
 export function decideSetPublication(draft: Draft, command: Extract<Command, { type: "set-publication" }>): Outcome {
   const { clientId, folder, provenBy: _, storesResponse: __, type: ___, ...change } = command;
   const refusal = refuseByClient(readClient(draft, clientId), command);

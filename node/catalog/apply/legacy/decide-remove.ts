@@ -1,3 +1,8 @@
+/**
+ * Decides the `remove` command, which deletes a file, at cluster levels 1 to 3. These rules are frozen (see
+ * `decide-legacy.ts`); `../decide-remove.ts` has the current ones.
+ */
+
 import type { Command } from "../../commands/command-types.ts";
 import { dueRuleAction } from "../../folders/rule-actions.ts";
 import { expiryTime, refuseByLock } from "../../model/locks.ts";
@@ -10,7 +15,9 @@ import { readRules, rulesFor } from "../../tables/rules.ts";
 import { refuseByClient } from "../decide-client.ts";
 import { deleteNull, retireFile } from "./noncurrent-versions.ts";
 
-/** Removes a file's record; its replicas become pending deletions, unless a rule keeps it. */
+/**
+ * Removes a file's record. Its replicas become pending deletions, unless a rule keeps the file as a noncurrent version.
+ */
 export function decideLegacyRemove(draft: Draft, remove: Extract<Command, { type: "remove" }>): Outcome {
   const { isPermanent = false } = remove;
   const client = readClient(draft, remove.clientId);
@@ -42,7 +49,10 @@ export function decideLegacyRemove(draft: Draft, remove: Extract<Command, { type
   return { type: "done" };
 }
 
-/** Of what the group itself gives up. A client that ends a version wants it forgotten. */
+/**
+ * Advances the client's `evictedUpTo` when the cluster itself removes a deleted file's version. A removal by the client
+ * is not recorded, because the client wants the version forgotten.
+ */
 function recordEviction(
   draft: Draft,
   client: ClientRecord | undefined,

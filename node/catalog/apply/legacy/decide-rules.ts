@@ -1,3 +1,8 @@
+/**
+ * Decides the commands that change folder rules (default replica count, expiry, version retention) at cluster levels 1
+ * to 3. This logic is frozen (see `decide-legacy.ts`); `../decide-folders.ts` has the current one.
+ */
+
 import type { Command } from "../../commands/command-types.ts";
 import { refuse } from "../../model/preconditions.ts";
 import type { Outcome } from "../../model/types.ts";
@@ -7,7 +12,7 @@ import { readClient, readMembers } from "../../tables/read-rows.ts";
 import { patchRules, readRules, rulesDigest } from "../../tables/rules.ts";
 import { refuseByClient } from "../decide-client.ts";
 
-/** Changes the rules of one folder. What follows for the files that are there is ordered by the leader. */
+/** Changes the rules of one folder. The leader later proposes the resulting changes to existing files. */
 export function decideSetRules(draft: Draft, command: Extract<Command, { type: "set-rules" }>): Outcome {
   const { clientId, folder, provenBy: _, storesResponse: __, type: ___, ...change } = command;
   const client = readClient(draft, clientId);
@@ -21,7 +26,7 @@ export function decideSetRules(draft: Draft, command: Extract<Command, { type: "
   return { type: "done" };
 }
 
-/** Changes many folders at once, or none. */
+/** Replaces the rules of all the client's folders atomically. */
 export function decideReplaceRules(draft: Draft, command: Extract<Command, { type: "replace-rules" }>): Outcome {
   const client = readClient(draft, command.clientId);
   const refusal = refuseByClient(client, command);

@@ -1,6 +1,7 @@
 /**
- * Noncurrent versions up to level 3, which stores no delete markers and no moves. A file that is replaced or removed moves to a
- * hidden name, if a rule of its folder keeps it.
+ * Keeps noncurrent versions at cluster levels 1 to 3, which store no delete markers and no moves. A replaced or removed
+ * file moves to a hidden name if a rule of its folder keeps versions. Used by the legacy deposit, edit and remove
+ * rules.
  */
 
 import { rulesOf } from "../../folders/read-folders.ts";
@@ -12,12 +13,12 @@ import type { Draft } from "../../tables/draft.ts";
 import { readNoncurrentNull } from "../../tables/read-rows.ts";
 import type { FileRules, Rules } from "../../tables/rules.ts";
 
-/** Ends a file that is removed. */
+/** Turns the current file into a noncurrent version, or deletes it if nothing keeps it. */
 export function retireFile(draft: Draft, existing: FileRecord, how: VersionEnd["how"], time: CommandTime): void {
   draft.changeFile(existing, asNoncurrent(draft, existing, how, time));
 }
 
-/** Puts a file where another may stand, which ends now. */
+/** Writes `record` as the current file. The existing file, if any, becomes a noncurrent version or is deleted. */
 export function replaceFile(
   draft: Draft,
   existing: FileRecord | undefined,
@@ -30,13 +31,19 @@ export function replaceFile(
   draft.changeFile(undefined, record);
 }
 
-/** S3 has one version of a name without an id: what comes without one takes the place of the former version, where S3 has any. */
+/**
+ * S3 allows one `null` version (a version without an id) per name. In a bucket with versioning, a new file without an
+ * id therefore supersedes the noncurrent `null` version.
+ */
 export function displaceNull(draft: Draft, record: FileRecord): void {
   if (record.s3Version !== "own" && rulesOf(draft, record).s3Versions !== undefined)
     supersedeNullVersion(draft, record);
 }
 
-/** While versions are suspended, S3's delete marker takes the place of the version without an id, unless that is locked. False: none has ended. */
+/**
+ * While versioning is suspended, S3's delete marker supersedes the noncurrent `null` version, unless that version is
+ * locked. Returns whether a version was superseded.
+ */
 export function deleteNull(draft: Draft, file: Pick<FileRecord, "clientId" | "name">, time: CommandTime): boolean {
   if (rulesOf(draft, file).s3Versions !== "suspended") return false;
   const noncurrent = readNoncurrentNull(draft, file.clientId, file.name);
@@ -45,24 +52,33 @@ export function deleteNull(draft: Draft, file: Pick<FileRecord, "clientId" | "na
   return true;
 }
 
-/** It can be had back as long as all that S3 does not show. */
+/** Hides the noncurrent `null` version from S3. It remains restorable for as long as the rest of the undo history. */
 function supersedeNullVersion(draft: Draft, { clientId, name }: Pick<FileRecord, "clientId" | "name">): void {
   const noncurrent = readNoncurrentNull(draft, clientId, name);
   if (noncurrent !== undefined) draft.changeFile(noncurrent, { ...noncurrent, s3Version: "over" });
 }
 
-/** For how many milliseconds a file stays that has ended, or would end now; 0: it is gone at once, unless it is locked. */
+/**
+ * How many milliseconds a noncurrent version is kept, or a current file would be kept if it became noncurrent now. 0
+ * means that it is deleted at once, unless it is locked.
+ */
 function retentionMsOf(rules: FileRules, { s3Version, ended }: Pick<FileRecord, "s3Version" | "ended">): number {
   const effective = ended === undefined ? (s3Version ?? implicitS3Version(rules)) : s3Version;
   return (effective === "own" || effective === "null" ? rules.keepFormerMs : rules.keepUndoMs) ?? 0;
 }
 
-/** How S3 names what has no id of its own, and ends now. Where versions are switched off again, what follows takes its place. */
+/**
+ * The `s3Version` for a file without an id that becomes noncurrent now. While versioning is suspended, its successor
+ * supersedes it.
+ */
 function implicitS3Version({ s3Versions }: Rules): FileRecord["s3Version"] {
   return s3Versions && (s3Versions === "enabled" ? "null" : "over");
 }
 
-/** Undefined where nothing keeps it, or nothing of it is left. Of what is locked a disk may still come back. */
+/**
+ * The record of `existing` as a noncurrent version; undefined if no rule keeps it or no replica is left. A locked
+ * version is always kept, because a disk with its bytes may still return.
+ */
 function asNoncurrent(
   draft: Draft,
   existing: FileRecord,
@@ -82,7 +98,7 @@ function asNoncurrent(
   };
 }
 
-/** How S3 names what is deposited, moves or comes back there. */
+/** The `s3Version` field for a file that is deposited, moved or restored under this name. */
 export function s3VersionFields(
   draft: Draft,
   file: Pick<FileRecord, "clientId" | "name">,
