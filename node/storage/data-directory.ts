@@ -1,3 +1,8 @@
+/**
+ * Opens and locks a node's data directory, and takes it from blank to belonging to a cluster. Startup calls this before
+ * it uses any store. `DataDirectory` in `types.ts` draws the states.
+ */
+
 import { DepositoError } from "../base/errors.ts";
 import type { BackupId, ClusterId, Incarnation, NodeId } from "../base/ids.ts";
 import { logIndex, term } from "../base/ids.ts";
@@ -25,21 +30,24 @@ export interface DataDirectoryOptions {
   readonly logger: Logger;
   readonly readApplied: ReadApplied;
   readonly tuning?: Partial<StorageTuning> | undefined;
-  /** No node runs on it: the release that it is of must still open it. */
+  /**
+   * Keeps the hard-state file in its existing format, so that the release that wrote it can still open it. For offline
+   * commands such as backup.
+   */
   readonly keepsFormat?: boolean;
-  /** Called when the directory, which was found to be a node's, is free again; also where it was refused. */
+  /** Called after the lock is released, even if opening failed after the lock was taken. */
   readonly onReleased?: () => Promise<void>;
 }
 
 /**
- * Locks the data directory and reads its identity. A blank one gets only the lock; in a claimed one the start is
- * counted durably.
- * @throws {DepositoError} `data-directory-in-use`; `data-directory-foreign` when it belongs to another node, holds other
- *   files, or its hard-state file is damaged beyond use; `storage-failed`.
+ * Locks the data directory and reads its identity. In a blank directory, only the lock is created. In a claimed one,
+ * the boot counter is incremented durably.
+ * @throws {DepositoError} `data-directory-in-use`; `data-directory-foreign` if the directory belongs to another node,
+ * holds unrelated files, or has an unusable hard-state file; `storage-failed`.
  */
 export async function openDataDirectory(options: DataDirectoryOptions): Promise<DataDirectory> {
   const context = createStorageContext(options);
-  // Before the lock, so that a mistyped path does not get one.
+  // Check before locking too, so that no lock folder is created in a mistyped path.
   await refuseForeignDirectory(options);
   const lock = await lockDirectory(options.disk, context.layout);
   try {
@@ -53,7 +61,6 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
   }
 }
 
-/** What the stores of the directory share. */
 export function createStorageContext(options: Omit<DataDirectoryOptions, "nodeId" | "readApplied">): StorageContext {
   return {
     layout: layoutOf(options.path),
@@ -65,7 +72,9 @@ export function createStorageContext(options: Omit<DataDirectoryOptions, "nodeId
   };
 }
 
-/** @throws {DepositoError} `data-directory-foreign` when other things than a node's data lie there. */
+/**
+ * @throws {DepositoError} `data-directory-foreign` if the directory is unreadable, or has files but no hard-state file.
+ */
 export async function refuseForeignDirectory({
   path,
   disk,
@@ -78,8 +87,8 @@ export async function refuseForeignDirectory({
   if (foreign.length === 0) return;
   throw new DepositoError(
     "data-directory-foreign",
-    `${path} holds ${foreign.slice(0, 3).join(", ")} but no hard-state file, so it is not a node's data directory, or ` +
-      "lost the proof of being one. Give the node an empty directory; if it was a member, remove it and add it again.",
+    `${path} contains ${foreign.slice(0, 3).join(", ")} but no hard-state file, so it is not a node's data directory, or ` +
+      "that file was lost. Give the node an empty directory; if the node was a member, remove it from the cluster and add it again.",
   );
 }
 
@@ -156,7 +165,7 @@ class DataDirectoryOnDisk implements DataDirectory {
   }
 
   async claim(incarnation: Incarnation): Promise<NodeIdentity> {
-    invariant(this.#hardState === undefined, () => `${this.path} is claimed already`);
+    invariant(this.#hardState === undefined, () => `${this.path} is already claimed`);
     this.#hardState = await createHardState(
       this.#context.layout,
       {
@@ -200,7 +209,7 @@ class DataDirectoryOnDisk implements DataDirectory {
     if (typeof opened === "string")
       throw new DepositoError(
         "backup-damaged",
-        `the restored catalog in ${this.path} is damaged, ${opened}: restore it again`,
+        `the restored catalog in ${this.path} is damaged (${opened}): restore the backup again`,
       );
     const { catalog } = opened;
     let applied: LogPosition;
@@ -223,7 +232,7 @@ class DataDirectoryOnDisk implements DataDirectory {
     const hardState = this.#claimedState();
     await removeStrayGenerations(this.#context, hardState);
     await this.#createLog(emptyLogBase);
-    // The replicas on this disk are still to be compared with the catalog of the backup.
+    // `restored` is kept: the replicas on this disk must still be reconciled with the backup's catalog.
     await hardState.update({ clusterId, logGeneration: 1, promised: ackedAtBase(emptyLogBase), catalogGeneration: 0 });
   }
 
@@ -234,15 +243,15 @@ class DataDirectoryOnDisk implements DataDirectory {
 
   #claimedState(): HardStateFile {
     const hardState = this.#hardState;
-    invariant(hardState?.state.clusterId === undefined, () => `${this.path} belongs to a group already`);
+    invariant(hardState?.state.clusterId === undefined, () => `${this.path} already belongs to a cluster`);
     invariant(hardState !== undefined, () => `${this.path} is not claimed`);
     return hardState;
   }
 
   async open(): Promise<OpenedStores> {
     const hardState = this.#hardState;
-    invariant(hardState?.state.clusterId !== undefined, () => `${this.path} belongs to no group yet`);
-    invariant(this.#stores === undefined, () => `${this.path} is open already`);
+    invariant(hardState?.state.clusterId !== undefined, () => `${this.path} does not belong to a cluster yet`);
+    invariant(this.#stores === undefined, () => `${this.path} is already open`);
     this.#stores = await openStores(this.#context, hardState, this.#options.readApplied);
     return this.#stores;
   }
@@ -267,7 +276,7 @@ class DataDirectoryOnDisk implements DataDirectory {
   async #close(): Promise<void> {
     try {
       await this.#stores?.close();
-      // A failed switch may have left some open.
+      // A failed generation switch may have left databases open.
       for (const db of this.#context.openDatabases) await db.close();
       await this.#hardState?.close();
     } finally {

@@ -1,3 +1,8 @@
+/**
+ * Interfaces for writing and reading replicas. `LocalHolder` gives access to the blobs on this node, and `BlobSink`
+ * streams one blob to this node or to a peer. Coordinators and the handlers of peer requests use both.
+ */
+
 import type { BlobId, NodeId, Sha256, Staged } from "../base/ids.ts";
 import type { BlobInfo } from "../catalog/model/types.ts";
 import type { ReadBufferPool } from "./blobs/read-buffer-pool.ts";
@@ -6,44 +11,49 @@ import type { FileExtent, SmallBlob, StoreResult } from "./types.ts";
 /** Writes one blob to the disk of this node or of a peer. The caller awaits each call before the next. */
 export interface BlobSink {
   readonly node: NodeId;
-  /** Writes the next chunks; resolves when their memory may be reused, and more may be written. */
+  /** Writes the next chunks. Resolves when the caller may reuse their memory and write more. */
   write(chunks: readonly Uint8Array[]): Promise<void>;
   /**
-   * Resolves once the copy is durable there. `checksum`: of the bytes, by `BlockTable`, where the sink was opened for one.
+   * Resolves once the replica is durable on `node`. `checksum` is the `BlockTable` checksum of the bytes; pass it if
+   * the sink was opened with `hasChecksum`.
    * @throws {DepositoError} `peer-unreachable`, `digest-mismatch`, `not-enough-space`.
    */
   commit(info: BlobInfo, checksum?: number): Promise<Staged>;
-  /** Gives up; nothing is kept there. May be called at any time, also twice. */
+  /** Discards what was written. Idempotent, and may be called at any time. */
   abort(): Promise<void>;
 }
 
-/** A new blob that is to consist of blobs which a holder has. */
+/** A request to build a new blob by concatenating blobs that the holder already has. */
 export interface LinkRequest {
   readonly blobId: BlobId;
   readonly parts: readonly BlobInfo[];
-  /** Whether this holder computes the sha256 of the whole. */
+  /** Whether this holder computes the SHA-256 of the new blob. */
   readonly hashes: boolean;
 }
 
-/** Parts that a holder has verified and linked. Nothing is visible before `commit`, and one of `commit` and `abort` must follow. */
+/**
+ * Parts that a holder has verified and linked. The new blob is invisible until `commit`. The caller must call `commit`
+ * or `abort`.
+ */
 export interface LinkedParts extends Omit<BlobSink, "write"> {
-  /** Of the whole, by `BlockTable`. */
+  /** The `BlockTable` checksum of the new blob. */
   readonly checksum: number;
-  /** Undefined where it was not asked for. */
+  /** Undefined unless the request set `hashes`. */
   readonly sha256: Sha256 | undefined;
 }
 
-/** A replica on this node's disk that a reader found damaged or gone. */
+/** A replica on this node's disk that a reader found damaged or missing. */
 export interface LostReplica {
   readonly blobId: BlobId;
   readonly how: "damaged" | "gone";
 }
 
-/** This node's blobs, for its own door and for its peers. */
+/** Access to this node's blobs, for requests that it coordinates and for requests from peers. */
 export interface LocalHolder {
   /**
-   * With `hasChecksum`, the commit brings one: the bytes were hashed already, and need not be hashed here again. The first bytes may
-   * then lie in a `spool` on this node's disk, which is linked instead of written again where that is possible.
+   * Opens a sink on this node's disk. With `hasChecksum`, the caller has already hashed the bytes and passes a checksum
+   * to `commit`, so they are not hashed again. In that case `spool` may name a local file that holds the first bytes;
+   * it is hard-linked instead of rewritten where possible.
    * @throws {DepositoError} `not-enough-space` below the low-water mark.
    */
   openSink(
@@ -52,16 +62,19 @@ export interface LocalHolder {
     hasChecksum?: boolean,
     spool?: FileExtent,
   ): Promise<BlobSink>;
-  /** @throws {DepositoError} `blob-not-found`, `blob-damaged`, `not-enough-space`; the signal's reason. Nothing is kept then. */
+  /**
+   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `not-enough-space`; or the signal's reason. Nothing is
+   * kept on failure.
+   */
   linkParts(request: LinkRequest, signal: AbortSignal): Promise<LinkedParts>;
   /**
-   * Stores small blobs; calls that wait together share their syncs. One result each, in order.
-   * @throws {DepositoError} `not-enough-space` (none is kept), `too-many-requests` when too much waits for the disk already.
+   * Stores small blobs and returns one result per blob, in order. Concurrent calls share syncs (group commit).
+   * @throws {DepositoError} `not-enough-space` (no blob is kept); `too-many-requests` if the write queue is full.
    */
   storeSmall(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]>;
   /**
-   * With `buffers`, a chunk is valid until the next one, or the end, is asked for.
-   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, at once or in the middle.
+   * Streams a byte range of a blob. With `buffers`, a chunk is valid only until the iterator is advanced.
+   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, either immediately or mid-stream.
    */
   read(
     blobId: BlobId,
@@ -69,14 +82,15 @@ export interface LocalHolder {
     buffers?: ReadBufferPool,
   ): Promise<AsyncIterable<Uint8Array>>;
   /**
-   * Copies a blob from a peer, verified and synced; returns at once if it is here already and commands may still name
-   * it. With this node as `from`, an existing blob gets a new number, so that commands may name it. `onBytes` reports
-   * the progress of a large one.
+   * Copies a blob from a peer, verifies it and syncs it. Returns immediately if the blob is already here and commands
+   * may still refer to it. If `from` is this node, the existing blob gets a new staging number, so that commands may
+   * refer to it. `onBytes` reports the progress of a large blob.
    */
   pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged>;
   /**
-   * Makes another blob with the bytes of one that is here, verified and synced.
-   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `digest-mismatch`, `not-enough-space`; nothing is kept then.
+   * Copies a local blob to a new blob id, and verifies and syncs the copy.
+   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `digest-mismatch`, `not-enough-space`. Nothing is kept on
+   * failure.
    */
   copy(source: BlobId, info: BlobInfo): Promise<Staged>;
   discard(blobIds: readonly BlobId[]): Promise<void>;

@@ -1,3 +1,8 @@
+/**
+ * Opens the Raft log and the catalog of a data directory that belongs to a cluster; implements `DataDirectory.open`.
+ * Also switches atomically from one catalog generation (`catalog-<n>/`) to the next.
+ */
+
 import { DepositoError } from "../base/errors.ts";
 import { invariant } from "../base/invariant.ts";
 import { openCatalog, type ReadApplied, type UsableCatalog } from "./catalog/catalog-generations.ts";
@@ -11,12 +16,11 @@ import type { HardStateFile } from "./log/hard-state-file.ts";
 import { openLog } from "./log/log-recovery.ts";
 import type { CatalogInstaller, CatalogSpace, OpenedStores } from "./types.ts";
 
-/** Closed with their directory. */
+/** The data directory calls `close` when it is closed itself. */
 interface ClosableStores extends OpenedStores {
   close(): Promise<void>;
 }
 
-/** Log and catalog of a founded directory, and the switch from one catalog generation to the next. */
 export async function openStores(
   context: StorageContext,
   hardState: HardStateFile,
@@ -30,7 +34,10 @@ export async function openStores(
   });
   const isBehindLog = usable !== undefined && usable.applied.index < log.recovered.base.index;
   if (isBehindLog) {
-    context.logger.error({ applied: usable.applied, base: log.recovered.base }, "the catalog lost what was applied");
+    context.logger.error(
+      { applied: usable.applied, base: log.recovered.base },
+      "the catalog has lost applied entries and is behind the start of the log",
+    );
     await usable.catalog.close();
   }
   const atOpen = isBehindLog ? undefined : usable?.catalog;
@@ -40,7 +47,10 @@ export async function openStores(
   const copies: { readonly generation: number; readonly catalog: CatalogStoreOnDisk }[] = [];
   const switchTo: CatalogSwitch = async (generation, catalog, atTerm) => {
     const previous = { generation: hardState.state.catalogGeneration, catalog: current };
-    invariant(generation > previous.generation, () => `catalog ${generation} after ${previous.generation}`);
+    invariant(
+      generation > previous.generation,
+      () => `catalog generation ${generation} must be greater than ${previous.generation}`,
+    );
     const isLater = atTerm !== undefined && atTerm > hardState.state.term;
     const vote = isLater ? { term: atTerm, votedFor: undefined } : {};
     await hardState.update({ ...vote, catalogGeneration: generation, catalogCondemned: false });
@@ -62,7 +72,7 @@ export async function openStores(
       return installer;
     },
     markCatalogDamaged: () => hardState.update({ catalogCondemned: true }),
-    // The next open removes it, before anything is written.
+    // The next `open` deletes the catalog's files before it writes anything.
     discardCatalog: () => hardState.update({ catalogGeneration: 0, catalogCondemned: false }),
     space: () => catalogSpace(context, hardState.state.catalogGeneration),
     async close() {
@@ -91,15 +101,15 @@ interface SpaceReason {
 }
 
 const rewriting: SpaceReason = {
-  what: "the metadata is written anew in the format of this release",
-  advice: "make room and start again",
+  what: "rewriting the metadata in the format of this release",
+  advice: "free some space and try again",
 };
 const fetching: SpaceReason = {
-  what: "newer metadata comes from a peer",
-  advice: "make room, and it is fetched by itself",
+  what: "fetching newer metadata from a peer",
+  advice: "free some space; the node retries automatically",
 };
 
-/** A catalog that is written anew takes about as much as the former, and LevelDB writes some of it twice. */
+/** A new catalog generation needs about as much space as the current one, and LevelDB writes some of the data twice. */
 async function requireSpace(context: StorageContext, generation: number, { what, advice }: SpaceReason): Promise<void> {
   const { layout } = context;
   const { catalogBytes, freeBytes } = await catalogSpace(context, generation);
@@ -107,7 +117,7 @@ async function requireSpace(context: StorageContext, generation: number, { what,
   const [needed, free] = [catalogBytes, freeBytes].map((bytes) => Math.ceil(bytes / 2 ** 20));
   throw new DepositoError(
     "not-enough-space",
-    `${layout.root}: ${what}, which takes up to ${needed} MiB beside what is there and some room to work in, and ${free} MiB are free: ${advice}`,
+    `${layout.root}: ${what} needs up to ${needed} MiB of additional space plus some working space, but only ${free} MiB are free: ${advice}`,
   );
 }
 
@@ -117,14 +127,18 @@ async function openUsableCatalog(
   readApplied: ReadApplied,
 ): Promise<UsableCatalog | undefined> {
   const { catalogGeneration, catalogCondemned } = hardState.state;
-  if (catalogGeneration === 0) return undefined; // it joined, and has not installed one yet
-  const opened = catalogCondemned ? "condemned before" : await openCatalog(context, catalogGeneration, readApplied);
+  if (catalogGeneration === 0) return undefined; // the node has joined but not yet installed a catalog
+  const opened = catalogCondemned
+    ? "marked as damaged earlier"
+    : await openCatalog(context, catalogGeneration, readApplied);
   if (typeof opened !== "string") return opened;
   context.logger.error({ generation: catalogGeneration, finding: opened }, "the catalog is damaged");
   return undefined;
 }
 
-/** Removes what an installation or a reset that did not finish has left. */
+/**
+ * Removes log and catalog generations that are not current, such as those left by an interrupted installation or reset.
+ */
 export async function removeStrayGenerations(context: StorageContext, hardState: HardStateFile): Promise<void> {
   const { logGeneration, catalogGeneration } = hardState.state;
   const current = new Set([context.layout.log(logGeneration), context.layout.catalog(catalogGeneration)]);
@@ -133,7 +147,7 @@ export async function removeStrayGenerations(context: StorageContext, hardState:
     if (kind.type !== "generation") continue;
     const path = context.layout[kind.of](kind.generation);
     if (current.has(path)) continue;
-    context.logger.info({ path }, "removing what an unfinished switch left");
+    context.logger.info({ path }, "removing an unused log or catalog generation");
     await context.disk.removeTree(path);
   }
 }

@@ -1,3 +1,8 @@
+/**
+ * Disaster recovery: writes the catalog of a backup into a data directory, so that a new cluster can be bootstrapped
+ * from it. The `restore` command calls this while the node is stopped.
+ */
+
 import { DepositoError, hasCode } from "../base/errors.ts";
 import { type BackupId, type Incarnation, logIndex, term } from "../base/ids.ts";
 import type { Write } from "../catalog/model/types.ts";
@@ -13,21 +18,21 @@ import type { StoredHardState } from "./log/hard-state-slot.ts";
 import { removeStrayGenerations } from "./open-stores.ts";
 
 export interface RestoreOptions extends DataDirectoryOptions {
-  /** Of the new incarnation that begins here. */
+  /** The directory's new incarnation. */
   readonly incarnation: Incarnation;
   readonly restored: BackupId;
-  /** Metadata of another group that lies in the directory may go. */
+  /** Allows overwriting the metadata of another cluster in the directory. */
   readonly replace: boolean;
-  /** Hands over the rows of the catalog; rejects when they cannot be relied on after all. */
+  /** Passes the catalog's rows to `write`. Rejects if the backup turns out to be invalid. */
   readonly fill: (write: (rows: readonly Write[]) => Promise<void>) => Promise<void>;
 }
 
 /**
- * Makes a data directory one of a new group that is still to be founded on the catalog of a backup. Blobs stay where they
- * lie; log, vote and identity of a former group go. One rename puts the new in the place of the old: before it the
- * directory is as it was, after it no earlier promise binds it, and no earlier peer knows it.
- * @throws {DepositoError} `data-directory-in-use`; `data-directory-foreign` when it is another node's or not deposito's, or
- *   holds metadata and `replace` is not given; `storage-failed`; what `fill` rejects with.
+ * Installs the backup's catalog. Blobs are kept; the log, vote and identity of any previous cluster are dropped. A
+ * single rename of the hard-state file commits the restore. Before the rename, the old state is intact. After it, the
+ * node is not bound by earlier acknowledgements, and its old peers do not recognize it.
+ * @throws {DepositoError} `data-directory-in-use`; `data-directory-foreign` if the directory belongs to another node,
+ * holds unrelated files, or holds metadata while `replace` is false; `storage-failed`; any error from `fill`.
  */
 export async function restoreDirectory(options: RestoreOptions): Promise<void> {
   const context = createStorageContext(options);
@@ -38,7 +43,8 @@ export async function restoreDirectory(options: RestoreOptions): Promise<void> {
     const previous = await readHardState(context);
     refuseToReplace(previous, options, generation > 1);
     await fillCatalog(context, generation, options);
-    // Blobs are staged with greater numbers from boot to boot, and those that stay would be out of reach of the garbage collection.
+    // Keep the boot count, because staging numbers grow with it. If they started over, garbage collection could not
+    // reach the blobs that remain on disk.
     const state = { ...restoredState(options, generation), boots: previous?.boots ?? 0 };
     const hardState = await createHardState(context.layout, state, context);
     try {
@@ -58,7 +64,7 @@ async function refuseForeignFiles({ disk, path }: RestoreOptions): Promise<void>
   if (foreign.length === 0) return;
   throw new DepositoError(
     "data-directory-foreign",
-    `${path} holds ${foreign.slice(0, 3).join(", ")}, which are not deposito's: is this the right directory?`,
+    `${path} contains ${foreign.slice(0, 3).join(", ")}, which deposito did not create: is this the right directory?`,
   );
 }
 
@@ -67,7 +73,7 @@ async function newestGeneration({ disk, path }: RestoreOptions): Promise<number>
   return Math.max(0, ...kinds.map((kind) => (kind.type === "generation" ? kind.generation : 0)));
 }
 
-/** Metadata is only replaced on request, and never another node's. */
+/** Throws unless `replace` allows overwriting existing metadata. Another node's metadata is never overwritten. */
 function refuseToReplace(
   state: StoredHardState | undefined,
   { nodeId, path, replace }: RestoreOptions,
@@ -78,12 +84,12 @@ function refuseToReplace(
   if (!isInUse || replace) return;
   throw new DepositoError(
     "data-directory-foreign",
-    `${path} holds the metadata of ${state === undefined ? "a node" : `the group ${state.clusterId}`}, which would be ` +
-      "gone. If that is meant, say --replace; its blobs are kept in any case",
+    `${path} holds the metadata of ${state === undefined ? "a node" : `cluster ${state.clusterId}`}, which would be ` +
+      "deleted. Pass --replace to confirm; the blobs are kept either way",
   );
 }
 
-/** What the hard-state file says; undefined when there is none that can be read. */
+/** Returns the stored hard state, or undefined if the file is missing or damaged. */
 async function readHardState(context: StorageContext): Promise<StoredHardState | undefined> {
   try {
     const loaded = await loadHardState(context.layout, context);
@@ -109,7 +115,7 @@ async function fillCatalog(
     await installer.complete();
   } catch (error) {
     await installer.cancel();
-    // What failed while it was being completed is not cancelled any more.
+    // `cancel` does nothing once `complete` has started, so remove the files here.
     await context.disk.removeTree(context.layout.catalog(generation));
     throw error;
   }

@@ -1,3 +1,8 @@
+/**
+ * Saves the progress of the scrub (the periodic verification of all local blobs) in the file `scrub`, so that it
+ * resumes after a restart. The file holds a CRC32 as 8 hexadecimal digits, a space, and JSON.
+ */
+
 import { crc32 } from "node:zlib";
 import { z } from "zod";
 import { idSchema } from "../base/id-schema.ts";
@@ -15,16 +20,13 @@ export interface ScrubFileOptions {
   readonly logger: Logger;
 }
 
-/** What goes over all blobs of this node, again and again, and goes on where the former process was. */
+/** The cursors of both recurring scans over this node's blobs: the scrub and garbage collection. */
 export interface ScanProgressStore extends ScrubProgressStore {
-  /** Up to here the disk was last compared with the catalog; saved together with the scrub's progress. */
+  /** The last blob id that garbage collection compared with the catalog. Saved with the scrub's progress. */
   comparedUpTo?: BlobId | undefined;
 }
 
-/**
- * Keeps the progress of the scrub across restarts: a CRC in 8 hexadecimal digits, a space, JSON. If the file is missing
- * or damaged the round begins anew, and a failed write has no consequences.
- */
+/** Loads the saved progress. If the file is missing or damaged, the scrub starts over. A failed save is only logged. */
 export async function openScrubProgressFile(options: ScrubFileOptions): Promise<ScanProgressStore> {
   const { dataDir, disk, logger } = options;
   const { scrub, newScrub } = layoutOf(dataDir);
@@ -45,7 +47,7 @@ export async function openScrubProgressFile(options: ScrubFileOptions): Promise<
         }
         await disk.rename(newScrub, scrub);
       } catch (error) {
-        logger.warn({ error: String(error) }, "how far the scrub has come could not be written down");
+        logger.warn({ error: String(error) }, "could not save the scrub progress");
       }
     },
   };
@@ -65,9 +67,9 @@ async function read({ dataDir, disk, logger }: ScrubFileOptions): Promise<z.outp
     } finally {
       disk.close(fd);
     }
-    logger.warn({ path }, "how far the scrub had come is damaged; it begins anew");
+    logger.warn({ path }, "the scrub progress file is damaged; the scrub starts over");
   } catch (error) {
-    logger.warn({ path, error: String(error) }, "how far the scrub had come cannot be read; it begins anew");
+    logger.warn({ path, error: String(error) }, "the scrub progress file cannot be read; the scrub starts over");
   }
   return undefined;
 }

@@ -1,3 +1,8 @@
+/**
+ * The interfaces that the storage layer offers to the rest of the node: the data directory, the Raft log store, the
+ * catalog store and the blob store, each with its durability guarantees.
+ */
+
 import type { BackupId, BlobId, ClusterId, Incarnation, LogIndex, NodeId, Sha256, Staged, Term } from "../base/ids.ts";
 import type { BlobInfo, CatalogReader, CatalogView, Founding, WallMs, Write } from "../catalog/model/types.ts";
 import type { Entry, HardState, LogPosition } from "../raft/types.ts";
@@ -5,7 +10,7 @@ import type { StoredBlob } from "./blobs/blob-format.ts";
 import type { ReadBufferPool } from "./blobs/read-buffer-pool.ts";
 import type { HardStateWrites } from "./log/hard-state-file.ts";
 
-/** Which node this data directory belongs to. `clusterId` is undefined until the group is founded or joined. */
+/** The node that owns a data directory. `clusterId` is undefined until the node bootstraps or joins a cluster. */
 export interface NodeIdentity {
   readonly nodeId: NodeId;
   readonly incarnation: Incarnation;
@@ -13,43 +18,49 @@ export interface NodeIdentity {
 }
 
 /**
- * One node's data directory, locked for this process. Its states:
+ * One node's data directory, locked by this process. Its states:
  *
- *   blank ──claim()──► claimed ──found()──► with the first catalog ─────────┬──open()──► in use
- *                              └─join()──► without one: installed after ────┤
- *   restoreDirectory()──► restored ──foundRestored()──► with the backup's ──┘
+ *   blank ──claim()──► claimed ──bootstrap()──► has the first catalog ──────────────────┬──open()──► in use
+ *                              └─join()──► has no catalog; one is installed later ──────┤
+ *   restoreDirectory()──► restored ──bootstrapFromBackup()──► has the backup's catalog ─┘
  *
- * `claim` makes the incarnation durable before peers learn it; `found` writes the founding catalog and an empty log,
- * `join` only the log. Only these create files; later steps fail if one is missing.
+ * `claim` makes the incarnation durable before peers learn it. `bootstrap` writes the first catalog and an empty log;
+ * `join` writes only the log. Only these steps create the files, and later steps fail if one is missing.
  */
 export interface DataDirectory {
   readonly path: string;
-  /** Undefined: blank. */
+  /** Undefined while the directory is blank. */
   readonly identity: NodeIdentity | undefined;
-  /** How often this directory was opened since it was claimed, this time included; durable before it is returned. */
+  /**
+   * How many times the directory has been opened since it was claimed, including this time. Durable before it is
+   * returned.
+   */
   readonly boots: number;
-  /** The same without earlier starts that were never reported, or that peers refused. */
+  /** `boots`, minus earlier starts that were never reported to the cluster or that peers refused. */
   readonly starts: number;
   readonly hardStateWrites: HardStateWrites;
-  /** The backup that the catalog came from, until this node's replicas were compared with it. */
+  /**
+   * The backup that the catalog was restored from. Cleared once this node's replicas are reconciled with that catalog.
+   */
   readonly restored: BackupId | undefined;
   claim(incarnation: Incarnation): Promise<NodeIdentity>;
   bootstrap(founding: Founding, catalog: readonly Write[], base: LogPosition): Promise<void>;
   /**
-   * Like `found`, on the catalog of a backup: `change` makes it the first one of the new group, whose log goes on after it.
-   * @throws {DepositoError} `backup-damaged` when it cannot be read any more.
+   * Like `bootstrap`, but starts from a restored catalog. `change` returns the writes that turn it into the new
+   * cluster's first catalog. The new log continues after its last applied entry.
+   * @throws {DepositoError} `backup-damaged` if the restored catalog is damaged.
    */
   bootstrapFromBackup(founding: Founding, change: (catalog: CatalogView) => readonly Write[]): Promise<void>;
   join(clusterId: ClusterId): Promise<void>;
   open(): Promise<OpenedStores>;
-  /** Counts this start durably, before the group learns its number. */
+  /** Counts this start durably. Call it before reporting the start number to the cluster. */
   countStart(): Promise<void>;
   /**
-   * Does not count this start, because peers have shown that the directory is an older copy: the next start must find
-   * the same.
+   * Leaves this start uncounted, because peers have shown that the directory is a stale copy. The next start must see
+   * the same counters, so that it is refused too.
    */
   markStartRefused(): Promise<void>;
-  /** Notes that the replicas on this disk were compared with the catalog of the backup. */
+  /** Records that the replicas on this disk have been reconciled with the backup's catalog. */
   markReplicasCompared(): Promise<void>;
   /** Closes every store and releases the lock. */
   close(): Promise<void>;
@@ -57,93 +68,106 @@ export interface DataDirectory {
 
 export interface OpenedStores {
   readonly log: LogStore;
-  /** Undefined: never installed, damaged or missing; get it from a peer with `installCatalog`. Damage was logged. */
+  /**
+   * Undefined if the catalog was never installed, or is damaged or missing; fetch one from a peer with
+   * `installCatalog`. Any damage has been logged.
+   */
   readonly catalog: CatalogStore | undefined;
   /**
-   * Starts a fresh catalog beside the current one; `complete` switches to it atomically and removes the old one. A copy is never switched
-   * to, and goes when the directory is closed.
-   * @throws {DepositoError} `not-enough-space`, where it is to have all that the current one has, `isRewrite`
+   * Starts a new catalog next to the current one. The installer's `complete` switches to it atomically and removes the
+   * old one. With `isCopy` there is no switch, and the copy is deleted when the directory is closed. `isRewrite` means
+   * that the rows come from the current catalog.
+   * @throws {DepositoError} `not-enough-space` if a second catalog of the current size would not fit.
    */
   installCatalog(options?: { readonly isCopy?: boolean; readonly isRewrite?: boolean }): Promise<CatalogInstaller>;
-  /** Marks the current catalog as damaged, durably: the next `open` gives none. */
+  /** Durably marks the current catalog as damaged, so that the next `open` returns no catalog. */
   markCatalogDamaged(): Promise<void>;
-  /** Leaves the directory without a catalog, durably: the next `open` removes the present one. The log stays, and what was promised. */
+  /**
+   * Durably drops the current catalog; the next `open` deletes its files. The log and the acknowledged position are
+   * kept.
+   */
   discardCatalog(): Promise<void>;
-  /** As it is now. Rejects with the system's error. */
+  /** Measures the current disk usage. @throws {DepositoError} `storage-unreadable` */
   space(): Promise<CatalogSpace>;
 }
 
-/** What the catalog takes on its disk, and what is free there. */
+/** The catalog's size on disk, and the free space on that disk. */
 export interface CatalogSpace {
   readonly catalogBytes: number;
   readonly freeBytes: number;
 }
 
-/** The entries of a log, and their bytes on disk before compression. */
+/** The number of entries in a log, and their uncompressed size on disk. */
 export interface LogSize {
   readonly entries: number;
   readonly sizeBytes: number;
 }
 
 /**
- * The replicated log and the hard state on disk. Every method but `read` is called by one owner, one at a time.
- * Any failed write or sync rejects with `storage-failed`, and every later call too: the process must end.
+ * The Raft log and hard state on disk. A single owner calls all methods except `read`, one call at a time. After a
+ * failed write or sync, that call and all later ones reject with `storage-failed`, and the process must exit.
  */
 export interface LogStore {
-  /** What was found on opening. */
+  /** The state recovered from disk when the log was opened. */
   readonly recovered: {
     readonly hardState: HardState;
-    /** The position before the first entry held. */
+    /** The position before the first stored entry. */
     readonly base: LogPosition;
     readonly lastIndex: LogIndex;
     /** The first entry of each term, ascending; empty for an empty log. */
     readonly termRuns: readonly LogPosition[];
-    /** Entries up to here are committed; perhaps later ones, too. 0: not known. */
+    /** Entries up to this index are committed; later ones may be too. 0 if unknown. */
     readonly commitIndex: LogIndex;
     /** Whether the log lacks entries that were acknowledged. */
     readonly lostAcks: boolean;
-    /** The last entry that may have been acknowledged. Its index is higher than any if the record of it is damaged. */
+    /**
+     * The last entry that may have been acknowledged. If the record of it is damaged, the index is the maximum
+     * possible.
+     */
     readonly promised: LogPosition;
   };
-  /** The present size, without trimmed entries. */
+  /** The current size, excluding trimmed entries. */
   readonly size: LogSize;
   /**
-   * Makes term, vote and entries durable. `append` replaces what the log holds from its first index on, and continues it
-   * without a gap. Resolves after the last sync; then everything in it may be promised to others.
-   * `commitIndex`: entries up to there are committed. It costs nothing with entries, and a write alone.
+   * Makes the term, vote and entries durable. `append` overwrites the log from its first index on, and must not leave a
+   * gap. Resolves after the last sync; the caller may then acknowledge the change to peers. Saving `commitIndex` is
+   * free together with entries, and costs one write on its own.
    */
   persist(change: {
     readonly hardState: HardState | undefined;
     readonly append: readonly Entry[];
     readonly commitIndex?: LogIndex | undefined;
   }): Promise<void>;
-  /** Entries from `from` on, in order, at least one if there is one, at most about `maxBytes`; each verified. */
+  /** Returns verified entries in order, starting at `from`: up to about `maxBytes`, but at least one if any exists. */
   read(from: LogIndex, maxBytes: number): Promise<readonly Entry[]>;
-  /** Removes entries up to `through`, the new base, whose effects are durable in the catalog. */
+  /**
+   * Removes entries up to `through`, which becomes the new base. Their effects must already be durable in the catalog.
+   */
   trim(through: LogPosition): Promise<void>;
-  /** Removes all entries and continues after `base`, because a snapshot covers everything before. Not beside a read. */
+  /** Removes all entries and continues after `base`, which a snapshot covers. Must not run concurrently with `read`. */
   reset(base: LogPosition): Promise<void>;
   /**
-   * Notes that peers have restored the lost entries (`recovered.lostAcks`), so that the next start need not doubt
-   * this node.
+   * Records that peers have restored the lost entries (`recovered.lostAcks`), so that the next start trusts the log
+   * again.
    */
   markAcksRestored(): Promise<void>;
 }
 
 /**
- * The catalog on disk: keys in byte order; every value carries a checksum that includes its key.
- * @throws {DepositoError} `catalog-damaged` from any read that meets a wrong checksum; `no-quorum` from any read that goes
- *   on while the catalog is closed, or replaced by one from a peer.
+ * The catalog on disk. Keys are sorted bytewise, and every value has a checksum that also covers its key.
+ * @throws {DepositoError} `catalog-damaged` from any read that finds a wrong checksum; `no-quorum` from a read that is
+ * in flight when the catalog is closed or replaced by a peer's snapshot.
  */
 export interface CatalogStore extends CatalogReader {
-  /** Makes these rows visible at once. They are written with the next `write`; until then a `kill -9` loses them. */
+  /** Makes the rows visible immediately. The next `write` stores them; until then, a `kill -9` loses them. */
   put(writes: readonly Write[]): void;
   /**
-   * Writes all or nothing, with the rows that were `put` before. With `sync` this and all earlier writes survive a
-   * power cut; without it, a `kill -9`. A power cut leaves the state after one of the writes since the last synced one.
+   * Atomically writes these rows and those from earlier `put` calls. With `sync`, this and all earlier writes survive a
+   * power cut; without it, they only survive a `kill -9`. After a power cut, the catalog is in the state after the last
+   * synced write or after some later write.
    */
   write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void>;
-  /** A frozen view of the present rows; must be closed. */
+  /** Returns a point-in-time view of the rows. The caller must close it. */
   snapshot(): Promise<CatalogSnapshot>;
 }
 
@@ -152,14 +176,18 @@ export interface CatalogSnapshot extends CatalogReader {
 }
 
 export interface CatalogInstaller extends Pick<CatalogReader, "range"> {
-  /** @throws {DepositoError} `not-enough-space` before the disk is full; `storage-unreadable` where it does not tell its room */
+  /**
+   * @throws {DepositoError} `not-enough-space` before the disk fills up; `storage-unreadable` if the free space cannot
+   * be determined
+   */
   write(writes: readonly Write[]): Promise<void>;
   /**
-   * Syncs, switches, removes the former catalog. `atTerm` becomes this node's term if that is earlier: leaders of earlier terms may have
-   * other entries where the catalog has committed ones, and must not be followed any more.
+   * Syncs the new catalog, switches to it, and removes the previous one. Raises this node's term to `atTerm` if it is
+   * lower: a leader of an earlier term may have entries that conflict with those committed in this catalog, so the node
+   * must not follow it.
    */
   complete(atTerm?: Term): Promise<CatalogStore>;
-  /** Removes what was written; may be called at any time, also twice. */
+  /** Removes what was written. Idempotent, and may be called at any time. */
   cancel(): Promise<void>;
 }
 
@@ -167,144 +195,160 @@ export interface CatalogInstaller extends Pick<CatalogReader, "range"> {
 export interface SmallBlob {
   readonly info: BlobInfo;
   readonly bytes: Uint8Array;
-  /** Of the bytes, by `BlockTable`, made when they were hashed: where they have it, they are not hashed again. */
+  /**
+   * The `BlockTable` checksum, computed when the bytes were hashed. If the bytes match it, they are not hashed again.
+   */
   readonly checksum?: number | undefined;
 }
 
-/** What became of one of many. */
+/** The result for one blob of a batch. */
 export type StoreResult = StoredBlob | { readonly failed: "digest-mismatch" };
 
 /**
- * Whole blobs on this node's disk: staged → synced → visible. `test/storage/blobs/blob-store-conformance.ts` is what every
- * implementation must do.
+ * The blobs on this node's disk. A blob is staged, then synced, and only then visible. Every implementation must pass
+ * `test/storage/blobs/blob-store-conformance.ts`.
  */
 export interface BlobStore {
   /**
-   * Stages a blob; nothing is visible before `commit`. `expectedBytes` is a hint for preallocation. With `hasChecksum`, the commit
-   * brings one, and a large blob is not hashed.
-   * @throws {DepositoError} `not-enough-space`; from `write` and `commit` too.
+   * Stages a blob, which is invisible until `commit`. `expectedBytes` is a hint for preallocation. With `hasChecksum`,
+   * the caller passes a checksum to `commit`, and a large blob is not hashed.
+   * @throws {DepositoError} `not-enough-space`, which `write` and `commit` may also throw.
    */
   stage(blobId: BlobId, expectedBytes: number | undefined, hasChecksum?: boolean): Promise<BlobWriter>;
   /**
-   * Stages a new blob whose bytes lie on this disk already. Older releases cannot read it.
-   * @throws {DepositoError} `not-enough-space`; `internal-error` where something of that id is here.
+   * Stages a new blob made of hard links to bytes that are already on this disk. Older releases cannot read such a
+   * blob.
+   * @throws {DepositoError} `not-enough-space`; `internal-error` if files with that id already exist.
    */
   stageLinked(blobId: BlobId): Promise<LinkingWriter>;
-  /** Blobs of at most this size share files. */
+  /** Blobs up to this size are packed into segments. */
   readonly smallBytes: number;
   /**
-   * Stages and commits many small blobs with as few syncs as it takes; one result each, in order.
-   * @throws {DepositoError} `not-enough-space`: then none of them is kept.
+   * Stages and commits a batch of small blobs with as few syncs as possible. Returns one result per blob, in order.
+   * @throws {DepositoError} `not-enough-space`, in which case no blob is kept.
    */
   store(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]>;
-  /** Opens a visible blob. @throws {DepositoError} `blob-not-found`, `blob-damaged` (its header). */
+  /** Opens a visible blob. @throws {DepositoError} `blob-not-found`; `blob-damaged` if its header is damaged. */
   open(blobId: BlobId): Promise<BlobReader>;
   /**
-   * Bytes of a blob as they lie, whatever its header and checksums say: only for who proves them by their sha256.
+   * Reads a blob's bytes without checking its header or checksums. The caller must verify them by their SHA-256.
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`
    */
   readUnverified(blobId: BlobId, start: number, length: number): Promise<Uint8Array>;
   /**
-   * Resolves once a blob that is visible now, if it is, also survives a power cut, and whatever was said of it before: it becomes visible a
-   * moment before, or counts again though it was removed.
-   * @throws {DepositoError} as `open`; `not-enough-space`, `storage-failed`
+   * If the blob is visible, resolves once it would also survive a power cut and override any earlier record of it.
+   * Visibility alone does not guarantee this: a blob becomes visible just before it is durable, and a removed blob can
+   * reappear.
+   * @throws {DepositoError} the errors of `open`; `not-enough-space`, `storage-failed`
    */
   ensureDurable(blobId: BlobId): Promise<void>;
-  /** Removes a visible blob; resolves once that is durable; fine if it is not there. */
+  /** Removes visible blobs, ignoring those that do not exist. Resolves once the removal is durable. */
   remove(blobIds: readonly BlobId[]): Promise<void>;
-  /** Visible blobs in id order after `after`, without reading their bytes. */
+  /** Lists visible blobs in id order, starting after `after`, without reading their content. */
   list(after: BlobId | undefined, limit: number): Promise<readonly StoredBlob[]>;
-  /** The names of the visible blobs in id order after `after`, some thousands at a time at most; nothing of the blobs is read. */
+  /**
+   * Yields the ids of visible blobs in order, starting after `after`, in batches of at most a few thousand. Reads no
+   * blob.
+   */
   blobIds(after?: BlobId): AsyncIterable<readonly BlobId[]>;
-  /** Of small blobs that are not visible, since what they lay in is not there; `collect` forgets them. */
+  /** Yields the ids of small blobs that are invisible because their segment is missing. `collect` forgets them. */
   missingIds(): AsyncIterable<readonly BlobId[]>;
-  /** The highest number given so far: no blob that is visible now was staged with a higher one. */
+  /** The highest staging number issued so far. No visible blob has a higher one. */
   readonly lastStaged: Staged;
   /**
-   * Removes those of the blobs that were staged at `maxStaged` or before; durable when it resolves. Each is looked at and
-   * removed in one, so that a newer one that took its place a moment ago stays.
+   * Removes each of the given blobs whose staging number is at most `maxStaged`; durable when it resolves. The check
+   * and the removal are atomic for each blob, so a newer blob that has just replaced it is kept.
    */
   collect(blobIds: readonly BlobId[], maxStaged: Staged): Promise<CollectResult>;
-  /** Until so much of the disk is free, gives back room also where more has to be moved for it than usual; behind the call. */
+  /** Compacts segments in the background, more aggressively than usual, until `freeBytes` of the disk are free. */
   reclaimSpace(freeBytes: number): void;
-  /** Whether what lay there at the start is part of `usage` already: a million blobs are counted in some minutes. */
+  /**
+   * Whether `usage` already includes the blobs that existed at startup. Counting a million blobs takes a few minutes.
+   */
   readonly isCounted: boolean;
-  /** Whether a part of the disk could not be read, and blobs may lie there that are not known. */
+  /** Whether part of the disk could not be read, so that it may hold blobs unknown to the store. */
   readonly hasUnknownBlobs: boolean;
   usage(): { readonly files: number; readonly bytes: number };
   close(): Promise<void>;
 }
 
-/** What became of orphaned blobs. */
+/** The result of garbage-collecting orphaned blobs. */
 export interface CollectResult {
   readonly files: number;
-  /** Plain bytes of what was removed. */
+  /** The content size of the removed blobs. */
   readonly bytes: number;
-  /** The lowest number among those that were left; undefined: none was. */
+  /** The lowest staging number among the blobs that were kept; undefined if none was kept. */
   readonly lowestRemaining: Staged | undefined;
 }
 
 /**
- * The progress of a node's scrub, which verifies its blobs in rounds, in the order of their ids. Times are by its wall
- * clock.
+ * The progress of a node's scrub, which verifies all its blobs in repeated rounds, in id order. Times come from the
+ * node's wall clock.
  */
 export interface ScrubProgress {
   readonly roundStartedAt: WallMs;
-  /** Blobs up to here were verified in this round; undefined: none yet. */
+  /** The last blob verified in this round; undefined if there is none yet. */
   readonly cursor: BlobId | undefined;
-  /** Undefined: this is the first round. */
+  /** Undefined during the first round. */
   readonly previousRoundStartedAt: WallMs | undefined;
 }
 
-/** Keeps the progress on disk. */
+/** Keeps the scrub's progress on disk. */
 export interface ScrubProgressStore {
-  /** The last progress of the former process. */
+  /** The progress that the previous process saved last. */
   readonly saved: ScrubProgress | undefined;
-  /** Never fails, because lost progress is only repeated. */
+  /** Never fails, because losing the progress only repeats some work. */
   save(progress: ScrubProgress): Promise<void>;
 }
 
-/** Writes are sequential: one at a time, each awaited. */
+/** Writes one staged blob. The caller awaits each call before the next. */
 export interface BlobWriter {
   readonly blobId: BlobId;
-  /** Takes the next bytes; resolves when they are needed no more, and more may follow. */
+  /** Appends a chunk. Resolves when the caller may reuse its memory and write more. */
   write(chunk: Uint8Array): Promise<void>;
   /**
-   * Makes the blob durable and visible: verified, synced, renamed, directory synced. `checksum`: of the right bytes, by `BlockTable`.
+   * Makes the blob durable and visible: verifies it, syncs it, renames it, and syncs the directory. `checksum` is the
+   * expected `BlockTable` checksum.
    * @throws {DepositoError} `digest-mismatch`, `size-mismatch` (nothing is kept), `storage-failed`.
    */
   commit(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, checksum?: number): Promise<StoredBlob>;
-  /** Removes what was staged; may be called at any time, also twice, also after `commit` (then it does nothing). */
+  /** Removes what was staged. Idempotent, and may be called at any time; does nothing after `commit`. */
   cancel(): Promise<void>;
 }
 
-/** Bytes of a file that are synced, and never change. */
+/** A byte range of a file. The bytes are synced and immutable. */
 export interface FileExtent {
   readonly path: string;
   readonly offsetBytes: number;
   readonly sizeBytes: number;
 }
 
-/** Makes a blob of hard links. It sees every byte, for the checksums, and writes only those that no link covers. */
+/** Builds a blob from hard links. The writer checksums every byte, but writes only the bytes that no link covers. */
 export interface LinkingWriter extends BlobWriter {
-  /** The next bytes given to `write` are those of the extent. False where the file system cannot link it: they are written then. */
+  /**
+   * Declares that the next bytes passed to `write` are those of `extent`. Returns false if the file system cannot link
+   * the file; the bytes are then written normally.
+   */
   link(extent: FileExtent): Promise<boolean>;
   /**
-   * Appends a blob of this store, verified. `onChunk` is awaited for each chunk, before one that `isCopied` is written.
-   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`, and what `onChunk` throws.
+   * Verifies and appends another blob of this store. Awaits `onChunk` for each chunk; if `isCopied` is true, the chunk
+   * is written afterwards.
+   * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`; any error from `onChunk`.
    */
   append(part: BlobInfo, onChunk: (chunk: Uint8Array, isCopied: boolean) => Promise<void>): Promise<void>;
-  /** Ends the bytes, and returns their checksum by `BlockTable`. `commit` needs that of the bytes that were hashed. */
+  /**
+   * Ends the content and returns its `BlockTable` checksum. `commit` needs the checksum of the bytes that were hashed.
+   */
   finish(): number;
 }
 
 export interface BlobReader {
   readonly blob: StoredBlob;
   /**
-   * The bytes of `[start, end)`, in chunks of up to 1 MiB, each verified before it is handed out.
-   * Ends with `blob-damaged` at the first wrong checksum. The reader closes itself when the iteration ends, however it ends.
-   * One reader reads one range. With `buffers`, a chunk's bytes are good until the next chunk, or the end, is asked for.
-   * @throws {DepositoError} `range-not-satisfiable`, at once.
+   * Yields the bytes of `[start, end)` in verified chunks of up to 1 MiB, and throws `blob-damaged` at the first wrong
+   * checksum. A reader serves one range, and closes itself when the iteration ends for any reason. With `buffers`, a
+   * chunk is valid only until the iterator is advanced.
+   * @throws {DepositoError} `range-not-satisfiable`, immediately.
    */
   read(range: { readonly start: number; readonly end: number }, buffers?: ReadBufferPool): AsyncIterable<Uint8Array>;
   close(): Promise<void>;

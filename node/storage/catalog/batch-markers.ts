@@ -1,3 +1,11 @@
+/**
+ * Detects lost writes in the catalog's LevelDB. Every write batch includes a numbered marker row, so a gap in the
+ * numbers reveals a missing batch when the catalog is opened. `system/leveldb-wal.ts` prevents such gaps in the
+ * write-ahead log; the markers check its result, and also cover LevelDB's tables.
+ *
+ *   0xff <number, 8 bytes>  →  CRC32 of the key
+ */
+
 import { crc32 } from "node:zlib";
 import { DepositoError } from "../../base/errors.ts";
 import type { Write } from "../../catalog/model/types.ts";
@@ -5,25 +13,20 @@ import { readFailure } from "../disk/disk-errors.ts";
 import type { LevelDbStore } from "../disk/leveldb-store.ts";
 
 /**
- * Numbered marks, one in each batch, which reveal a batch that is lost between others. `system/leveldb-wal.ts` prevents
- * that for the write-ahead log; the marks check the result, and LevelDB's tables.
- *
- *   0xff <number, 8 bytes>  →  CRC32 of the key
- *
- * The last `markersKept` stay. A batch that is still in the write-ahead log is among them, because a write buffer holds
- * fewer batches than that; an older one lies in a synced table.
+ * How many of the newest markers are kept. A write buffer holds fewer batches than this, so every batch in the
+ * write-ahead log still has its marker. Older batches are in synced tables.
  */
 const markersKept = 65_536;
 const prefix = 0xff;
 
-/** The first key of the marks, after all keys that a catalog may use. */
+/** The start of the marker key range, which sorts after all catalog keys. */
 export const markersStart: Uint8Array = Buffer.of(prefix);
 const markersEnd: Uint8Array = Buffer.of(prefix, 0xff);
 
-/** Whether a key is reserved for marks. */
+/** Whether the key is reserved for markers. */
 export const isMarkerKey = (key: Uint8Array): boolean => key[0] === prefix;
 
-/** The mark for the batch with this number, and the removal of an old one. */
+/** Returns the writes that add this batch's marker and delete the expired one. */
 export function markerWrites(number: number): Write[] {
   const key = keyOf(number);
   const marker = { key, value: valueOf(key) };
@@ -31,8 +34,8 @@ export function markerWrites(number: number): Write[] {
 }
 
 /**
- * The number of the last batch, 0 when there was none.
- * @throws {DepositoError} `catalog-damaged` when one before it is missing; `storage-unreadable`
+ * Checks that the markers have no gap. Returns the number of the last batch, or 0 if there is none.
+ * @throws {DepositoError} `catalog-damaged` if an earlier batch is missing; `storage-unreadable`
  */
 export async function verifyMarkers(db: LevelDbStore): Promise<number> {
   let first: number | undefined;
@@ -43,8 +46,8 @@ export async function verifyMarkers(db: LevelDbStore): Promise<number> {
       for (const { key, value } of rows) {
         const number = numberOf(key, value);
         first ??= number;
-        // Only at its end does the walk tell whether it has passed over what cannot be read now.
-        if (number === undefined || (last !== 0 && number !== last + 1)) gap ??= `after mark ${last}`;
+        // Keep scanning after a gap: LevelDB reports skipped unreadable data only at the end of the scan.
+        if (number === undefined || (last !== 0 && number !== last + 1)) gap ??= `after batch ${last}`;
         last = number ?? last;
       }
     }
@@ -53,7 +56,7 @@ export async function verifyMarkers(db: LevelDbStore): Promise<number> {
   }
   if (gap !== undefined) throw missingBatchError(gap);
   if (first !== undefined && first !== Math.max(1, last - markersKept + 1))
-    throw missingBatchError(`before mark ${first}`);
+    throw missingBatchError(`before batch ${first}`);
   return last;
 }
 

@@ -1,3 +1,8 @@
+/**
+ * Creates and opens catalog generations. A generation is one LevelDB (`catalog-<n>/`) that holds a complete catalog;
+ * the hard-state file records which generation is current.
+ */
+
 import { hasCode } from "../../base/errors.ts";
 import type { CatalogView, Write } from "../../catalog/model/types.ts";
 import type { LogPosition } from "../../raft/types.ts";
@@ -9,12 +14,12 @@ import { LevelDbDamagedError } from "../disk/storage-disk.ts";
 import { CatalogStoreOnDisk } from "./catalog-store.ts";
 
 /**
- * Reads from the catalog's own rows which entry was applied last.
- * @throws {DepositoError} `catalog-damaged` when they are missing, because a founded catalog always has them.
+ * Reads the position of the last applied log entry from the catalog.
+ * @throws {DepositoError} `catalog-damaged` if the rows that store it are missing; every bootstrapped catalog has them.
  */
 export type ReadApplied = (catalog: CatalogView) => LogPosition;
 
-/** A catalog that can be used, with what it has applied. */
+/** An intact catalog and the position of its last applied entry. */
 export interface UsableCatalog {
   readonly catalog: CatalogStoreOnDisk;
   readonly applied: LogPosition;
@@ -26,8 +31,8 @@ export async function createCatalog(context: StorageContext, generation: number)
 }
 
 /**
- * Opens a catalog generation, in the state after the last synced write or a later one, and checks it for missing
- * writes. Returns the reason as text if it is unusable.
+ * Opens a catalog generation and checks it for missing writes. The catalog has the state after the last synced write or
+ * a later write. If it is damaged, returns a description of the damage instead.
  */
 export async function openCatalog(
   context: StorageContext,
@@ -37,7 +42,10 @@ export async function openCatalog(
   const path = context.layout.catalog(generation);
   const cut = await context.failStop.guard(unreadableAtStartMessage(path), () => context.disk.repairLevelDb(path));
   if (cut !== undefined)
-    context.logger.warn({ ...cut }, "the catalog lost its latest writes; the replicated log has them");
+    context.logger.warn(
+      { ...cut },
+      "the catalog lost its latest writes; they will be replayed from the replicated log",
+    );
   let db: Awaited<ReturnType<typeof openLevelDb>>;
   try {
     db = await openLevelDb(catalogDbOptions(context, generation));
@@ -57,7 +65,7 @@ export async function openCatalog(
   }
 }
 
-/** Writes a whole catalog into a new generation and closes it; synced when it resolves. */
+/** Writes a complete catalog into a new generation, syncs it and closes it. */
 export async function writeCatalog(
   context: StorageContext,
   generation: number,

@@ -1,3 +1,8 @@
+/**
+ * Builds a new catalog next to the current one, and switches to it once it is durable. Used to install a peer's
+ * snapshot, to restore a backup, and to migrate the catalog's format.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { Term } from "../../base/ids.ts";
 import { syncDirectory } from "../disk/directories.ts";
@@ -9,12 +14,15 @@ import { openCatalog, type ReadApplied } from "./catalog-generations.ts";
 import { type CatalogStoreOnDisk, VerifiedReader } from "./catalog-store.ts";
 import { encodeBatch } from "./row-checksums.ts";
 
-/** Makes `generation` the current one, durably, in `atTerm` at least; then closes and removes the former. */
+/**
+ * Durably makes `generation` current and raises the term to at least `atTerm`, then closes and removes the previous
+ * generation.
+ */
 export type CatalogSwitch = (generation: number, catalog: CatalogStoreOnDisk, atTerm?: Term) => Promise<void>;
 
 /**
- * Fills a new generation beside the current catalog, invisible before `complete`. The caller awaits each write before
- * the next.
+ * Creates the generation and returns its installer. The rows take effect only at `complete`. The caller awaits each
+ * write before the next.
  */
 export async function installGeneration(
   context: StorageContext,
@@ -28,7 +36,8 @@ export async function installGeneration(
   let catalogBytes = 0;
   let isFinished = false;
   const checkNotFinished = () => {
-    if (isFinished) throw new DepositoError("storage-failed", "the installation has ended");
+    if (isFinished)
+      throw new DepositoError("storage-failed", "the catalog installation was already completed or cancelled");
   };
   return {
     range: (bounds) => reader.range(bounds),
@@ -46,7 +55,7 @@ export async function installGeneration(
       await db.sync();
       await db.close();
       await context.failStop.guard(`syncing ${path}`, () => syncDirectory(context.disk, path));
-      // Read back from disk before anything depends on it.
+      // Read the catalog back from disk before anything depends on it.
       const opened = await openCatalog(context, generation, readApplied);
       if (typeof opened === "string")
         throw context.failStop.fail("the installed catalog cannot be read back", new Error(opened));
@@ -62,19 +71,27 @@ export async function installGeneration(
   };
 }
 
-/** LevelDB merges four buffers at once into new tables, also after the last write, and the log needs room meanwhile. */
+/**
+ * Headroom for LevelDB, which compacts four write buffers at a time into new tables, even after the last write, and for
+ * the Raft log, which keeps growing.
+ */
 function spareBytesFor(catalogBytes: number, { installWriteBufferBytes }: StorageTuning): number {
   return 1.25 * Math.min(catalogBytes, 4 * installWriteBufferBytes);
 }
 
-/** Asked before each write, since one that finds the disk full ends the node, and would do so again after each start. */
+/**
+ * Runs before each write, because a write that hits a full disk stops the node, and would stop it again after every
+ * restart.
+ */
 async function requireFreeSpace({ disk, layout }: StorageContext, neededBytes: number): Promise<void> {
   const { freeBytes } = await disk.space(layout.root).catch((error: unknown) => throwSpaceUnknown(layout.root, error));
   if (freeBytes >= neededBytes) return;
   const shortage =
-    freeBytes === 0 ? "no room or too few inodes are free" : `${Math.floor(freeBytes / 2 ** 20)} MiB are free`;
+    freeBytes === 0
+      ? "the disk has no free space or too few inodes"
+      : `only ${Math.floor(freeBytes / 2 ** 20)} MiB are free`;
   throw new DepositoError(
     "not-enough-space",
-    `${layout.root}: writing the metadata needs at least ${Math.ceil(neededBytes / 2 ** 20)} MiB beside what is written of it, and ${shortage}: make room for the next attempt`,
+    `${layout.root}: writing the metadata needs at least ${Math.ceil(neededBytes / 2 ** 20)} MiB more, but ${shortage}: free some space for the next attempt`,
   );
 }

@@ -1,3 +1,8 @@
+/**
+ * Implements `CatalogStore` on LevelDB, with a write buffer, a read cache and a checksum on every row. The catalog's
+ * state machine reads and writes its rows through this store.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { CommandIndex } from "../../catalog/journal/command-index.ts";
 import { commandRing } from "../../catalog/journal/ring.ts";
@@ -13,7 +18,7 @@ import { encodeBatch, verifyChecksum } from "./row-checksums.ts";
 
 const maxAbsentKeys = 4096;
 
-/** Reads a LevelDB, or a snapshot of it, and verifies each value. */
+/** Reads from a LevelDB or a LevelDB snapshot, and verifies the checksum of each value. */
 export class VerifiedReader implements CatalogReader {
   readonly #path: string;
   readonly #rows: LevelDbReader;
@@ -46,7 +51,11 @@ export class VerifiedReader implements CatalogReader {
 
   #failure(error: unknown): Error {
     if (error instanceof LevelDbClosedError)
-      return new DepositoError("no-quorum", "this catalog was closed while it was read", { cause: error });
+      return new DepositoError(
+        "no-quorum",
+        "the catalog was closed during the read, because the node is stopping or installing a snapshot; retry the request",
+        { cause: error },
+      );
     return readFailure(this.#path, error, "catalog-damaged");
   }
 }
@@ -54,19 +63,19 @@ export class VerifiedReader implements CatalogReader {
 /**
  * One generation of the catalog in LevelDB.
  *
- *   put ──► waiting ──► leaving, one batch at a time ──► LevelDB
- *             └ read from memory until LevelDB has them
+ *   put ──► #pending ──► #writing, one batch at a time ──► LevelDB
+ *             └ rows are read from memory until LevelDB has them
  */
 export class CatalogStoreOnDisk implements CatalogStore {
   readonly commands = new CommandIndex();
   readonly #db: LevelDbStore;
   readonly #reader: VerifiedReader;
   readonly #cache = new RowCache();
-  /** Keys that LevelDB was just found not to have, because a door checks a new name several times. */
+  /** A negative cache of keys that LevelDB does not have, because a coordinator looks up a new name several times. */
   readonly #absent = new Set<string>();
   #pending = new Map<string, Write>();
   #writing: ReadonlyMap<string, Write> = new Map();
-  /** Resolves after the last batch. */
+  /** Resolves when the last queued batch is written. */
   #queue: Promise<unknown> = Promise.resolve();
   #batches: number;
 
@@ -77,7 +86,10 @@ export class CatalogStoreOnDisk implements CatalogStore {
     for (const { key, value } of commands) this.commands.onWrite(key, value);
   }
 
-  /** Takes over an open LevelDB. @throws {DepositoError} `catalog-damaged` when a write is missing in it, or a command's row is damaged. */
+  /**
+   * Takes ownership of an open LevelDB.
+   * @throws {DepositoError} `catalog-damaged` if a batch is missing or a row of the command journal is damaged.
+   */
   static async fromDatabase(db: LevelDbStore): Promise<CatalogStoreOnDisk> {
     const batches = await verifyMarkers(db);
     const reader = new VerifiedReader(db.path, db);
@@ -93,7 +105,7 @@ export class CatalogStoreOnDisk implements CatalogStore {
     if (this.#absent.has(text)) return undefined;
     const value = this.#reader.get(key);
     if (value === undefined) this.#cacheAbsent(text);
-    // The journal's rows are large, and read once in each lap of their ring.
+    // Journal rows are not cached: they are large, and are read only once per cycle of the ring buffer.
     else if (!isJournalKey(key)) this.#cache.set(text, value);
     return value;
   }
@@ -131,9 +143,9 @@ export class CatalogStoreOnDisk implements CatalogStore {
     };
   }
 
-  /** Ends every read under way. */
+  /** Flushes and closes the store. Reads in flight fail. */
   async close(): Promise<void> {
-    // If this fails, the next start applies the log again.
+    // If the flush fails, the next start replays the log.
     await this.#flush().catch(() => undefined);
     await this.#db.close();
   }
@@ -143,22 +155,22 @@ export class CatalogStoreOnDisk implements CatalogStore {
     this.#absent.add(key);
   }
 
-  /** Resolves when LevelDB has everything that was put so far. */
+  /** Resolves when LevelDB has every row that was `put` so far. */
   async #flush(): Promise<void> {
     if (this.#pending.size === 0 && this.#writing.size === 0) return;
     await this.#serialize(async () => this.#pending.size > 0 && (await this.#writeBatch()));
   }
 
-  /** Writes batches one at a time, because two could overtake each other. */
+  /** Writes one batch at a time, because concurrent batches could be reordered. */
   #serialize(work: () => Promise<unknown>): Promise<unknown> {
     const done = this.#queue.then(work);
-    // After a failed batch nothing is written or read any more.
+    // A failure stays in the queue, so all later writes and range reads fail too.
     this.#queue = done;
     done.catch(() => undefined);
     return done;
   }
 
-  /** Writes everything that was put so far, with a mark. */
+  /** Writes all pending rows as one batch, with a batch marker. */
   async #writeBatch(): Promise<void> {
     this.#writing = this.#pending;
     this.#pending = new Map();

@@ -1,3 +1,9 @@
+/**
+ * Rewrites a catalog from the first release's on-disk format to the current one, at startup or for an offline backup.
+ * The new catalog is built next to the old one, which is kept until the new one is durable, so an interrupted migration
+ * starts over.
+ */
+
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
 import { FormatUpgrade, isFirstFormat } from "../../catalog/tables/format-upgrade.ts";
@@ -13,21 +19,21 @@ export interface FormatMigrationOptions {
   readonly catalog: CatalogStore;
   readonly installCatalog: () => Promise<CatalogInstaller>;
   readonly logger: Logger;
-  /** Hears now and then how far it is, from 0 to 100. What it throws ends the change. */
+  /** Called periodically with the progress, from 0 to 100. Throwing aborts the migration. */
   readonly onProgress: (percent: number) => void;
 }
 
 /**
- * The catalog in the present format. One of the first release is written anew beside the one that is there, which stays until the new one
- * is durable: a node that ends meanwhile begins again.
- * @throws {DepositoError} `catalog-damaged`; `not-enough-space` or `storage-unreadable`, for the room; `storage-failed`
+ * Returns the catalog in the current format, migrating it first if necessary.
+ * @throws {DepositoError} `catalog-damaged`; `not-enough-space` or `storage-unreadable` from the free-space check;
+ * `storage-failed`
  */
 export async function migrateCatalogFormat(options: FormatMigrationOptions): Promise<CatalogStore> {
   const { catalog, installCatalog, logger, onProgress } = options;
   if (!isFirstFormat(catalog)) return catalog;
   const installer = await installCatalog();
   const { files } = readMeta(catalog).totals;
-  logger.info({ files }, "the catalog is written anew, in the format of this release");
+  logger.info({ files }, "migrating the catalog to the format of this release");
   const migration = new FormatUpgrade(catalog);
   let [rows, percent] = [0, 0];
   for await (const page of pagesOf(catalog, migration.ranges)) {
@@ -36,16 +42,16 @@ export async function migrateCatalogFormat(options: FormatMigrationOptions): Pro
     const done = Math.min(99, Math.floor((100 * rows) / (files + rowsPerPage)));
     if (done > percent) onProgress(done);
     if (Math.floor(done / 10) > Math.floor(percent / 10))
-      logger.info({ percent: done }, "the catalog is being written");
+      logger.info({ percent: done }, "catalog migration in progress");
     percent = Math.max(done, percent);
   }
   await installer.write([migration.metaRow]);
   const written = await installer.complete();
-  logger.info({ files }, "the catalog is in the format of this release");
+  logger.info({ files }, "catalog migration complete");
   return written;
 }
 
-/** Each page is read while the one before is worked on. */
+/** Yields the rows in pages, prefetching the next page while the caller processes the current one. */
 async function* pagesOf(catalog: CatalogReader, ranges: readonly KeyRange[]): AsyncGenerator<readonly Row[]> {
   for (const range of ranges) {
     let next: Promise<readonly Row[]> | undefined = catalog.range({ ...range, limit: rowsPerPage });
@@ -53,7 +59,7 @@ async function* pagesOf(catalog: CatalogReader, ranges: readonly KeyRange[]): As
       const page: readonly Row[] = await next;
       const last = page.length < rowsPerPage ? undefined : page.at(-1);
       next = last && catalog.range({ ...range, from: keyAfter(last.key), limit: rowsPerPage });
-      next?.catch(() => undefined); // it is awaited later, or never where the page before could not be written
+      next?.catch(() => undefined); // awaited later, or never if writing the current page fails
       yield page;
     }
   }

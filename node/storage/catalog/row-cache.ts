@@ -1,12 +1,16 @@
-/** Rows in each of the two halves. */
+/**
+ * An approximate LRU cache of catalog rows, which the catalog store keeps in front of LevelDB. It uses two maps: when
+ * the young map is full, it replaces the old one, and a hit in the old map promotes the row.
+ */
+
+/** The capacity of each of the two maps. */
 const rowsPerGeneration = 16_384;
 /** Larger values are read from LevelDB each time. */
 const maxValueBytes = 4096;
 
 /**
- * The values that were read last, invalidated by the single writer after each write. A row that is read while it is
- * being written may have its old or its new value; the cache is right once the write is done. Values are shared, so
- * they must not be changed.
+ * The single writer updates the cache on each write. A read that races with a write may return the old or the new
+ * value, but the cache is correct once the write is done. Values are shared, so callers must not modify them.
  */
 export class RowCache {
   #young = new Map<string, Uint8Array>();
@@ -29,7 +33,7 @@ export class RowCache {
     this.#young.set(key, value);
   }
 
-  /** Notes a row's new value, undefined for a removed one, if the row is in the cache. */
+  /** Updates a row only if it is cached. An undefined `value` means that the row was deleted. */
   update(key: string, value: Uint8Array | undefined): void {
     const isCached = this.#young.has(key) || this.#old.has(key);
     if (!isCached) return;
@@ -38,10 +42,10 @@ export class RowCache {
       this.#young.delete(key);
       return;
     }
-    // A copy, because the value may be a part of a large buffer.
+    // Copy the value, because it may be a slice that would keep a large buffer alive.
     const copy = Buffer.allocUnsafeSlow(value.byteLength);
     copy.set(value);
-    // In place, because removing and adding keys that change all the time makes the map slower.
+    // Overwrite in place: repeatedly deleting and re-adding hot keys slows the map down.
     this.set(key, copy);
   }
 }

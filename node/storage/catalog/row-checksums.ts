@@ -1,16 +1,18 @@
+/**
+ * Adds a checksum to each catalog row that is written to LevelDB, and verifies it on each read. A stored value is a
+ * 4-byte CRC32 of key and value, followed by the value. Covering the key detects a value that LevelDB returns for the
+ * wrong key.
+ */
+
 import { crc32 } from "node:zlib";
 import { DepositoError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Write } from "../../catalog/model/types.ts";
 import { isMarkerKey, markerWrites } from "./batch-markers.ts";
 
-/**
- * A catalog value on disk: 4 bytes CRC32 over key and value, then the value. The key is included to detect a value that
- * LevelDB returns for another key.
- */
 const checksumBytes = 4;
 
-/** The value as it is stored under `key`. */
+/** Returns the bytes to store under `key`. */
 export function addChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {
   const stored = Buffer.allocUnsafe(checksumBytes + value.byteLength);
   stored.writeUInt32BE(crc32(value, crc32(key)), 0);
@@ -18,7 +20,7 @@ export function addChecksum(key: Uint8Array, value: Uint8Array): Uint8Array {
   return stored;
 }
 
-/** The value that was sealed under `key`. @throws {DepositoError} `catalog-damaged` */
+/** Verifies the stored bytes and returns the value without its checksum. @throws {DepositoError} `catalog-damaged` */
 export function verifyChecksum(key: Uint8Array, stored: Uint8Array): Uint8Array {
   const bytes = Buffer.isBuffer(stored) ? stored : Buffer.from(stored.buffer, stored.byteOffset, stored.byteLength);
   const value = bytes.subarray(checksumBytes);
@@ -28,7 +30,7 @@ export function verifyChecksum(key: Uint8Array, stored: Uint8Array): Uint8Array 
   return value;
 }
 
-/** What the batch with this number writes to LevelDB. */
+/** Returns the LevelDB writes for batch `number`: its marker, and the rows with their checksums. */
 export function encodeBatch(writes: Iterable<Write>, number: number): readonly Write[] {
   const batch = markerWrites(number);
   for (const { key, value } of writes) {

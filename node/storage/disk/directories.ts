@@ -1,7 +1,12 @@
+/**
+ * Helpers that sync and list directories through `StorageDisk`. The stores use them to make file creations, renames and
+ * deletions durable.
+ */
+
 import { dirname, resolve } from "node:path";
 import { type StorageDisk, systemErrorCode } from "./storage-disk.ts";
 
-/** Makes the names in the directory durable: files created, renamed or removed in it stay so after a power cut. */
+/** Syncs the directory, so that creations, renames and deletions in it survive a power cut. */
 export async function syncDirectory(
   disk: Pick<StorageDisk, "open" | "syncDirectory" | "close">,
   path: string,
@@ -15,8 +20,8 @@ export async function syncDirectory(
 }
 
 /**
- * Syncs the names of the directory and of its parents, which may be new too. Parents that this process may not open, or
- * whose file system cannot be synced, existed before.
+ * Syncs every ancestor of `path`, because `path` and its parents may be newly created. Skips an ancestor that this
+ * process may not open or whose file system cannot sync; such an ancestor existed before.
  */
 export async function syncAncestors(
   disk: Pick<StorageDisk, "open" | "syncDirectory" | "close">,
@@ -33,7 +38,7 @@ export async function syncAncestors(
 
 const ignoredErrorCodes: ReadonlySet<string> = new Set(["EACCES", "EPERM", "EINVAL", "EROFS"]);
 
-/** The names directly in the directory; none when there is no such directory. */
+/** Returns the names in the directory, or an empty list if it does not exist. */
 export async function listDirectory(disk: Pick<StorageDisk, "names">, path: string): Promise<readonly string[]> {
   try {
     return await disk.names(path);

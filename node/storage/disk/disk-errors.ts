@@ -1,26 +1,31 @@
+/**
+ * Classifies errors from the disk and LevelDB as corruption, a possibly transient read failure, or a failed write, and
+ * converts them to `DepositoError`s. All stores use it, so that unreadable data is never treated as lost.
+ */
+
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
 import { LevelDbClosedError, LevelDbDamagedError, systemErrorCode } from "./storage-disk.ts";
 
 /**
- * What an error of a disk means. This is the only place that decides its consequences:
+ * The kinds of disk error. Only this file decides which kind an error is.
  *
- *   wrong-bytes    the bytes are not those that were written  another copy replaces them; only this counts as a loss
- *   unreadable     the bytes may be right                     they are kept, read from another node, and tried again later
- *   write-failed   acknowledged bytes may be gone             the process ends (`fail-stop.ts`)
+ *   corrupt        the bytes differ from those written   another copy replaces them; only this kind counts as a loss
+ *   unreadable     the bytes may be intact               they are kept, read from another node, and retried later
+ *   write-failed   acknowledged bytes may be lost        the process exits (`fail-stop.ts`)
  */
 export type DiskErrorKind = "corrupt" | "unreadable" | "write-failed";
 
-/** Classifies every error of a disk. A missing file is handled before by the code that looks for it. */
+/** Classifies any disk error. Callers handle a missing file before they call this. */
 export function classifyDiskError(error: unknown, during: "reading" | "writing"): DiskErrorKind {
   if (during === "writing") return "write-failed";
   const isDamage = error instanceof LevelDbDamagedError || systemErrorCode(error) === "LEVEL_CORRUPTION";
-  // LevelDB gives a code only with some of its errors.
+  // Only some LevelDB errors have a code, so check the text too.
   return isDamage || /^(Error: )?Corruption:/.test(String(error)) ? "corrupt" : "unreadable";
 }
 
 /**
- * The error for a failed read: `damaged` for wrong bytes, else `storage-unreadable`. Errors that are classified
- * already, and those of a closed reader, stay as they are.
+ * Returns the error for a failed read: code `damaged` for corruption, otherwise `storage-unreadable`. A `DepositoError`
+ * or `LevelDbClosedError` is returned unchanged.
  */
 export function readFailure(subject: string, cause: unknown, damaged: ErrorCode): Error {
   if (cause instanceof DepositoError || cause instanceof LevelDbClosedError) return cause;
@@ -30,16 +35,16 @@ export function readFailure(subject: string, cause: unknown, damaged: ErrorCode)
     : new DepositoError("storage-unreadable", `${subject} cannot be read now: ${reasonOf(cause)}`, { cause });
 }
 
-/** @throws {DepositoError} `storage-unreadable`, for a disk that does not tell its room now */
+/** @throws {DepositoError} `storage-unreadable`, to report that the free space cannot be determined */
 export function throwSpaceUnknown(path: string, cause: unknown): never {
-  throw readFailure(`the room in ${path}`, cause, "storage-unreadable");
+  throw readFailure(`the free space of ${path}`, cause, "storage-unreadable");
 }
 
-/** The beginning of the message of a node that cannot start. */
+/** Returns the first part of the error message for a node that cannot start because `path` is unreadable. */
 export function unreadableAtStartMessage(path: string): string {
   return (
-    `${path} cannot be read now, and nothing in it was changed. Look at its owner and rights, whether its disk has room, is mounted and sound, ` +
-    "whether all of it was copied, and how many files may be open, and start the node again"
+    `${path} cannot be read now; nothing in it was changed. Check its owner and permissions, that its disk is mounted, healthy and not full, ` +
+    "that it was copied completely, and the open-file limit; then start the node again"
   );
 }
 

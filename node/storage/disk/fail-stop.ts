@@ -1,30 +1,36 @@
+/**
+ * Stops all writing after the first failed write or sync. The process then exits, and recovers at the next start from
+ * what is really on disk. Retrying would be unsafe: after a failed fsync, the next one succeeds although the pages are
+ * lost, and after ENOSPC, LevelDB acknowledges synced writes and then loses them.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 
-/**
- * Fail-stop after the first failed write or sync: nothing is written any more, and the process ends and recovers from what the
- * disk really holds. A retry could not be trusted: after a failed fsync the next one succeeds although the pages are lost, and
- * LevelDB acknowledges synced writes after an ENOSPC and loses them.
- */
+/** Remembers the first failure, and rejects every guarded write after it. */
 export class FailStop {
   #firstFailure: DepositoError | undefined;
   #onFailure: (error: DepositoError) => void = () => undefined;
 
-  /** Reports the first failure at once, even when the failed write is not awaited. */
+  /** Registers a callback that gets the first failure immediately, even if nobody awaits the failed write. */
   watch(onFailure: (error: DepositoError) => void): void {
     this.#onFailure = onFailure;
   }
 
-  /** @throws {DepositoError} `storage-failed` when any guarded write failed before. */
+  /** @throws {DepositoError} `storage-failed` if an earlier guarded write failed. */
   check(): void {
     if (this.#firstFailure !== undefined) {
-      throw new DepositoError("storage-failed", `the disk failed before: ${this.#firstFailure.message}`, {
-        cause: this.#firstFailure,
-      });
+      throw new DepositoError(
+        "storage-failed",
+        `storage has stopped after an earlier disk failure: ${this.#firstFailure.message}`,
+        {
+          cause: this.#firstFailure,
+        },
+      );
     }
   }
 
   /**
-   * Does one write or sync, unless one failed before; `operation` says which in the error.
+   * Runs one write or sync, unless an earlier one failed. `operation` describes it in the error message.
    * @throws {DepositoError} `storage-failed`
    */
   async guard<T>(operation: string, write: () => Promise<T>): Promise<T> {
@@ -36,7 +42,7 @@ export class FailStop {
     }
   }
 
-  /** Ends all writing from now on; the error to throw. */
+  /** Stops all further writes, and returns the error for the caller to throw. */
   fail(operation: string, cause: unknown): DepositoError {
     const reason = cause instanceof Error ? cause.message : String(cause);
     const error = new DepositoError("storage-failed", `${operation}: ${reason}`, { cause });

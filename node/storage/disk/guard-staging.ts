@@ -1,21 +1,25 @@
+/**
+ * A lenient variant of `FailStop.guard` for operations that nothing acknowledged depends on yet: creating or writing a
+ * staging file, and listing a directory. Running out of space or file descriptors fails only that call, not the store.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { FailStop } from "./fail-stop.ts";
 import { systemErrorCode } from "./storage-disk.ts";
 
 /**
- * As `FailStop.guard`, for what has promised nothing yet: making and filling a stage, reading names. A want of space or of
- * descriptors ends that one call there. Which failures end the whole store, and why:
+ * Runs one such operation. Which failures stop the whole store, and why:
  *
- *   no space in a write of    the kernel made no promise: the file is known to be incomplete, nothing can see it, and it is
- *   a stage                   removed. That upload alone ends, with `not-enough-space`; the room it took is free again.
- *   fdatasync, fsync          the kernel may have dropped pages and called them clean, in a directory those of names that
- *                             other blobs were acknowledged with. A second sync would succeed and mean nothing. Only a
- *                             new start, reading what is really there, knows more. No space is no exception: a file
- *                             system that allocates late reports it here, after the bytes were accepted.
- *   rename, unlink            whether the name changed is unknown, and nothing that depends on it can be acknowledged.
- *   any other write           a disk that refused one write with EIO or EROFS is not trusted with the next.
+ *   no space while writing    Does not stop it. The file is known to be incomplete, is invisible, and is removed.
+ *   a staging file            Only that upload fails, with `not-enough-space`, and its space is freed.
+ *   fdatasync, fsync          Stops it. The kernel may have dropped dirty pages and marked them clean, including
+ *                             directory entries of other, acknowledged blobs. A second sync would succeed and prove
+ *                             nothing; only a restart shows what is on disk. This includes ENOSPC, which a file
+ *                             system with delayed allocation reports here, after it accepted the bytes.
+ *   rename, unlink            Stops it. The outcome is unknown, so nothing that depends on it can be acknowledged.
+ *   any other write           Stops it. A disk that failed one write with EIO or EROFS is not trusted with the next.
  *
- * @throws {DepositoError} `not-enough-space`, `internal-error` (no descriptor left), `storage-failed`
+ * @throws {DepositoError} `not-enough-space`, `internal-error` (out of file descriptors), `storage-failed`
  */
 export async function guardStaging<T>(failStop: FailStop, operation: string, write: () => Promise<T>): Promise<T> {
   failStop.check();

@@ -1,30 +1,32 @@
-import { join } from "node:path";
-
 /**
- * The whole tree of one node's data directory. No other file spells one of these names.
+ * Defines the layout of a node's data directory. All stores get their paths from here.
  *
  *   <dir>/
- *   ├── lock/               an empty LevelDB; its opener owns <dir>                       (lock-directory.ts)
- *   ├── hard-state          8 KiB: identity, term, vote, what was promised                (hard-state-file.ts)
- *   ├── hard-state.new      the former, being created; never read
- *   ├── log-<n>/            LevelDB: the replicated log; `hard-state` names the <n> in use (log-store.ts)
- *   ├── catalog-<n>/        LevelDB: the applied catalog; likewise                         (catalog-store.ts)
- *   ├── blobs/              visible blobs, a file each; may be a mount of its own           (shards/shard-store.ts)
- *   │   └── stage/          such files being written, emptied on every start                (shards/shard-store.ts)
- *   ├── segments/           small blobs, many to a file; may be a mount of its own          (segments/segment-format.ts)
- *   │   └── mounted/        empty; tells the folder from a mount point                      (segments/segment-files.ts)
- *   ├── segment-index/      LevelDB: where in them each blob is; made anew when it is gone  (segments/segment-index.ts)
- *   ├── staged              the number that no blob was staged behind                       (blobs/staging-sequence.ts)
- *   ├── staged.new          the former, being written; never read
- *   ├── uploads/            what came so far of files that clients send in parts            (uploads/upload-store.ts)
- *   ├── scrub               how far verifying the blobs has come                           (scrub-progress-file.ts)
- *   └── scrub.new           the former, being written; never read
+ *   ├── lock/               an empty LevelDB; whoever has it open owns <dir>       (lock-directory.ts)
+ *   ├── hard-state          8 KiB: identity, term, vote, acknowledged position     (log/hard-state-file.ts)
+ *   ├── hard-state.new      temporary file for creating `hard-state`; never read
+ *   ├── log-<n>/            LevelDB: the Raft log; `hard-state` has the current n  (log/log-store.ts)
+ *   ├── catalog-<n>/        LevelDB: the applied catalog; n as for the log         (catalog/catalog-store.ts)
+ *   ├── blobs/              visible blobs, one file each; may be a separate mount  (blobs/shards/shard-store.ts)
+ *   │   └── stage/          blob files being written; emptied on every start       (blobs/shards/shard-store.ts)
+ *   ├── segments/           small blobs, many per file; may be a separate mount    (blobs/segments/segment-format.ts)
+ *   │   └── mounted/        empty; missing if `segments/` is a bare mount point    (blobs/segments/segment-files.ts)
+ *   ├── segment-index/      LevelDB: where each small blob is; rebuilt if missing  (blobs/segments/segment-index.ts)
+ *   ├── staged              an upper bound on the staging numbers issued so far    (blobs/staging-sequence.ts)
+ *   ├── staged.new          temporary file for replacing `staged`; never read
+ *   ├── uploads/            the bytes received so far for resumable uploads        (uploads/upload-store.ts)
+ *   ├── scrub               the progress of the scrub                              (scrub-progress-file.ts)
+ *   └── scrub.new           temporary file for replacing `scrub`; never read
  *
- * `lost+found` is tolerated, so that <dir> may be a mount point. A `stage/` beside `blobs/` is of a former release, and removed.
+ * `lost+found` is tolerated, so that <dir> may be a mount point. A `stage/` next to `blobs/` comes from an earlier
+ * release and is removed.
  */
+
+import { join } from "node:path";
+
 export type Layout = ReturnType<typeof layoutOf>;
 
-/** Builds every path below the data directory `root`; the only place that does. */
+/** Returns the paths below the data directory `root`. */
 export function layoutOf(root: string) {
   return {
     root,
@@ -46,9 +48,9 @@ export function layoutOf(root: string) {
   };
 }
 
-/** What a name directly below the data directory stands for; `foreign` when this program never makes such a name. */
+/** The kind of a top-level entry in the data directory; `foreign` if deposito never creates that name. */
 export type NameKind =
-  | { readonly type: "ignored" } // may lie in a blank directory too
+  | { readonly type: "ignored" } // also allowed in a blank directory
   | { readonly type: "part" }
   | { readonly type: "generation"; readonly of: "log" | "catalog"; readonly generation: number }
   | { readonly type: "foreign" };

@@ -1,3 +1,8 @@
+/**
+ * Wraps a LevelDB handle so that its writes and syncs are fail-stop (`fail-stop.ts`). The Raft log, the catalog and the
+ * segment index create and open their databases through this file.
+ */
+
 import type { Write } from "../../catalog/model/types.ts";
 import { classifyDiskError, unreadableAtStartMessage } from "./disk-errors.ts";
 import type { FailStop } from "./fail-stop.ts";
@@ -11,26 +16,25 @@ import {
   type StorageDisk,
 } from "./storage-disk.ts";
 
-/** How one LevelDB is opened. */
 export interface LevelDbOptions {
   readonly path: string;
   readonly memory: LevelDbMemory;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
-  /** All open LevelDBs, which must be closed in the end. */
+  /** Tracks the open databases, so that all of them can be closed at shutdown. */
   readonly openDatabases: Set<LevelDbStore>;
 }
 
-/** Creates a LevelDB where there is none; durable when it resolves. @throws {DepositoError} `storage-failed` */
+/** Creates a new LevelDB, which is durable when this resolves. @throws {DepositoError} `storage-failed` */
 export async function createLevelDb(options: LevelDbOptions): Promise<LevelDbStore> {
   const { path, memory, disk, failStop } = options;
   return new LevelDbStore(await failStop.guard(`creating ${path}`, () => disk.createLevelDb(path, memory)), options);
 }
 
 /**
- * Opens a LevelDB that exists.
- * @throws {LevelDamagedError}
- * @throws {DepositoError} `storage-failed` for everything else, such as a full disk, which says nothing about its content.
+ * Opens an existing LevelDB.
+ * @throws {LevelDbDamagedError}
+ * @throws {DepositoError} `storage-failed` for any other error, such as a full disk. The content may be intact.
  */
 export async function openLevelDb(options: LevelDbOptions): Promise<LevelDbStore> {
   const { path, memory, disk, failStop } = options;
@@ -43,7 +47,7 @@ export async function openLevelDb(options: LevelDbOptions): Promise<LevelDbStore
   }
 }
 
-/** An open LevelDB. Writes stop for good at the first failure of any write to the same disk. */
+/** An open LevelDB. It rejects all writes once any write that shares its `FailStop` has failed. */
 export class LevelDbStore implements LevelDbReader {
   readonly path: string;
   readonly #handle: LevelDbHandle;
@@ -75,14 +79,14 @@ export class LevelDbStore implements LevelDbReader {
   }
 
   /**
-   * All or nothing. With `sync` this write is durable; the ones before it only if each was synced too, else after `sync()`.
-   * @throws {DepositoError} `storage-failed`, then and ever after.
+   * Writes atomically. With `sync`, this write is durable, but earlier unsynced writes still need a call to `sync()`.
+   * @throws {DepositoError} `storage-failed`, from this and every later call.
    */
   async write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void> {
     await this.#failStop.guard(`writing ${this.path}`, () => this.#handle.write(writes, options));
   }
 
-  /** Makes every write so far durable. @throws {DepositoError} `storage-failed`, then and ever after. */
+  /** Makes all earlier writes durable. @throws {DepositoError} `storage-failed`, from this and every later call. */
   async sync(): Promise<void> {
     await this.#failStop.guard(`syncing ${this.path}`, () => this.#handle.sync());
   }

@@ -1,11 +1,17 @@
+/**
+ * Takes the exclusive lock that keeps two processes from using the same data directory, and turns locking failures into
+ * messages for the operator.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { unreadableAtStartMessage } from "./disk-errors.ts";
 import type { Layout } from "./layout.ts";
 import { type DiskLock, LevelDbDamagedError, LevelDbLockedError, type StorageDisk } from "./storage-disk.ts";
 
 /**
- * Takes the lock of a data directory, or refuses at once.
- * @throws {DepositoError} `data-directory-in-use`; `data-directory-foreign` when the lock itself is damaged; `storage-failed`
+ * Locks the data directory, or fails without waiting.
+ * @throws {DepositoError} `data-directory-in-use`; `data-directory-foreign` if the lock folder is damaged;
+ * `storage-failed`
  */
 export async function lockDirectory(disk: StorageDisk, layout: Layout): Promise<DiskLock> {
   try {
@@ -17,7 +23,7 @@ export async function lockDirectory(disk: StorageDisk, layout: Layout): Promise<
 
 function lockError({ root, lock }: Layout, error: unknown): DepositoError {
   if (error instanceof LevelDbLockedError) {
-    const message = `the data directory ${root} is in use by ${error.holder}: end that one first`;
+    const message = `the data directory ${root} is in use by ${error.holder}: stop that process first`;
     return new DepositoError("data-directory-in-use", message, { cause: error });
   }
   if (!(error instanceof LevelDbDamagedError)) {
@@ -26,7 +32,7 @@ function lockError({ root, lock }: Layout, error: unknown): DepositoError {
   return new DepositoError(
     "data-directory-foreign",
     `${lock} is damaged; it holds nothing but the lock. Make sure that no node runs on ${root}, ` +
-      "remove that folder, and start again.",
+      "remove the lock folder, and start again.",
     { cause: error },
   );
 }

@@ -1,87 +1,100 @@
+/**
+ * The interface through which the storage layer uses the file system and LevelDB. The same stores run on the real disk
+ * and on the simulator's in-memory disk.
+ *
+ *   data directory · hard state · log store · catalog store · blob store
+ *   ───────────────────────────── StorageDisk ─────────────────────────────
+ *   `systemDisk` (system/system-disk.ts):  │  the simulator's disk: injects lost and torn
+ *   node:fs, LevelDB and its files         │  writes, I/O errors, full disks and bit flips
+ */
+
 import type { Write } from "../../catalog/model/types.ts";
 
 /**
- * All that this folder needs of the operating system and of LevelDB, as one interface.
- *
- *   data directory · hard state · log store · catalog store · blob store          run unchanged over either
- *   ───────────────────────────── StorageDisk ─────────────────────────────
- *   `systemDisk` (system/system-disk.ts)      │  the simulator's disk, in memory: it forgets, tears, fails, fills and flips
- *   node:fs, LevelDB and its files     │
- *
- * Files reject with the system's own error, which `systemErrorCode` classifies. What was written is durable only behind a sync:
- * bytes behind `syncFile`, names behind `syncDirectory`.
+ * File operations reject with the operating system's error; `systemErrorCode` returns its code. Nothing is durable
+ * until it is synced: file content by `syncFile`, directory entries by `syncDirectory`.
  */
 export interface StorageDisk {
-  /** A new file, for writing; rejects with `EEXIST` when it is there already. */
+  /** Creates a file for writing. Rejects with `EEXIST` if it already exists. */
   create(path: string): Promise<number>;
-  /** A file that exists, or a directory for reading; `update` reads and writes, `synced` is for `writeSynced` alone. */
+  /**
+   * Opens an existing file, or a directory for reading. `update` allows reads and writes; `synced` is only for
+   * `writeSynced`.
+   */
   open(path: string, access: "read" | "update" | "synced"): Promise<number>;
-  /** Writes all of `parts`, one behind the other, from `position` on. */
+  /** Writes all `parts` consecutively, starting at `position`. */
   write(fd: number, parts: readonly Uint8Array[], position: number): Promise<void>;
   /** `write` and `syncFile` in one step, for callers that treat a failure of either alike. */
   writeSynced(fd: number, parts: readonly Uint8Array[], position: number): Promise<void>;
-  /** Fills `into` from `position` on, or less when the file ends; how many bytes were read. */
+  /** Reads from `position` until `into` is full or the file ends. Returns the number of bytes read. */
   read(fd: number, into: Buffer, position: number): Promise<number>;
-  /** Length of an open file. */
+  /** Returns the size of an open file. */
   sizeOf(fd: number): number;
-  /** Length of a file; undefined when there is none. */
+  /** Returns the size of a file, or undefined if it does not exist. */
   sizeAt(path: string): Promise<number | undefined>;
-  /** Syncs the bytes and whatever is needed to find them (fdatasync). */
+  /** Syncs the content and the metadata needed to read it (fdatasync). */
   syncFile(fd: number): Promise<void>;
-  /** Syncs the names in an open directory. */
+  /** Syncs the entries of an open directory. */
   syncDirectory(fd: number): Promise<void>;
   close(fd: number): void;
 
-  /** Names in a directory, in no order. */
+  /** Lists the names in a directory, in no particular order. */
   names(path: string): Promise<readonly string[]>;
-  /** Fine if it is there already. */
+  /** Succeeds if the directory already exists. */
   makeDirectory(path: string): Promise<void>;
-  /** Removes a directory, or a LevelDB, with everything in it; fine if it is not there. */
+  /** Removes a directory or a LevelDB recursively. Succeeds if it does not exist. */
   removeTree(path: string): Promise<void>;
-  /** Replaces the file that has the new name. */
+  /** Replaces any existing file at `to`. */
   rename(from: string, to: string): Promise<void>;
-  /** Gives a file a second name, which must be free. Not every file system can, and none across mounts. */
+  /**
+   * Creates a hard link at `to`, which must not exist. Some file systems cannot link, and none can link across mounts.
+   */
   link(from: string, to: string): Promise<void>;
-  /** Whether there was such a file. */
+  /** Returns whether the file existed. */
   unlink(path: string): Promise<boolean>;
-  /** The room on the file system of `path`. */
+  /** Returns the free and total space of the file system that contains `path`. */
   space(path: string): Promise<DiskSpace>;
 
   /**
-   * Locks the folder `path`, which is made with its parents where it is missing, until release or the end of this process.
-   * @throws {LevelLockedError} when it is locked already
+   * Locks the folder `path` until the lock is released or the process exits. Creates the folder and its parents if
+   * necessary.
+   * @throws {LevelDbLockedError} if it is already locked
    */
   lock(path: string): Promise<DiskLock>;
 
-  /** Creates a LevelDB where there is nothing; it and its name are durable when it resolves. */
+  /**
+   * Creates a LevelDB at a path that does not exist. The database and its directory entry are durable when this
+   * resolves.
+   */
   createLevelDb(path: string, memory: LevelDbMemory): Promise<LevelDbHandle>;
-  /** What a LevelDB takes on the disk. */
+  /** Returns the size of a LevelDB on disk. */
   levelDbBytes(path: string): Promise<number>;
   /**
-   * Cuts the write-ahead log of a LevelDB that is not open at the first batch that a crash left damaged or incomplete. It
-   * then opens with the state after one of its batches, the last synced one or a later. Undefined: nothing had to be cut.
+   * Truncates the write-ahead log of a closed LevelDB at the first batch that a crash left damaged or incomplete. The
+   * database then opens in the state after the last synced batch or a later one. Returns undefined if nothing was
+   * truncated.
    */
   repairLevelDb(path: string): Promise<WalTruncation | undefined>;
   /**
-   * Opens a LevelDB that exists. Without `repairLevelDb` before, batches that were not synced may be missing in the middle.
-   * @throws {LevelDamagedError} and {LevelLockedError}; anything else says nothing about its content.
+   * Opens an existing LevelDB. Unless `repairLevelDb` ran first, unsynced batches may be missing between others.
+   * @throws {LevelDbDamagedError} and {LevelDbLockedError}. Any other error does not imply that the content is damaged.
    */
   openLevelDb(path: string, memory: LevelDbMemory): Promise<LevelDbHandle>;
 }
 
 export interface DiskSpace {
-  /** What an unprivileged process may still write; 0 when inodes are short. */
+  /** The space available to an unprivileged process; 0 if too few inodes are free. */
   readonly freeBytes: number;
   readonly totalBytes: number;
 }
 
-/** What one LevelDB may take, in bytes; a write buffer may be held twice. */
+/** The memory budget of one LevelDB. Two write buffers may be in memory at once. */
 export interface LevelDbMemory {
   readonly writeBufferBytes: number;
   readonly cacheBytes: number;
 }
 
-/** One row, as it lies in LevelDB. */
+/** One row as stored in LevelDB. */
 export interface Row {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -94,43 +107,45 @@ export interface KeyRange {
 }
 
 /**
- * Reads of a LevelDB, or of a snapshot. Values are not verified: a damaged one may be returned.
- * @throws {LevelClosedError}; LevelDB's own error when it notices damage by itself.
+ * Reads from a LevelDB or a snapshot. Values are not verified, so they may be damaged.
+ * @throws {LevelDbClosedError}; LevelDB's own error if it detects damage.
  */
 export interface LevelDbReader {
   get(key: Uint8Array): Uint8Array | undefined;
   /**
-   * Rows in key order, in groups of about `groupBytes`, all as of the first call. A walk that ends has seen every row that
-   * LevelDB can find: its own errors are thrown, not skipped.
+   * Yields rows in key order, in groups of about `groupBytes`, all as of the first call. A scan that completes has
+   * returned every row that LevelDB can find: LevelDB's errors are thrown, not skipped.
    */
   rows(range: KeyRange, groupBytes: number): AsyncGenerator<readonly Row[]>;
-  /** At most `limit` first rows of the range. */
+  /** Returns the first rows of the range, at most `limit`. */
   first(range: KeyRange, limit: number): Promise<readonly Row[]>;
 }
 
-/** The content at one moment; must be closed. */
+/** A point-in-time view. The caller must close it. */
 export interface LevelDbSnapshot extends LevelDbReader {
   close(): Promise<void>;
 }
 
 /** An open LevelDB of raw bytes. */
 export interface LevelDbHandle extends LevelDbReader {
-  /** All or nothing. With `sync` this write is durable; the ones before it only if each was synced too, else after `sync()`. */
+  /**
+   * Writes atomically. With `sync`, this write is durable, but earlier unsynced writes still need a call to `sync()`.
+   */
   write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void>;
-  /** Makes every write so far durable. */
+  /** Makes all earlier writes durable. */
   sync(): Promise<void>;
   snapshot(): LevelDbSnapshot;
-  /** Ends every read under way. */
+  /** Closes the database. Reads in flight fail. */
   close(): Promise<void>;
 }
 
-/** What `repairLevelDb` took away. */
+/** Describes what `repairLevelDb` removed. */
 export interface WalTruncation {
   readonly path: string;
   readonly keptBytes: number;
   readonly lostBytes: number;
   readonly finding: string;
-  /** Newer files that went with it. */
+  /** Newer write-ahead log files that were deleted. */
   readonly removed: readonly string[];
 }
 
@@ -138,14 +153,17 @@ export interface DiskLock {
   release(): Promise<void>;
 }
 
-/** The files of a LevelDB are damaged, and it must be replaced. A missing one is another error: it may be unmounted. */
+/**
+ * A LevelDB's files are damaged, and it must be replaced. A missing database raises a different error, because its disk
+ * may only be unmounted.
+ */
 export class LevelDbDamagedError extends Error {
-  override readonly name = "LevelDamagedError";
+  override readonly name = "LevelDbDamagedError";
 }
 
 /** Another handle has the folder open. */
 export class LevelDbLockedError extends Error {
-  override readonly name = "LevelLockedError";
+  override readonly name = "LevelDbLockedError";
   readonly holder: "this process" | "another process";
 
   constructor(path: string, holder: "this process" | "another process", options?: ErrorOptions) {
@@ -154,12 +172,12 @@ export class LevelDbLockedError extends Error {
   }
 }
 
-/** The handle, or the snapshot, was closed by its owner, before the read or during it. */
+/** The owner closed the handle or snapshot before or during the read. */
 export class LevelDbClosedError extends Error {
-  override readonly name = "LevelClosedError";
+  override readonly name = "LevelDbClosedError";
 }
 
-/** The system's name for what went wrong, such as `ENOSPC`; undefined for an error that is not the system's. */
+/** Returns the code of a system error, such as `ENOSPC`, or undefined if the error has none. */
 export function systemErrorCode(error: unknown): string | undefined {
   return error instanceof Error ? (error as NodeJS.ErrnoException).code : undefined;
 }

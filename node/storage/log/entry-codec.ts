@@ -1,31 +1,32 @@
-import { hash } from "node:crypto";
-import { type LogIndex, logIndex, term } from "../../base/ids.ts";
-import { invariant } from "../../base/invariant.ts";
-import type { Entry, EntryKind, LogPosition } from "../../raft/types.ts";
-
 /**
- * A log entry in LevelDB. Its chain hash covers the hash of the entry before: so it is a checksum, detects gaps, and
- * identifies the whole log up to here.
+ * Encodes Raft log entries as LevelDB rows. Each entry has a chain hash that also covers the previous entry's hash, so
+ * it serves as a checksum, detects gaps, and identifies the whole log up to that entry.
  *
  *    0  16  chain hash: the first half of the SHA-256 of all that follows
- *   16  16  chain hash of the entry before, or of the base
+ *   16  16  chain hash of the previous entry, or of the base
  *   32   8  index
  *   40   8  term
  *   48   1  kind
  *   49   …  data, as it was proposed
  *
- * Chains are local to a node: nodes with the same entries and different bases have different chains.
+ * Chains are local to a node: nodes with the same entries but different bases have different chains.
  */
+
+import { hash } from "node:crypto";
+import { type LogIndex, logIndex, term } from "../../base/ids.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { Entry, EntryKind, LogPosition } from "../../raft/types.ts";
+
 const kinds: readonly EntryKind[] = ["noop", "command", "configuration"];
 const chainBytes = 16;
 const headerBytes = 49;
 
-/** A place in the log with its chain hash, as 32 hexadecimal digits. */
+/** A log position with its chain hash (32 hexadecimal digits). */
 export interface ChainedPosition extends LogPosition {
   readonly chain: string;
 }
 
-/** The entry's bytes on disk, continuing the chain after `previous`, and the new end of the log. */
+/** Encodes the entry that follows `previous`. Returns its bytes and the new end of the log. */
 export function encodeEntry(entry: Entry, previous: ChainedPosition): { value: Uint8Array; at: ChainedPosition } {
   invariant(
     entry.index === previous.index + 1 && entry.term >= previous.term,
@@ -42,7 +43,7 @@ export function encodeEntry(entry: Entry, previous: ChainedPosition): { value: U
   return { value, at: { index: entry.index, term: entry.term, chain } };
 }
 
-/** The entry after `previous`, or what is wrong with its bytes. */
+/** Decodes the entry that follows `previous`, or describes the damage. */
 export function decodeEntry(
   bytes: Uint8Array,
   previous: ChainedPosition,
@@ -50,12 +51,12 @@ export function decodeEntry(
   const read = decodeUnchained(bytes, logIndex(previous.index + 1));
   if ("damage" in read) return read;
   if (read.previousChain !== previous.chain)
-    return { damage: `entry ${read.at.index} does not continue the one before` };
+    return { damage: `entry ${read.at.index} does not match the chain hash of the previous entry` };
   if (read.at.term < previous.term) return { damage: `entry ${read.at.index} goes back to term ${read.at.term}` };
   return read;
 }
 
-/** The entry at `index`, checked by itself and not against the one before. */
+/** Decodes the entry at `index` and verifies its checksum, but not its link to the previous entry. */
 export function decodeUnchained(
   bytes: Uint8Array,
   index: LogIndex,
@@ -63,11 +64,11 @@ export function decodeUnchained(
   | { readonly entry: Entry; readonly at: ChainedPosition; readonly previousChain: string }
   | { readonly damage: string } {
   const value = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (value.byteLength < headerBytes) return { damage: `entry ${index} is cut to ${value.byteLength} bytes` };
+  if (value.byteLength < headerBytes) return { damage: `entry ${index} is truncated to ${value.byteLength} bytes` };
   const chain = value.toString("hex", 0, chainBytes);
   if (chain !== digest(value.subarray(chainBytes))) return { damage: `entry ${index} has a wrong checksum` };
   const stored = Number(value.readBigUInt64BE(32));
-  if (stored !== index) return { damage: `entry ${stored} lies in the place of ${index}` };
+  if (stored !== index) return { damage: `expected entry ${index}, found entry ${stored}` };
   const kind = kinds[value.readUInt8(48)];
   if (kind === undefined) return { damage: `entry ${index} is of unknown kind` };
   const at = { index, term: term(Number(value.readBigUInt64BE(40))), chain };
@@ -78,12 +79,12 @@ export function decodeUnchained(
   };
 }
 
-/** The beginning of a new log after `base`, which is the founding or a snapshot. */
+/** Returns the start of a new hash chain. `base` is the position of the cluster's bootstrap or of a snapshot. */
 export function newLogBase(base: LogPosition): ChainedPosition {
   return { index: base.index, term: base.term, chain: digest(Buffer.from(`log after ${base.index} of ${base.term}`)) };
 }
 
-/** The base row: 16 bytes checksum, 16 chain hash, 8 index, 8 term. */
+/** Encodes the base row: checksum (16 bytes), chain hash (16), index (8), term (8). */
 export function encodeBase(base: ChainedPosition): Uint8Array {
   const value = Buffer.alloc(48);
   value.write(base.chain, chainBytes, "hex");
@@ -93,7 +94,7 @@ export function encodeBase(base: ChainedPosition): Uint8Array {
   return value;
 }
 
-/** The base, or undefined when the row is damaged. */
+/** Decodes the base row, or returns undefined if it is damaged. */
 export function decodeBase(bytes: Uint8Array): ChainedPosition | undefined {
   const value = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (value.byteLength !== 48 || value.toString("hex", 0, chainBytes) !== digest(value.subarray(chainBytes))) {
@@ -106,7 +107,7 @@ export function decodeBase(bytes: Uint8Array): ChainedPosition | undefined {
   };
 }
 
-/** The key of the base row, before all entries. */
+/** The key of the base row, which sorts before all entries. */
 export const baseKey: Uint8Array = Buffer.of(0);
 
 /** The key of the entry at `index`; keys are in index order. */
@@ -117,7 +118,7 @@ export function entryKey(index: number): Uint8Array {
   return key;
 }
 
-/** The key after all entries. */
+/** A key that sorts after all entries. */
 export const entriesEnd: Uint8Array = Buffer.of(2);
 
 function digest(bytes: Uint8Array): string {

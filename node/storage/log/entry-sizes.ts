@@ -1,7 +1,11 @@
+/**
+ * Tracks the size of each Raft log entry in memory, so that the log store knows its total size after truncating either
+ * end, without reading the disk.
+ */
+
 import { invariant } from "../../base/invariant.ts";
 import type { LogSize } from "../types.ts";
 
-/** The size of each entry of a log, so that the log's size is known after a cut at either end without a read. */
 export class EntrySizes {
   #sizes: number[] = [];
   #sizeBytes = 0;
@@ -10,7 +14,6 @@ export class EntrySizes {
     return { entries: this.#sizes.length, sizeBytes: this.#sizeBytes };
   }
 
-  /** One more entry behind the others. */
   push(sizeBytes: number): void {
     this.#sizes.push(sizeBytes);
     this.#sizeBytes += sizeBytes;
@@ -26,7 +29,10 @@ export class EntrySizes {
   }
 
   #drop(from: number, count: number): void {
-    invariant(count >= 0 && from + count <= this.#sizes.length, () => `${count} from ${from} of ${this.#sizes.length}`);
+    invariant(
+      count >= 0 && from + count <= this.#sizes.length,
+      () => `cannot drop ${count} entries at offset ${from} from a log of ${this.#sizes.length}`,
+    );
     for (const sizeBytes of this.#sizes.splice(from, count)) this.#sizeBytes -= sizeBytes;
   }
 }

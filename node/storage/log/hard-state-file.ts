@@ -1,3 +1,16 @@
+/**
+ * Reads and writes the hard-state file, which holds the node's identity, Raft term and vote, acknowledged log position,
+ * and current log and catalog generations. The file has two slots in different pages. Writes alternate between them,
+ * and each is synced before the next, so a torn write leaves the other slot intact.
+ *
+ *      0  slot for even sequence numbers, 512 bytes
+ *   4096  slot for odd sequence numbers, 512 bytes
+ *   8192  end of file; the size never changes, so that a sync is one disk write
+ *
+ * Term, vote, identity and generations are written to both slots before they are relied on. Losing one slot can
+ * therefore roll back the acknowledged position, but never a vote or a generation.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import { syncAncestors, syncDirectory } from "../disk/directories.ts";
@@ -6,29 +19,19 @@ import type { Layout } from "../disk/layout.ts";
 import { type StorageDisk, systemErrorCode } from "../disk/storage-disk.ts";
 import { decodeSlot, encodeSlot, type StoredHardState, slotBytes } from "./hard-state-slot.ts";
 
-/**
- * The hard-state file: two slots in different pages, written in turn, each write synced before the next.
- *
- *      0  slot of even sequence numbers, 512 bytes        a write that did not finish
- *   4096  slot of odd sequence numbers, 512 bytes         leaves the other slot whole
- *   8192  end; never grows or shrinks, so that a sync is one disk write
- *
- * Term, vote, identity and generations are written to both slots before they are relied on: the loss of one slot can
- * then never bring back a vote or a removed generation, only an older promise.
- */
 const fileBytes = 8192;
 const pageBytes = 4096;
 
-/** What reading the file found. */
 export interface LoadedHardState {
   readonly file: HardStateFile;
-  /** One slot is not whole, or the disk has put the other one in its place: what it said is unknown. */
+  /** One slot is corrupt, or was overwritten by a misdirected write. Its content is unknown. */
   readonly slotDamaged: boolean;
 }
 
 /**
- * How often the file was written before a vote or an acknowledgement: by now, and when it was opened. What else is written does not
- * count, nor what refused starts wrote: however often an older copy is started, it never seems to be as new as what the group knows.
+ * The number of writes to the file that preceded a vote or an acknowledgement: currently (`now`) and when it was opened
+ * (`found`). The cluster uses this count to detect a stale copy of a data directory. Other writes and writes during
+ * refused starts are excluded, so restarting a stale copy never makes it look current.
  */
 export interface HardStateWrites {
   readonly now: number;
@@ -38,11 +41,14 @@ export interface HardStateWrites {
 interface HardStateOptions {
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
-  /** A file of the first release stays one, which that release can open again: it has no field for what does not count. */
+  /**
+   * Keeps a file of the first release in that format, so that release can still open it. That format has no `refused`
+   * field.
+   */
   readonly keepsFormat?: boolean;
 }
 
-/** Creates the file with `state` in both slots; it appears under its name whole and synced, or not at all. */
+/** Atomically and durably creates the file, with `state` in both slots. */
 export async function createHardState(
   layout: Layout,
   state: StoredHardState,
@@ -72,9 +78,9 @@ export async function createHardState(
 }
 
 /**
- * Makes durable that the file is found under its name. A process that was killed before this leaves a name that the next one
- * sees, and a power cut takes away. After a sync that failed that cannot be told any more, since the next one succeeds: such a
- * disk may still lose the file, and without it the directory is refused.
+ * Makes the file's directory entry durable. A process that is killed before this sync leaves an entry that the next
+ * process sees but that a power cut can still remove. A failed sync cannot be detected later, because the next one
+ * succeeds. Such a disk may still lose the file, and the data directory is then refused.
  */
 async function syncHardStateName({ root }: Layout, { disk, failStop }: HardStateOptions): Promise<void> {
   await failStop.guard(`syncing ${root}`, async () => {
@@ -84,8 +90,8 @@ async function syncHardStateName({ root }: Layout, { disk, failStop }: HardState
 }
 
 /**
- * Reads the file, whose name is durable then; undefined when there is none.
- * @throws {DepositoError} `data-directory-foreign` when neither slot is whole; `storage-failed`.
+ * Reads the file and makes its directory entry durable. Returns undefined if the file does not exist.
+ * @throws {DepositoError} `data-directory-foreign` if both slots are damaged; `storage-failed`.
  */
 export async function loadHardState(layout: Layout, options: HardStateOptions): Promise<LoadedHardState | undefined> {
   const { disk, failStop } = options;
@@ -95,22 +101,22 @@ export async function loadHardState(layout: Layout, options: HardStateOptions): 
   if (newest === undefined) {
     throw new DepositoError(
       "data-directory-foreign",
-      `${layout.hardState} is damaged: what this node voted for and promised is lost. Remove the node from the ` +
+      `${layout.hardState} is damaged: this node's vote and acknowledged log position are lost. Remove the node from the ` +
         "cluster, move its data directory away, and add it again.",
     );
   }
   const { page, state } = newest;
-  // The next write must not be made over the newest slot, wherever the disk has put that.
+  // The next write must not overwrite the newest slot, even if that slot is on the wrong page.
   const sequence = newest.sequence + (isOnExpectedPage(newest) ? 0 : 1);
   invariant((sequence + 1) % 2 !== page, () => `slot ${sequence + 1} would replace the newest one`);
   const fd = await failStop.guard(`opening ${layout.hardState}`, () => disk.open(layout.hardState, "synced"));
   const slotDamaged = !slots.every((slot) => slot !== undefined && isOnExpectedPage(slot));
-  // The damaged one may have been the newest.
+  // The damaged slot may have held the newest write.
   const writesAtOpen = newest.sequence + (slotDamaged ? 1 : 0);
   return { file: new HardStateFile(fd, { sequence, state, writesAtOpen }, options), slotDamaged };
 }
 
-/** Both slots, by their places; undefined when there is no file. */
+/** Returns both slots in page order, or undefined if the file does not exist. */
 async function readSlots(
   layout: Layout,
   options: HardStateOptions,
@@ -139,7 +145,7 @@ async function openExisting(disk: StorageDisk, path: string): Promise<number | u
 }
 
 interface FoundSlot {
-  /** Number of the page that it lies in. */
+  /** The page in which the slot was found. */
   readonly page: number;
   readonly sequence: number;
   readonly state: StoredHardState;
@@ -152,19 +158,19 @@ async function readSlot(disk: StorageDisk, fd: number, page: number): Promise<Fo
   return slot && { page, ...slot };
 }
 
-/** A whole slot in the place of the other was misdirected by the disk: it counts, but what lay there is lost. */
+/** A valid slot on the wrong page is a misdirected write. It is still used, but the slot that it overwrote is lost. */
 function isOnExpectedPage({ page, sequence }: FoundSlot): boolean {
   return sequence % 2 === page;
 }
 
-/** The open file. Updates may be asked for by several owners at once; they take effect one after the other. */
+/** The open hard-state file. Concurrent updates are allowed, and are applied one at a time. */
 export class HardStateFile {
   readonly #fd: number;
   readonly #disk: StorageDisk;
   readonly #failStop: FailStop;
   readonly #keepsFirstFormat: boolean;
   readonly #writesAtOpen: number;
-  /** Starts before this one that do not count. */
+  /** The number of earlier starts that were never reported to the cluster or that peers refused. */
   readonly uncountedStarts: number;
   #sequence: number;
   #state: StoredHardState;
@@ -189,7 +195,7 @@ export class HardStateFile {
     this.#counts = { ackWrites: this.#writesAtOpen, start: false };
   }
 
-  /** What is on disk, as of the last update that finished. */
+  /** The state on disk as of the last completed update. */
   get state(): StoredHardState {
     return this.#state;
   }
@@ -199,24 +205,31 @@ export class HardStateFile {
   }
 
   /**
-   * Makes the changed fields durable, all at once. A change of the promise and the commit index alone is one write, any other two.
+   * Makes the changed fields durable atomically. Changing only `promised` or `commitIndex` takes one write; anything
+   * else takes two.
    * @throws {DepositoError} `storage-failed`
    */
   update(change: Partial<StoredHardState>): Promise<void> {
     return this.#serialize(() => this.#apply(change, this.#counts));
   }
 
-  /** Likewise, before a vote or an acknowledgement that depends on it: this write counts. @throws {DepositoError} `storage-failed` */
+  /**
+   * Like `update`, for a change that a vote or an acknowledgement depends on. Increments `writes.now`.
+   * @throws {DepositoError} `storage-failed`
+   */
   updateBeforeAck(change: Partial<StoredHardState>): Promise<void> {
     return this.#serialize(() => this.#apply(change, { ...this.#counts, ackWrites: this.#counts.ackWrites + 1 }));
   }
 
-  /** The group is about to hear of this start: it counts. @throws {DepositoError} `storage-failed` */
+  /** Counts this start, just before it is reported to the cluster. @throws {DepositoError} `storage-failed` */
   countStart(): Promise<void> {
     return this.#serialize(() => this.#apply({}, { ...this.#counts, start: true }));
   }
 
-  /** Peers have refused this start: the next one finds everything as this one did. @throws {DepositoError} `storage-failed` */
+  /**
+   * Rolls the counters back after peers refused this start, so that the next start sees the same values.
+   * @throws {DepositoError} `storage-failed`
+   */
   markStartRefused(): Promise<void> {
     this.#isRefused = true;
     return this.#serialize(() => this.#apply({}, this.#counts));
@@ -224,7 +237,7 @@ export class HardStateFile {
 
   #serialize(work: () => Promise<void>): Promise<void> {
     const done = this.#queue.then(work);
-    // The next update runs whatever became of this one; the failure is this caller's, and the fail-stop's memory.
+    // A failed update does not block the queue: its caller gets the error, and `FailStop` remembers it.
     this.#queue = done.catch(() => undefined);
     return done;
   }
@@ -240,7 +253,8 @@ export class HardStateFile {
       next.term > this.#state.term ||
         (next.term === this.#state.term &&
           (this.#state.votedFor === undefined || this.#state.votedFor === next.votedFor)),
-      () => `from vote ${this.#state.votedFor} in ${this.#state.term} to ${next.votedFor} in ${next.term}`,
+      () =>
+        `the vote cannot change from ${this.#state.votedFor} in term ${this.#state.term} to ${next.votedFor} in term ${next.term}`,
     );
     const counts = this.#isRefused ? { ackWrites: this.#writesAtOpen, start: false } : wanted;
     const fields = Object.keys(change);
@@ -262,7 +276,7 @@ export class HardStateFile {
   }
 }
 
-/** Writes that count, and whether this start does. */
+/** The number of writes that preceded a vote or an acknowledgement, and whether this start is counted. */
 interface WriteCounts {
   readonly ackWrites: number;
   readonly start: boolean;

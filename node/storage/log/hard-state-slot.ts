@@ -1,3 +1,8 @@
+/**
+ * The schema and binary encoding of one 512-byte slot of the hard-state file (`hard-state-file.ts`). A slot holds the
+ * node's identity, Raft term and vote, and acknowledged log position, protected by a checksum.
+ */
+
 import { crc32 } from "node:zlib";
 import { z } from "zod";
 import { idSchema } from "../../base/id-schema.ts";
@@ -13,12 +18,12 @@ import {
 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 
-/** The last entry that may have been promised to others: its place, and the chain hash that ties it to all before. */
+/** The acknowledged position: the last log entry that this node may have acknowledged, with its chain hash. */
 export interface AckedEntry {
   readonly index: LogIndex;
   /** 32 hexadecimal digits, see `entry-codec.ts`. */
   readonly chain: string;
-  /** Left out where the slot does not say it: no later than the term of the hard state. */
+  /** Absent if the slot does not record it. It is then at most the term of the hard state. */
   readonly term?: Term;
 }
 
@@ -30,17 +35,18 @@ const termAt = 504;
 const magic = 0x44_50_48_31; // "DPH1"
 
 /**
- * One slot of the hard-state file, always 512 bytes:
+ * Encodes one slot, always 512 bytes:
  *
  *    0  4  magic "DPH1"
  *    4  4  CRC32 of all that follows, up to the end of the slot
- *    8  8  sequence number: the slot with the higher one counts
+ *    8  8  sequence number: the slot with the higher one is current
  *   16  4  length of the JSON
  *   20  …  JSON, then zeros
- *  498  6  commit index; 0: not known
- *  504  8  term of the promised entry; 0: not known
+ *  498  6  commit index; 0 if unknown
+ *  504  8  term of the acknowledged entry; 0 if unknown
  *
- * Builds that do not know the last fields pass over them, open the file, and write zeros there. So their JSON stays as it is.
+ * The last two fields are outside the JSON so that older builds can still open the file. Those builds ignore the fields
+ * and write zeros there.
  */
 export function encodeSlot(sequence: number, state: StoredHardState): Buffer {
   const slot = Buffer.alloc(slotBytes);
@@ -58,7 +64,7 @@ export function encodeSlot(sequence: number, state: StoredHardState): Buffer {
   return slot;
 }
 
-/** The slot's content, or undefined when it is damaged. */
+/** Decodes a slot, or returns undefined if it is damaged. */
 export function decodeSlot(
   slot: Uint8Array,
 ): { readonly sequence: number; readonly state: StoredHardState } | undefined {
@@ -80,7 +86,7 @@ function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    return undefined; // there is no other error than bad syntax
+    return undefined; // only a syntax error is possible
   }
 }
 
@@ -94,9 +100,9 @@ const storedHardState = z.strictObject({
   votedFor: idSchema(parseNodeId).optional(),
   promised: z.strictObject({ index: nonNegativeInt.transform(logIndex), chain: z.string().regex(/^[0-9a-f]{32}$/) }),
   /**
-   * What is not known of the promises. `claim`: a slot was damaged, so the promise in the other may be too low, and only the
-   * consensus core can tell when all is well. `entries` is written by earlier builds, and says no more than the log does when
-   * it is compared with the promise.
+   * Whether the acknowledged position is in doubt. `claim`: a slot was damaged, so the position in the other slot may
+   * be too low, and only the Raft core can decide when the node has recovered. `entries`: written only by earlier
+   * builds; comparing the log with the acknowledged position gives the same information.
    */
   lost: z.enum(["nothing", "entries", "claim"]),
   /** The `<n>` of `log-<n>` and `catalog-<n>`; 0 while there is none. */
@@ -104,19 +110,21 @@ const storedHardState = z.strictObject({
   catalogGeneration: nonNegativeInt,
   /** The catalog of this generation is damaged and must not be used. */
   catalogCondemned: z.boolean(),
-  /** The backup that the catalog came from, until this node's replicas were compared with it. */
+  /**
+   * The backup that the catalog was restored from. Cleared once this node's replicas are reconciled with that catalog.
+   */
   restored: idSchema(parseBackupId).optional(),
   /**
-   * How many writes of this file, and how many starts, do not count: writes that promise nothing to peers, and starts that reported
-   * nothing or that peers refused.
+   * The numbers of uncounted writes and uncounted starts. A write is uncounted if no vote or acknowledgement depends on
+   * it. A start is uncounted if it was never reported or peers refused it.
    */
   refused: z.tuple([nonNegativeInt, nonNegativeInt]).optional(),
 });
 
 /** Everything in the hard-state file. */
 export type StoredHardState = Readonly<Omit<z.output<typeof storedHardState>, "promised">> & {
-  /** Stays as it is while the log ends before it, because the disk lost entries. */
+  /** The acknowledged position. If the disk loses entries, it stays unchanged until the log reaches it again. */
   readonly promised: AckedEntry;
-  /** Entries of the log up to here are committed; perhaps later ones, too. */
+  /** Entries up to this index are committed; later ones may be too. */
   readonly commitIndex?: LogIndex;
 };

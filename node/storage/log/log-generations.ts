@@ -1,3 +1,8 @@
+/**
+ * Creates, verifies and copies generations of the Raft log. A generation is one LevelDB (`log-<n>/`); log recovery and
+ * snapshot installation replace the log by switching to a new one.
+ */
+
 import { logIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { LogPosition } from "../../raft/types.ts";
@@ -24,14 +29,17 @@ export interface LogContent {
   readonly db: LevelDbStore;
   readonly base: ChainedPosition;
   readonly last: ChainedPosition;
-  /** Where each term starts, from the first entry to the last. */
+  /** The first position of each term, in ascending order. */
   readonly termRuns: readonly LogPosition[];
   readonly sizes: EntrySizes;
-  /** Why the log ends too early at `last`: the next entry is missing or wrong, or contradicts the promise. */
+  /**
+   * Why the log ends prematurely at `last`: the next entry is missing, is corrupt, or conflicts with the acknowledged
+   * position.
+   */
   readonly damage: string | undefined;
 }
 
-/** Creates the LevelDB of a log generation: the base row, and nothing after it. */
+/** Creates the LevelDB of a log generation, containing only the base row. */
 export async function createLog(
   context: StorageContext,
   generation: number,
@@ -42,7 +50,10 @@ export async function createLog(
   return db;
 }
 
-/** Opens a log, reads all of it and compares it with the promise; a text says why it cannot be used at all. */
+/**
+ * Opens a log, verifies every entry, and compares it with the acknowledged position. If the log is entirely unusable,
+ * returns the reason instead.
+ */
 export async function readLog(
   context: StorageContext,
   generation: number,
@@ -66,7 +77,7 @@ export async function readLog(
 function readBase(context: StorageContext, db: LevelDbStore): ChainedPosition | string {
   try {
     const row = db.get(baseKey);
-    return (row === undefined ? undefined : decodeBase(row)) ?? "the base row is gone or damaged";
+    return (row === undefined ? undefined : decodeBase(row)) ?? "the base row is missing or damaged";
   } catch (error) {
     return describeDamage(context, db, error);
   }
@@ -81,14 +92,14 @@ async function verifyEntries(context: StorageContext, db: LevelDbStore, base: Ch
   try {
     for await (const rows of db.rows(entriesAfter(base), groupBytes)) {
       for (const { key, value } of rows) {
-        // Only at its end does the walk tell whether it has passed over what cannot be read now.
+        // Keep scanning after damage: LevelDB reports skipped unreadable data only at the end of the scan.
         if (finding !== undefined) break;
         const expected = logIndex(last.index + 1);
         const isNext = Buffer.compare(key, entryKey(expected)) === 0;
         const read = isNext ? decodeEntry(value, last) : { damage: `entry ${expected} is missing` };
         if ("damage" in read) finding = read.damage;
         else if (read.at.index === promised.index && read.at.chain !== promised.chain)
-          finding = `entry ${expected} is not the one that was promised`;
+          finding = `entry ${expected} differs from the entry that was acknowledged`;
         else {
           if (termRuns.at(-1)?.term !== read.at.term) termRuns.push({ index: read.at.index, term: read.at.term });
           sizes.push(value.byteLength);
@@ -101,36 +112,41 @@ async function verifyEntries(context: StorageContext, db: LevelDbStore, base: Ch
   }
   if (finding !== undefined) return result(finding);
   return result(
-    last.index < promised.index ? `the log ends at ${last.index}, before the promised ${promised.index}` : undefined,
+    last.index < promised.index
+      ? `the log ends at ${last.index}, before the acknowledged index ${promised.index}`
+      : undefined,
   );
 }
 
-/** Copies the verified entries into a new generation; synced when it resolves. */
+/** Copies the verified entries into a new generation and syncs it. */
 export async function copyLog(context: StorageContext, content: LogContent, generation: number): Promise<LevelDbStore> {
   const db = await createLog(context, generation, content.base);
   if (content.last.index === content.base.index) return db;
   let copied: number = content.base.index;
-  // The same range that was read before: with another one LevelDB could meet a damaged table before the end.
+  // Scan the same range as the verification did. With a different range, LevelDB could hit a damaged table earlier.
   for await (const rows of content.db.rows(entriesAfter(content.base), groupBytes)) {
     const verified = rows.slice(0, content.last.index - copied);
     await db.write(verified, { sync: false });
     copied += verified.length;
     if (copied === content.last.index) break;
   }
-  invariant(copied === content.last.index, () => `copied entries up to ${copied} of ${content.last.index}`);
+  invariant(
+    copied === content.last.index,
+    () => `expected to copy entries up to ${content.last.index}, stopped at ${copied}`,
+  );
   await db.write([{ key: baseKey, value: encodeBase(content.base) }], { sync: true });
   await db.sync();
   return db;
 }
 
-/** The keys of all entries after `base`. */
+/** Returns the key range of all entries after `base`. */
 export function entriesAfter(base: LogPosition) {
   return { from: entryKey(base.index + 1), before: entriesEnd };
 }
 
 /**
- * The damage as text. @throws {DepositoError} `storage-failed` for other errors: the start fails, and nothing is
- * replaced.
+ * Describes a corruption error as text.
+ * @throws {DepositoError} `storage-failed` for other errors, so that startup fails and the log is not replaced.
  */
 function describeDamage({ failStop }: StorageContext, { path }: LevelDbStore, error: unknown): string {
   if (error instanceof LevelDbClosedError) throw error;

@@ -1,3 +1,17 @@
+/**
+ * Recovers the Raft log at startup. The whole log is verified and compared with the acknowledged position in the
+ * hard-state file:
+ *
+ *   intact, and contains the acknowledged entry     → used as it is
+ *   damaged, or lacks or contradicts that entry     → its valid prefix is copied into a new generation
+ *   cannot be opened                                → a new, empty generation starts after the last applied entry
+ *   lacks or contradicts the last applied entry     → likewise (a snapshot was installed, but the log not yet reset)
+ *
+ * If the recovered log ends before the acknowledged position, that position is kept and still binds the node: see
+ * `raft/lost-acks.ts`. A damaged log is never repaired in place, because LevelDB would have to read the damaged blocks
+ * to delete them.
+ */
+
 import { type LogIndex, logIndex, type Term, term } from "../../base/ids.ts";
 import { isUpToDateWith } from "../../raft/log-position.ts";
 import type { LogPosition } from "../../raft/types.ts";
@@ -8,26 +22,14 @@ import type { HardStateFile } from "./hard-state-file.ts";
 import { copyLog, createLog, type LogContent, readLog } from "./log-generations.ts";
 import { ackedPosition, LogStoreOnDisk, toAckedEntry } from "./log-store.ts";
 
-/**
- * Opening the log: it is read in full and compared with the promise in the hard-state file.
- *
- *   whole, and the promise is in it                                → used as it is
- *   shorter than the promise, contradicts it, or damaged somewhere → the good part before that is copied into a new generation
- *   cannot be opened                                               → a new, empty generation after the last applied entry
- *   ends before the last applied entry, or contradicts it          → the same: a snapshot was installed, and the log was not
- *                                                                    reset yet
- *
- * If the log then ends before the promise, the promise stays, and still binds the node: see `raft/lost-acks.ts`.
- * A damaged log is never repaired in place: LevelDB would have to read the damaged blocks to delete them.
- */
 interface RecoveryPlan {
-  /** Whether the log reaches the promise. */
+  /** Whether the log reaches the acknowledged position. */
   readonly hasAckedEntries: boolean;
-  /** Undefined: the files can be used as they are. */
+  /** What the new generation contains; undefined if the existing one is used as it is. */
   readonly replaceWith: "valid-prefix" | "nothing" | undefined;
 }
 
-/** Opens the log; `applied` is where the catalog stands, undefined when there is no catalog. */
+/** Opens the log. `applied` is the catalog's last applied entry, or undefined if there is no catalog. */
 export async function openLog(
   context: StorageContext,
   hardState: HardStateFile,
@@ -44,11 +46,13 @@ export async function openLog(
   const log = await executePlan(context, plan, found, { generation, applied });
   const { db, base, last, termRuns, sizes } = log;
   const before = ackedPosition(hardState.state);
-  // Entries after the promise were synced before a crash. They may be acknowledged from now on, so the promise must cover them.
+  // Entries beyond the acknowledged position were synced just before a crash. The node may acknowledge them from here
+  // on, so the position must cover them.
   const promised = plan.hasAckedEntries || isUpToDateWith(last, before) ? last : before;
-  // Every vote was in both slots before it was sent; only the term of an entry can be newer than a surviving slot.
+  // Every vote is in both slots before it is sent. Only an entry's term can be newer than a surviving slot.
   const vote = last.term > currentTerm ? { term: last.term, votedFor: undefined } : { term: currentTerm, votedFor };
-  // The commit index holds only for the entries that the promise's chain hash covers; without it, these may be others.
+  // The commit index applies only to entries that the acknowledged chain hash covers. Without a match, the log may hold
+  // different entries.
   const commitIndex = logIndex(
     plan.hasAckedEntries ? Math.min(hardState.state.commitIndex ?? 0, stored.index, last.index) : 0,
   );
@@ -74,7 +78,7 @@ export async function openLog(
   });
 }
 
-/** Where an index may be any. */
+/** Stands in for an acknowledged index that is unknown and could be any value. */
 const maxIndex = logIndex(Number.MAX_SAFE_INTEGER);
 
 function planRecovery(found: LogContent | string, applied: LogPosition | undefined): RecoveryPlan {
@@ -106,7 +110,7 @@ async function executePlan(
   return { ...found, db: await copyLog(context, found, to.generation) };
 }
 
-/** The term at `index`; undefined when the log ends before it. */
+/** Returns the term at `index`, or undefined if the log ends before it. */
 function termAt(log: LogContent, index: LogIndex): Term | undefined {
   if (index > log.last.index) return undefined;
   if (index === log.base.index) return log.base.term;

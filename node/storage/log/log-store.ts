@@ -1,3 +1,8 @@
+/**
+ * Implements `LogStore`, the durable Raft log. Entries are stored in LevelDB. The last acknowledged position
+ * (`promised`) is stored separately in the hard-state file, so that the node notices if LevelDB loses entries.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { LogIndex } from "../../base/ids.ts";
 import { logIndex } from "../../base/ids.ts";
@@ -25,7 +30,7 @@ import type { AckedEntry, StoredHardState } from "./hard-state-slot.ts";
 import { createLog } from "./log-generations.ts";
 
 const entriesPerTrim = 4096;
-const damagedMessage = "the log is damaged on disk; restart this node to have it refilled";
+const damagedMessage = "the log is damaged on disk; restart this node to recover the entries from its peers";
 
 /** The log as `log-recovery.ts` found it. */
 export interface RecoveredLog {
@@ -39,13 +44,13 @@ export interface RecoveredLog {
 }
 
 /**
- * The log in LevelDB, tied to its promise in the hard-state file. One `persist`:
+ * One `persist` writes in this order:
  *
- *   1  hard state: term and vote; the promise lowered to before the first replaced entry   (only if there is any of these)
- *   2  LevelDB, one synced batch: replaced entries out, new ones in
- *   3  hard state: the promise raised to the last entry, and the commit index
+ *   1  hard state, only if needed: term and vote; the acknowledged position, lowered to before any replaced entry
+ *   2  LevelDB, in one synced batch: deletes the replaced entries and adds the new ones
+ *   3  hard state: the acknowledged position, raised to the last entry; the commit index
  *
- * Whenever the process dies, the promise on disk covers everything that was acknowledged, and nothing that is not in the log.
+ * At any crash point, the position on disk covers every acknowledged entry, and no entry that the log lacks.
  */
 export class LogStoreOnDisk implements LogStore {
   readonly recovered: LogStore["recovered"];
@@ -79,7 +84,7 @@ export class LogStoreOnDisk implements LogStore {
     const { total } = this.#sizes;
     invariant(
       total.entries === this.#last.index - this.#base.index,
-      () => `${total.entries} entries in ${this.#base.index + 1} to ${this.#last.index}`,
+      () => `found ${total.entries} entry sizes for a log of ${this.#base.index + 1} to ${this.#last.index}`,
     );
     return total;
   }
@@ -96,9 +101,12 @@ export class LogStoreOnDisk implements LogStore {
     }
     invariant(
       first.index > this.#base.index && first.index <= this.#last.index + 1,
-      () => `append at ${first.index} to a log of ${this.#base.index + 1} to ${this.#last.index}`,
+      () => `cannot append at ${first.index} to a log of ${this.#base.index + 1} to ${this.#last.index}`,
     );
-    invariant(first.index > this.#commitIndex, () => `${first.index} replaced, commit ${this.#commitIndex}`);
+    invariant(
+      first.index > this.#commitIndex,
+      () => `cannot replace entry ${first.index}: the commit index is ${this.#commitIndex}`,
+    );
     const before = this.#positionAt(logIndex(first.index - 1));
     const { writes, sizes, last } = this.#batchFor(change.append, before);
     const lowersAcked = first.index <= this.#last.index && this.#hasAckedEntries;
@@ -106,7 +114,7 @@ export class LogStoreOnDisk implements LogStore {
       await this.#hardState.updateBeforeAck({ ...vote, ...(lowersAcked ? { promised: toAckedEntry(before) } : {}) });
     }
     const { term } = this.#hardState.state;
-    invariant(last.term <= term, () => `entry ${last.index} of term ${last.term} in term ${term}`);
+    invariant(last.term <= term, () => `entry ${last.index} has term ${last.term}, above the current term ${term}`);
     const writing = this.#db.write(writes, { sync: true });
     // The replaced entries may be gone from LevelDB before this write resolves, so reads wait for it.
     if (first.index <= this.#last.index) this.#rewriting = writing.catch(() => undefined);
@@ -129,7 +137,7 @@ export class LogStoreOnDisk implements LogStore {
     const last = this.#last;
     if (from <= base.index || from > last.index) return [];
     try {
-      // From the entry before, so that the chain hash of the first one is verified too.
+      // Reading starts one entry early, to verify the first entry's link in the hash chain too.
       return await readChain(this.#db, { base, last, from, maxBytes });
     } catch (error) {
       if (error instanceof LevelDbClosedError)
@@ -141,16 +149,19 @@ export class LogStoreOnDisk implements LogStore {
   async trim(through: LogPosition): Promise<void> {
     this.#context.failStop.check();
     const { term } = this.#positionAt(through.index);
-    invariant(term === through.term, () => `trim at ${through.index} of ${through.term}, here of ${term}`);
+    invariant(
+      term === through.term,
+      () => `cannot trim at ${through.index}: expected term ${through.term}, found ${term}`,
+    );
     while (this.#base.index < through.index) {
-      // Base row and removals in one batch: there is never a gap, so nothing needs a sync. By key, not by range, because
-      // LevelDB would have to read what may be damaged.
+      // One batch moves the base and deletes the entries, so a crash cannot leave a gap and no sync is needed. Delete
+      // by key, because a range deletion would make LevelDB read blocks that may be damaged.
       const base = this.#positionAt(logIndex(Math.min(through.index, this.#base.index + entriesPerTrim)));
       const writes: Write[] = [{ key: baseKey, value: encodeBase(base) }];
       for (let index = this.#base.index + 1; index <= base.index; index += 1) {
         writes.push({ key: entryKey(index), value: undefined });
       }
-      // Before the batch, so that a read that starts now does not look for removed entries.
+      // Move the base before writing, so that a concurrent read does not look for deleted entries.
       this.#sizes.dropFirst(base.index - this.#base.index);
       this.#base = base;
       await this.#db.write(writes, { sync: false });
@@ -161,7 +172,7 @@ export class LogStoreOnDisk implements LogStore {
     this.#context.failStop.check();
     const { logGeneration } = this.#hardState.state;
     const base = newLogBase(position);
-    // A new generation, so that one write of the hard state replaces the old log with its promise.
+    // Use a new generation, so that one hard-state update replaces both the log and its acknowledged position.
     const db = await createLog(this.#context, logGeneration + 1, base);
     await this.#hardState.updateBeforeAck({
       logGeneration: logGeneration + 1,
@@ -189,12 +200,15 @@ export class LogStoreOnDisk implements LogStore {
     await this.#db.close();
   }
 
-  /** Whether the log reaches its promise; false after the disk has lost entries. */
+  /** Whether the log reaches the acknowledged position; false after the disk has lost entries. */
   get #hasAckedEntries(): boolean {
     return isUpToDateWith(this.#last, ackedPosition(this.#hardState.state));
   }
 
-  /** After a loss the promise stays until the log reaches it again: see `raft/lost-acks.ts`. */
+  /**
+   * After entries were lost, the acknowledged position stays unchanged until the log reaches it again: see
+   * `raft/lost-acks.ts`.
+   */
   async #advanceAcked(commitIndex = this.#commitIndex): Promise<void> {
     if (this.#hasAckedEntries)
       await this.#hardState.updateBeforeAck({ promised: toAckedEntry(this.#last), commitIndex });
@@ -266,7 +280,7 @@ async function readChain(
   return entries;
 }
 
-/** The promise as a position; where its term was not kept, one that is no earlier. */
+/** Returns the acknowledged position. If its term was not stored, the current term serves as an upper bound. */
 export function ackedPosition({ promised, term }: Pick<StoredHardState, "promised" | "term">): LogPosition {
   return { index: promised.index, term: promised.term ?? term };
 }

@@ -1,10 +1,15 @@
+/**
+ * Appends text to a file outside the stores, such as the audit log. The file is reopened for every call, so it can be
+ * rotated.
+ */
+
 import { constants } from "node:fs";
 import { appendFile } from "node:fs/promises";
 
-/** A pipe without a reader would otherwise keep a thread for ever, and the process from ending. */
+/** Without `O_NONBLOCK`, a pipe with no reader would block a thread forever and keep the process from exiting. */
 const flag = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY | constants.O_NONBLOCK;
 
-/** Adds text to the end of whatever file has this name now; only its owner can read a new one. Nothing is synced. */
+/** Appends without syncing. If the file is created, only its owner can read it. */
 export function appendText(path: string, text: string): Promise<void> {
   return appendFile(path, text, { mode: 0o600, flag });
 }

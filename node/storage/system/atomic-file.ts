@@ -1,5 +1,6 @@
 /**
- * Files that operators keep, outside any data directory: there whole, or not at all.
+ * Reads and atomically writes an operator's files outside the data directory, such as backups. A file is either written
+ * completely or left unchanged.
  *
  *   bytes ──► FILE.<random>.partial, synced ──► checked by the caller ──► renamed to FILE, the folder synced
  */
@@ -9,7 +10,7 @@ import { open, readlink, realpath, rename, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { DepositoError } from "../../base/errors.ts";
 
-/** The bytes of a file. @throws {DepositoError} `config-invalid` when it cannot be read. */
+/** Streams a file's bytes. @throws {DepositoError} `config-invalid` if it cannot be read. */
 export async function* streamFile(path: string): AsyncGenerator<Uint8Array> {
   try {
     yield* createReadStream(path, { highWaterMark: 1 << 20 }) as AsyncIterable<Buffer>;
@@ -19,21 +20,26 @@ export async function* streamFile(path: string): AsyncGenerator<Uint8Array> {
 }
 
 /**
- * Creates or replaces a file that only its owner can read, and returns its size. `write` passes the bytes to its
- * argument, and `check` gets them as they were read back from disk; if one of them fails, nothing has changed.
- * @throws {DepositoError} `config-invalid` when something else than a file is there; what `write` and `check` throw
+ * Creates or replaces a file that only its owner can read, and returns its size. `write` passes the bytes to `consume`,
+ * and `check` receives them as read back from disk. If either fails, the destination is unchanged.
+ * @throws {DepositoError} `config-invalid` if the path exists but is not a regular file; any error from `write` or
+ * `check`
  */
 export async function replaceFile<T>(
   path: string,
   write: (consume: (bytes: AsyncIterable<Uint8Array>) => Promise<void>) => Promise<void>,
   check: (bytes: AsyncIterable<Uint8Array>) => Promise<T>,
 ): Promise<{ readonly checked: T; readonly sizeBytes: number }> {
-  // As root, a file would take the place of a device, for all programs of the machine.
+  // Otherwise root could replace a device node with a regular file, for every program on the machine.
   const existing = await stat(path).catch(() => undefined);
   if (existing?.isFile() === false)
-    throw new DepositoError("config-invalid", `${path} is no file, and is not replaced by one: name a file`);
-  const destination = existing === undefined ? await resolveNewPath(path) : await realpath(path); // a link stays one, as to a disk for backups
-  // Its own, so that a second writer of the same file, even one that is refused, cannot cut it off or remove it.
+    throw new DepositoError(
+      "config-invalid",
+      `${path} is not a regular file and will not be replaced: give the path of a file`,
+    );
+  const destination = existing === undefined ? await resolveNewPath(path) : await realpath(path); // keeps a symlink, such as one to a backup disk
+  // A unique name keeps a concurrent writer of the same file, even one that fails, from truncating or removing this
+  // one.
   const partial = `${destination}.${randomBytes(4).toString("hex")}.partial`;
   const remove = () => rmSync(partial, { force: true });
   process.on("exit", remove);
@@ -54,7 +60,7 @@ export async function replaceFile<T>(
   }
 }
 
-/** Where a file that is not there shall be: a link may lead to a disk that is not mounted now. */
+/** Resolves the path of a file that does not exist yet. It may be a dangling symlink to a disk that is not mounted. */
 async function resolveNewPath(path: string): Promise<string> {
   const target = await readlink(path).catch(() => undefined);
   return target === undefined ? path : resolve(await realpath(dirname(path)), target);
@@ -75,7 +81,7 @@ async function writeDurably(path: string, bytes: AsyncIterable<Uint8Array>): Pro
   }
 }
 
-/** Syncs the names in a folder, if the system supports that: many network shares do not. */
+/** Syncs a directory if the file system supports that; many network shares do not. */
 export async function syncFolder(path: string): Promise<void> {
   try {
     await using folder = await open(path);

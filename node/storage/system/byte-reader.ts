@@ -1,4 +1,6 @@
-/** Reads LevelDB's number formats in sequence; the first read beyond the end, and all later ones, return undefined. */
+/** A sequential reader for LevelDB's varints and length-prefixed strings, used to parse its manifests and tables. */
+
+/** A read past the end returns undefined, and so do all later reads. */
 export class ByteReader {
   readonly #bytes: Buffer;
   #at = 0;
@@ -11,7 +13,7 @@ export class ByteReader {
     return this.#at >= this.#bytes.byteLength;
   }
 
-  /** A varint of up to 53 bits. */
+  /** Reads a varint of up to 53 bits. */
   varint(): number | undefined {
     let value = 0;
     for (let factor = 1; factor <= 2 ** 49; factor *= 128) {
@@ -33,7 +35,7 @@ export class ByteReader {
     return this.#bytes.subarray(this.#at - length, this.#at);
   }
 
-  /** A byte string with its length in front. */
+  /** Reads a length-prefixed byte string. */
   string(): Buffer | undefined {
     return this.take(this.varint());
   }

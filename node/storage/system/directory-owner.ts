@@ -1,3 +1,8 @@
+/**
+ * Fixes file ownership after root has run an offline command, such as backup or restore, on a data directory. Otherwise
+ * the node, which runs as the directory's owner, could not open the files that the command wrote.
+ */
+
 import { execFile } from "node:child_process";
 import { readdir, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
@@ -5,7 +10,10 @@ import { promisify } from "node:util";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { classifyName, layoutOf } from "../disk/layout.ts";
 
-/** The topmost folder of a path that is not there yet, or undefined: what a command makes there is all its own. */
+/**
+ * Returns the topmost folder of `path` that does not exist yet, or undefined if `path` exists. A command that creates
+ * `path` creates everything from that folder down.
+ */
 export async function firstMissingAncestor(path: string): Promise<string | undefined> {
   let missing: string | undefined;
   for (let at = resolve(path); ; at = dirname(at)) {
@@ -19,9 +27,9 @@ export async function firstMissingAncestor(path: string): Promise<string | undef
 }
 
 /**
- * Gives the metadata in a data directory to the account that owns the directory, and that the node runs as. What a command
- * wrote there as root, that node could not open. If the command has `created` the directory, or folders above it, all of that
- * goes to the owner of the folder where it lies. `chown` follows no link that this account may have made there meanwhile.
+ * When running as root, gives the metadata files to the owner of the data directory. If the command created the
+ * directory or its ancestors, `created` is the topmost new folder, and that whole tree goes to the owner of its parent.
+ * `chown` does not follow symlinks, which that account could have planted in the meantime.
  */
 export async function chownToDirectoryOwner(root: string, logger: Logger, created?: string): Promise<void> {
   if (process.getuid?.() !== 0) return;
@@ -30,16 +38,13 @@ export async function chownToDirectoryOwner(root: string, logger: Logger, create
     if (created !== undefined && uid === 0)
       logger.warn(
         { root },
-        "the new data directory belongs to root, as the folder above does; if the node runs as another account, give it to that one",
+        "the new data directory is owned by root, like its parent; if the node runs as another user, chown the directory to that user",
       );
     const paths = created === undefined ? await metadataPaths(root) : [created];
     if (paths.length > 0) await promisify(execFile)("chown", ["-RhP", "--", `${uid}:${gid}`, ...paths]);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).syscall === "stat") return; // there is no directory
-    logger.warn(
-      { err: error, root },
-      "files in the data directory may belong to root, and not to the account of the node",
-    );
+    if ((error as NodeJS.ErrnoException).syscall === "stat") return; // the directory does not exist
+    logger.warn({ err: error, root }, "files in the data directory may be owned by root instead of the node's user");
   }
 }
 

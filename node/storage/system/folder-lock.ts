@@ -1,17 +1,19 @@
+/**
+ * Implements `StorageDisk.lock` on the real disk by holding an empty LevelDB open. LevelDB takes a POSIX record lock on
+ * the folder's `LOCK` file. The kernel releases it whenever the process dies, so a lock is never stale.
+ */
+
 import { mkdir, stat } from "node:fs/promises";
 import { type DiskLock, type LevelDbHandle, LevelDbLockedError } from "../disk/storage-disk.ts";
 import { openOrCreateDatabase } from "./leveldb-database.ts";
 
-// Also keeps the LevelDB reachable, because its lock ends when it is garbage-collected.
+// This map also keeps each LevelDB reachable, because garbage collection would release its lock.
 const heldLocks = new Map<string, LevelDbHandle | "being-opened">();
 
 /**
- * `StorageDisk.lock` on the real disk: an empty LevelDB, held open.
- *
- * LevelDB takes a POSIX record lock on the folder's `LOCK` file, which the kernel drops the moment the process dies,
- * however it dies: there is no stale lock. It also drops it when this process closes *any* descriptor of that file, and
- * LevelDB itself opens and closes it when asked to open a folder twice. Hence the folder is used for nothing else, and a
- * second open within the process is refused here, by the folder's inode, before it reaches LevelDB.
+ * The kernel also releases the lock when this process closes *any* descriptor of the `LOCK` file, and LevelDB opens and
+ * closes that file when a folder is opened twice. So the folder is used for nothing else, and this function rejects a
+ * second open in the same process, by inode, before it reaches LevelDB.
  */
 export async function lockFolder(path: string): Promise<DiskLock> {
   await mkdir(path, { recursive: true });

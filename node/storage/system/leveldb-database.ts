@@ -1,3 +1,8 @@
+/**
+ * Implements the LevelDB operations of `StorageDisk` with the `level` package; no other file opens LevelDB. It adds the
+ * integrity checks and syncs that LevelDB omits, and translates LevelDB's errors.
+ */
+
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { Level } from "level";
@@ -24,8 +29,8 @@ type Database = Level<Uint8Array, Uint8Array>;
 type DatabaseSnapshot = ReturnType<Database["snapshot"]>;
 
 /**
- * `StorageDisk.createLevelDb` on the real disk: the folder and its name are synced. Only this creates: with a missing
- * `CURRENT` file, LevelDB would otherwise turn a full store into an empty one without a word.
+ * Implements `StorageDisk.createLevelDb`, and syncs the new folder and its parent. Creating is separate from opening
+ * because LevelDB would otherwise silently replace a database whose `CURRENT` file is missing with an empty one.
  */
 export async function createDatabase(path: string, memory: LevelDbMemory): Promise<LevelDbHandle> {
   await mkdir(path);
@@ -36,8 +41,8 @@ export async function createDatabase(path: string, memory: LevelDbMemory): Promi
 }
 
 /**
- * `StorageDisk.openLevelDb` on the real disk. Tables are checked before, or in the first minutes if they were sound
- * earlier.
+ * Implements `StorageDisk.openLevelDb`. Tables are verified before opening, except those verified in an earlier run,
+ * which are rechecked in the background during the first minutes.
  */
 export async function openDatabase(path: string, memory: LevelDbMemory, clock = systemClock): Promise<LevelDbHandle> {
   const tables = await TableChecker.checkBeforeOpen(path, clock);
@@ -47,7 +52,7 @@ export async function openDatabase(path: string, memory: LevelDbMemory, clock = 
   return database;
 }
 
-/** Opens or creates a LevelDB: only for the lock, which has no data to lose. */
+/** Opens or creates a LevelDB. Only for the lock, which has no data to lose. */
 export async function openOrCreateDatabase(path: string, memory: LevelDbMemory): Promise<LevelDbHandle> {
   return start(path, memory, { createIfMissing: true, errorIfExists: false });
 }
@@ -75,8 +80,8 @@ async function start(
   return new LevelDbDatabase(path, database, tables);
 }
 
-// Classified by text because LevelDB gives one code for "no such file" and "no space left", and only the first means
-// that the content is gone.
+// Classify by message text: LevelDB uses one code for both "no such file" and "no space left", and only the first means
+// that data is lost.
 function openFailure(path: string, cause: unknown): unknown {
   const message = `${path}: ${String(cause)}`;
   if (systemErrorCode(cause) === "LEVEL_LOCKED") {
@@ -123,7 +128,7 @@ class DatabaseReader implements LevelDbReader {
   async *rows(range: KeyRange, groupBytes: number): AsyncGenerator<readonly Row[]> {
     const iterator = this.#iterator(range, { highWaterMarkBytes: groupBytes });
     try {
-      // To the very end, where LevelDB reports the blocks that it skipped because it could not decode them.
+      // Scan to the very end, where LevelDB reports the blocks that it skipped because it could not decode them.
       for (;;) {
         const group = await iterator.nextv(1000);
         if (group.length === 0) return;
@@ -143,8 +148,8 @@ class DatabaseReader implements LevelDbReader {
       const rows: Row[] = [];
       for (let isLast = false; !isLast; ) {
         isLast = rows.length === maxRows - 1;
-        // LevelDB reports tables and blocks that it skipped, because it could not read them, only where it comes to an end. That of a page
-        // is behind its last row, and `next`, which reads ahead, comes there.
+        // LevelDB reports skipped unreadable tables and blocks only when the iterator reaches its end, which is just
+        // past the page's last row. Fetch that row with `next`, which reads ahead and so reaches the end.
         const group = isLast ? [await iterator.next()] : await iterator.nextv(maxRows - 1 - rows.length);
         if (group.length === 0) break;
         for (const entry of group) if (entry !== undefined) rows.push({ key: entry[0], value: entry[1] });
@@ -198,7 +203,7 @@ class LevelDbDatabase implements LevelDbHandle {
   }
 
   async write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void> {
-    // Row by row into the native batch, because a list of operations would cost half as much again.
+    // Fill the native batch row by row, because passing an array of operations costs 50 % more.
     const batch = this.#database.batch();
     for (const { key, value } of writes) {
       if (value === undefined) batch.del(key);

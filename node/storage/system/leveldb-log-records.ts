@@ -1,23 +1,24 @@
-import { maskedCrc32c } from "../../base/hash/crc32c.ts";
-
 /**
- * One whole record of a LevelDB log file: a batch in a write-ahead log, an edit in a manifest.
+ * Parses LevelDB's log file format (its `doc/log_format.md`), which both write-ahead logs and manifests use. The parser
+ * lets deposito detect damage that LevelDB itself would skip.
  *
- * Such a file (LevelDB's `doc/log_format.md`):
- *
- *   block of 32 KiB:  fragment* · up to 6 bytes that no fragment header fits into
+ *   block of 32 KiB:  fragment* · up to 6 bytes of padding, too short for a fragment header
  *   fragment:         crc32c 4 · length 2 · kind 1 (full, first, middle, last) · payload
  *   record:           one full fragment, or a first one, middle ones and a last one
  */
+
+import { maskedCrc32c } from "../../base/hash/crc32c.ts";
+
+/** One complete record: a batch in a write-ahead log, or an edit in a manifest. */
 export interface LevelDbRecord {
   readonly payload: Buffer;
-  /** The offset in the file after it. */
+  /** The file offset just past the record. */
   readonly end: number;
 }
 
 /**
- * What follows the last whole record: nothing, a record that is cut off by the end of the file, only zeros (the file
- * had grown, and its pages were not written), or something else.
+ * What follows the last complete record: nothing (`whole`), a record truncated by the end of the file (`cut off`), only
+ * zeros because the file grew but its pages were not written (`zeros`), or anything else (`damaged`).
  */
 export type LevelDbLogEnd = "whole" | "cut off" | "zeros" | "damaged";
 
@@ -32,8 +33,8 @@ interface Fragment {
 }
 
 /**
- * The records before the first that is not whole. LevelDB itself continues after that one: it skips zeros silently, and
- * records with wrong checksums with only a line in its own log.
+ * Returns the records up to the first invalid one. LevelDB itself would continue past that record: it skips zeros
+ * silently, and skips records with wrong checksums with only a line in its own log.
  */
 export function readLevelDbLog(file: Buffer): {
   readonly records: readonly LevelDbRecord[];
@@ -61,7 +62,7 @@ export function readLevelDbLog(file: Buffer): {
   }
 }
 
-// In the order of LevelDB's own reader, so that both see the same end.
+// The checks run in the same order as in LevelDB's reader, so that both agree on where the log ends.
 function fragmentAt(file: Buffer, at: number, leftInBlock: number): Fragment | LevelDbLogEnd {
   if (at >= file.byteLength) return "whole";
   if (at + headerBytes > file.byteLength) return "cut off";

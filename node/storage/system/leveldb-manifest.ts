@@ -1,33 +1,39 @@
+/**
+ * Parses a LevelDB's manifest to find its live tables and write-ahead logs, so that they can be verified before LevelDB
+ * opens them. A manifest is a log of edits (`db/version_edit.cc`), one per record (`leveldb-log-records.ts`):
+ *
+ *   edit:  (tag · fields)*  tag 2: oldest write-ahead log · tag 6: table removed · tag 7: table added
+ */
+
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ByteReader } from "./byte-reader.ts";
 import { readLevelDbLog } from "./leveldb-log-records.ts";
 
-/** The files that a LevelDB consists of. Its folder may have others, which an interrupted compaction has left. */
+/** The files that make up a LevelDB. Its folder may also contain leftovers of an interrupted compaction. */
 export interface LiveFiles {
-  /** Numbers of table files. */
+  /** The file numbers of the tables. */
   readonly tables: ReadonlySet<number>;
-  /** Number of the oldest file of the write-ahead log that is still needed, with all newer ones. 0: there is none yet. */
+  /**
+   * The number of the oldest write-ahead log file that is still needed; all newer ones are needed too. 0 if there is
+   * none yet.
+   */
   readonly oldestWal: number;
 }
 
 /**
- * The files by the manifest that `CURRENT` names; undefined when either is damaged.
+ * Returns the live files according to the manifest that `CURRENT` names, or undefined if either file is damaged.
  *
- * A power cut cannot remove one of these files, because LevelDB syncs the folder before each sync of its manifest, and
- * removes files only after that. So a missing one was not copied, or is not mounted, and counts as unreadable, never as
- * damage.
- * @throws the system's error for a file that is missing or cannot be read
- *
- * A manifest is a log of edits (`db/version_edit.cc`), each a record (leveldb-log-records.ts):
- *
- *   edit:  (tag · fields)*  tag 2: oldest write-ahead log · tag 6: table removed · tag 7: table added
+ * A power cut cannot remove a live file, because LevelDB syncs the folder before each sync of its manifest, and deletes
+ * files only after that. A missing file was therefore not copied or is not mounted, so it counts as unreadable, never
+ * as damaged.
+ * @throws the system error for a file that is missing or unreadable
  */
 export async function liveFiles(folder: string): Promise<LiveFiles | undefined> {
   const name = /^(MANIFEST-\d+)\n$/.exec(await readFile(join(folder, "CURRENT"), "latin1"))?.[1];
   if (name === undefined) return undefined;
   const { records, end } = readLevelDbLog(await readFile(join(folder, name)));
-  // Like LevelDB, ignores an edit that was being written when the power was cut.
+  // Like LevelDB, ignore a last edit that a power cut left incomplete.
   if (end === "damaged") return undefined;
   const live = { tables: new Set<number>(), oldestWal: 0 };
   for (const { payload } of records) {
@@ -36,7 +42,7 @@ export async function liveFiles(folder: string): Promise<LiveFiles | undefined> 
   return live;
 }
 
-/** Applies the edit to `live`; false when it is malformed. */
+/** Applies the edit to `live`. Returns false if the edit is malformed. */
 function applyEdit(edit: Buffer, live: { readonly tables: Set<number>; oldestWal: number }): boolean {
   const reader = new ByteReader(edit);
   while (!reader.atEnd) {

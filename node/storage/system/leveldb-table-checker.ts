@@ -1,3 +1,11 @@
+/**
+ * Schedules checksum verification of a LevelDB's table files. Verifying a gigabyte takes seconds, so tables that passed
+ * in an earlier run are rechecked in the background instead of delaying startup.
+ *
+ *   a table listed in the file `CHECKED`, with the same size and mtime ──► verified after the database is opened
+ *   any other table ─────────────────────────────────────────────────────► verified before the database is opened
+ */
+
 import { open, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { Clock } from "../../base/clock.ts";
@@ -5,29 +13,24 @@ import { sleep } from "../../base/flow/abort.ts";
 import { LevelDbDamagedError, systemErrorCode } from "../disk/storage-disk.ts";
 import { findTableDamage, liveTablePaths, verifyTableFile } from "./leveldb-tables.ts";
 
-/** The pause after the start, and before looking for new tables again. */
+/** The delay before the first pass, and between later passes, which look for new tables. */
 const firstPauseMs = 2000;
 const nextPauseMs = 600_000;
-/** The rest after a table, as a multiple of the time that it took. */
+/** Throttle: the pause after each table, as a multiple of the time spent verifying it. */
 const pauseFactor = 4;
 
 /**
- * Compares the tables of one LevelDB with their checksums, if possible while it is in use, because a gigabyte takes seconds.
- *
- *   a table that `CHECKED` names, with its length and time ──► opened at once, and read behind that
- *   any other ───────────────────────────────────────────────► read before the LevelDB is opened
- *
- * A table is written once, so one that was sound can only have rotted since. `CHECKED` is removed at the opening, and
- * written again when all tables were read, or the LevelDB is closed. If a damaged table ends the process, the next
- * start therefore reads all tables first.
+ * Verifies the tables of one LevelDB. Tables are immutable, so only bit rot can damage one that has passed before.
+ * `CHECKED` is removed on open, and rewritten after each full pass and on close. If a damaged table crashes the process
+ * before then, the next start verifies all tables first.
  */
 export class TableChecker {
-  /** The damage of a table; once it is set, nothing that the LevelDB returns can be trusted. */
+  /** Describes a damaged table. Once this is set, nothing that the database returns can be trusted. */
   damage: string | undefined;
   readonly #folder: string;
   readonly #clock: Clock;
   readonly #closing = new AbortController();
-  /** Tables found sound: since the opening, or before it. */
+  /** The tables verified in this run, and those verified in earlier runs. */
   readonly #verified = new Set<string>();
   readonly #previouslyVerified: ReadonlySet<string>;
   #running: Promise<void> = Promise.resolve();
@@ -38,7 +41,7 @@ export class TableChecker {
     this.#previouslyVerified = checked;
   }
 
-  /** @throws {LevelDamagedError}; what the system says of a file that cannot be read */
+  /** @throws {LevelDbDamagedError}; the system error for an unreadable file */
   static async checkBeforeOpen(folder: string, clock: Clock): Promise<TableChecker> {
     const checked = await takeChecked(folder);
     const check = new TableChecker(folder, clock, checked);
@@ -48,7 +51,7 @@ export class TableChecker {
         if (fingerprint !== undefined) check.#verified.add(fingerprint);
         return false;
       }
-      // Its content is checked later, but an unreadable table must be found now.
+      // The content is verified later, but an unreadable table must be detected before opening.
       await (await open(path, "r")).close();
       return true;
     });
@@ -56,7 +59,7 @@ export class TableChecker {
     return check;
   }
 
-  /** Reads the others, from when the LevelDB is open. */
+  /** Starts verifying the remaining tables in the background. Call it once the database is open. */
   start(): void {
     this.#running = this.#run();
   }
@@ -64,7 +67,7 @@ export class TableChecker {
   async close(): Promise<void> {
     this.#closing.abort();
     await this.#running;
-    // Without it the next start takes longer.
+    // Failing to write `CHECKED` only slows down the next start.
     if (this.damage === undefined) await this.#write().catch(() => undefined);
   }
 
@@ -76,7 +79,7 @@ export class TableChecker {
       try {
         await this.#checkTables();
       } catch {
-        // An unreadable table is tried again, at the latest at the next start.
+        // An unreadable table is retried in the next pass or at the next start.
       }
       if (this.damage !== undefined) return;
     }
@@ -88,7 +91,7 @@ export class TableChecker {
       const fingerprint = await fingerprintOf(path);
       if (fingerprint === undefined || this.#verified.has(fingerprint)) continue;
       const startMs = this.#clock.monotonicMs();
-      // Its own compactions remove tables meanwhile.
+      // A concurrent compaction may have deleted the table.
       this.damage = await orMissing(verifyTableFile(path));
       if (this.damage !== undefined) return;
       this.#verified.add(fingerprint);
@@ -117,7 +120,7 @@ async function takeChecked(folder: string): Promise<ReadonlySet<string>> {
   return new Set(text.split("\n"));
 }
 
-/** Of which table, how long, and when it was written. */
+/** Identifies a table by name, size and mtime. Returns undefined if it does not exist. */
 async function fingerprintOf(path: string): Promise<string | undefined> {
   const stats = await orMissing(stat(path, { bigint: true }));
   return stats && `${basename(path)} ${stats.size} ${stats.mtimeNs}`;

@@ -1,3 +1,15 @@
+/**
+ * Verifies the block checksums of LevelDB table files; `leveldb-table-checker.ts` decides when. LevelDB does not verify
+ * them on read: it returns damaged blocks as data, and some damage trips an `assert` that crashes the process after
+ * every restart.
+ *
+ * A table (`doc/table_format.md`):
+ *
+ *   block*  ·  meta index block  ·  index block  ·  footer of 48 bytes: handles of both index blocks, magic
+ *   each block:  content · kind 1 (0: not compressed, the only one we write) · crc32c over both 4
+ *   index block: (shared · unshared · length · key rest · handle of a block)* · restarts · their count 4
+ */
+
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { maskedCrc32c } from "../../base/hash/crc32c.ts";
@@ -5,16 +17,9 @@ import { ByteReader } from "./byte-reader.ts";
 import { liveFiles } from "./leveldb-manifest.ts";
 
 /**
- * Checks every block of every table of a LevelDB against its checksum; returns the damage, or undefined. LevelDB does
- * not compare the checksums when it reads: it returns damaged blocks as data, and on some damage an `assert` ends the
- * process, again after each restart. So this runs before it is opened. `isVerified` says which tables need not be read.
- * @throws the system's error for a file that is missing or cannot be read
- *
- * A table (`doc/table_format.md`):
- *
- *   block*  ·  meta index block  ·  index block  ·  footer of 48 bytes: handles of the two, magic
- *   each block:  content · kind 1 (0: not compressed, the only one we write) · crc32c over both 4
- *   index block: (shared · unshared · length · key rest · handle of a block)* · restarts · their count 4
+ * Verifies every live table before the database is opened, skipping those for which `isVerified` returns true. Returns
+ * a description of the first damage, or undefined.
+ * @throws the system error for a file that is missing or unreadable
  */
 export async function findTableDamage(
   folder: string,
@@ -29,13 +34,16 @@ export async function findTableDamage(
   return undefined;
 }
 
-/** The paths of all live tables; undefined when the manifest is damaged. */
+/** Returns the paths of all live tables, or undefined if the manifest is damaged. */
 export async function liveTablePaths(folder: string): Promise<readonly string[] | undefined> {
   const live = await liveFiles(folder);
   return live && [...live.tables].map((number) => join(folder, `${String(number).padStart(6, "0")}.ldb`));
 }
 
-/** The damage of one table, or undefined. @throws the system's error when it cannot be read */
+/**
+ * Returns a description of the table's damage, or undefined if it is intact.
+ * @throws the system error if it is unreadable
+ */
 export async function verifyTableFile(path: string): Promise<string | undefined> {
   const damage = verifyTable(await readFile(path));
   return damage && `${path}: ${damage}`;
@@ -60,7 +68,7 @@ function verifyTable(table: Buffer): string | undefined {
   return undefined;
 }
 
-/** The content of the block that the next handle points to; undefined when it is damaged. */
+/** Returns the content of the block that the next handle points to, or undefined if the block is damaged. */
 function blockAt(table: Buffer, handles: ByteReader): Buffer | undefined {
   const offset = handles.varint();
   const size = handles.varint();
@@ -71,7 +79,7 @@ function blockAt(table: Buffer, handles: ByteReader): Buffer | undefined {
   return table.subarray(offset, end);
 }
 
-/** The values of an index block, each a handle; undefined when it is malformed. */
+/** Returns the block handles in an index block, or undefined if it is malformed. */
 function handlesIn(block: Buffer): Buffer[] | undefined {
   if (block.byteLength < 4) return undefined;
   const restartsBytes = (block.readUInt32LE(block.byteLength - 4) + 1) * 4;

@@ -1,3 +1,9 @@
+/**
+ * Repairs, checks and syncs LevelDB's write-ahead log (WAL). A power cut can lose unsynced batches anywhere in the WAL,
+ * not only at its end. LevelDB would skip the gap and replay the later batches, producing a state that never existed,
+ * so the WAL is truncated at the first gap before LevelDB opens it.
+ */
+
 import { open, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { listDirectory, syncDirectory } from "../disk/directories.ts";
@@ -7,21 +13,17 @@ import { liveFiles } from "./leveldb-manifest.ts";
 import { systemFiles } from "./system-files.ts";
 
 /**
- * Repairs the write-ahead log of a LevelDB after a power cut, which may have lost unsynced batches anywhere, not only
- * at the end. LevelDB would skip what it cannot read and replay the batches after it, which gives a state that never
- * existed. So this runs first, and keeps the longest beginning in which every batch follows the one before:
+ * Implements `StorageDisk.repairLevelDb`: durably truncates the WAL to its longest prefix of consecutive batches.
  *
- *   000007.log   batch 1..5 │ batch 6..9 │ 000000000000 │ batch 17..20 │      the older: its table is not yet written
- *                                        └── cut here
+ *   000007.log   batch 1..5 │ batch 6..9 │ 000000000000 │ batch 17..20 │      older file; its table is not yet written
+ *                                        └── truncated here
  *   000009.log   batch 21..30 │ batch 31                                      removed first
  *
  *   batch (`db/write_batch.cc`):  sequence number of its first change 8 · count of changes 4 · changes
  *
- * A batch is one record, so it is kept whole or not at all. The sequence numbers continue from file to file: they
- * reveal missing batches between valid ones, and blocks of former files.
- *
- * `StorageDisk.repairLevelDb` on the real disk: durable when it resolves.
- * @throws the system's error for a file that is missing or cannot be read; nothing is cut then
+ * A batch is one record, so it is kept or dropped as a whole. Sequence numbers continue across files, so they reveal
+ * missing batches between valid ones, and stale blocks from earlier files.
+ * @throws the system error for a file that is missing or unreadable; nothing is truncated in that case
  */
 export async function repairWal(folder: string): Promise<WalTruncation | undefined> {
   const live = await liveFiles(folder);
@@ -40,8 +42,8 @@ export async function repairWal(folder: string): Promise<WalTruncation | undefin
 }
 
 /**
- * Reads all files of the write-ahead log, because LevelDB would skip an unreadable one, and then remove it.
- * @throws the system's error for a file that cannot be read
+ * Checks that every WAL file is readable, because LevelDB would skip an unreadable one and then delete it.
+ * @throws the system error for an unreadable file
  */
 export async function requireReadableWals(folder: string): Promise<void> {
   const live = await liveFiles(folder);
@@ -49,8 +51,8 @@ export async function requireReadableWals(folder: string): Promise<void> {
 }
 
 /**
- * Syncs all of the write-ahead log. LevelDB syncs only the file that it writes to, although the one before may still be
- * needed, and not the name of a new one.
+ * Syncs every WAL file and the folder. LevelDB syncs only the file that it is writing, although the previous one may
+ * still be needed, and it does not sync the directory entry of a new file.
  */
 export async function syncWals(folder: string): Promise<void> {
   for (const { path } of await liveWals(folder, 0)) {
@@ -62,7 +64,7 @@ export async function syncWals(folder: string): Promise<void> {
         systemFiles.close(fd);
       }
     } catch (error) {
-      // LevelDB removes it once a synced table holds the same.
+      // LevelDB deletes a WAL file once a synced table holds its data.
       if (systemErrorCode(error) !== "ENOENT") throw error;
     }
   }
@@ -74,7 +76,7 @@ interface Wal {
   readonly path: string;
 }
 
-/** The files from the oldest to the newest, including the one that the manifest names even if it is missing. */
+/** Lists the WAL files, oldest first. Includes the file that the manifest names, even if it is missing. */
 async function liveWals(folder: string, oldest: number): Promise<Wal[]> {
   const names = (await listDirectory(systemFiles, folder)).filter((name) => /^\d+\.log$/.test(name));
   const all = new Set(oldest === 0 ? names : [...names, nameOf(oldest)]);
@@ -89,8 +91,8 @@ function nameOf(number: number): string {
 const batchHeaderBytes = 12;
 
 /**
- * The length of the unbroken sequence of batches at the start of the file, and what ends it too early; `expectedSequence`: the first
- * number.
+ * Returns the length of the run of consecutive batches at the start of the file and, if the run ends early, the reason.
+ * `expectedSequence` is the sequence number that the first batch must have.
  */
 function validPrefix(
   file: Buffer,
@@ -101,16 +103,17 @@ function validPrefix(
   let bytes = 0;
   for (const record of records) {
     const { payload } = record;
-    if (payload.byteLength < batchHeaderBytes) return { bytes, next, finding: "no batch" };
+    if (payload.byteLength < batchHeaderBytes) return { bytes, next, finding: "record too short for a batch" };
     const sequence = payload.readBigUInt64LE(0);
-    if (next !== undefined && sequence !== next) return { bytes, next, finding: `change ${sequence}, ${next} is due` };
+    if (next !== undefined && sequence !== next)
+      return { bytes, next, finding: `expected sequence number ${next}, found ${sequence}` };
     next = sequence + BigInt(payload.readUInt32LE(8));
     bytes = record.end;
   }
   return { bytes, next, finding: end === "whole" ? undefined : end };
 }
 
-// The newer files first: if the older one were cut before they are gone, they would seem to continue it.
+// Delete the newer files first. If a crash left them next to the truncated file, they could appear to continue it.
 async function truncateAt(
   folder: string,
   path: string,

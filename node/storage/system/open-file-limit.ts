@@ -1,9 +1,11 @@
+/** Reads the process's limit on open file descriptors (`ulimit -n`), which files and network connections share. */
+
 import { readFileSync } from "node:fs";
 
-/** For systems that do not report it. */
+/** Assumed on systems that do not report the limit. */
 const defaultLimit = 4096;
 
-/** How many files and connections this process may have open together. */
+/** Returns the soft limit. */
 export function maxOpenFiles(): number {
   try {
     const soft = /^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "latin1"))?.[1];

@@ -1,29 +1,33 @@
+/**
+ * A fast path for small file reads in `system-files.ts`: bytes that are probably in the operating system's page cache
+ * are read synchronously, because waking a pool thread costs several times as much as the read.
+ */
+
 import fs from "node:fs";
 import type { Clock } from "../../base/clock.ts";
 
-/** The largest read that is tried: more than a small blob with its checksums, and copied in some microseconds. */
+/** The largest synchronous read. It fits a small blob with its checksums, and takes a few microseconds to copy. */
 const maxSyncReadBytes = 64 << 10;
-/** A read from memory takes less, even on a busy machine. */
+/** A read from memory is faster than this, even on a busy machine. */
 const fastReadMs = 1;
 const minBackoffMs = 20;
 const maxBackoffMs = 10_000;
 
 const log2BlockBytes = 16;
 const log2Slots = 20;
-/** Bytes that were not used for so long may not be in memory any more. */
+/** Bytes that were not accessed for this long may have been evicted from the page cache. */
 const warmMs = 600_000;
 
 /**
- * Reads bytes from the operating system's page cache synchronously, because waking a thread costs several times as much
- * as the read. The system does not say whether the bytes are in memory, and a synchronous read from the disk would
- * block all requests, maybe for half a minute. So only bytes that were read or written lately are read in this way.
- * After a slow read the next ones use threads, for twice as long each time.
+ * The operating system does not report whether bytes are cached, and a synchronous read from disk would block all
+ * requests, possibly for half a minute. So only recently read or written bytes are read synchronously. After a slow
+ * read, reads fall back to the thread pool, with exponential backoff.
  */
 export class PageCacheReader {
   readonly #clock: Pick<Clock, "monotonicMs">;
-  /** A number for each open file, by descriptor, the same for every descriptor of a file. */
+  /** The inode number of each open file, indexed by descriptor. */
   readonly #files: number[] = [];
-  /** When blocks of files were touched last, in parts of `warmMs` from 1; two blocks may share a slot. */
+  /** The period (`periodAt`) in which each file block was last accessed. Blocks are hashed to slots and may collide. */
   readonly #lastAccess = new Uint32Array(2 ** log2Slots);
   #backoffMs = minBackoffMs;
   #resumeMs = Number.NEGATIVE_INFINITY;
@@ -36,7 +40,7 @@ export class PageCacheReader {
     this.#files[fd] = fs.fstatSync(fd).ino;
   }
 
-  /** Bytes of an open file were read or written by a thread. */
+  /** Records a read or write that went through the thread pool. */
   recordAccess(fd: number, position: number, length: number): void {
     const period = periodAt(this.#clock.monotonicMs());
     for (
@@ -47,7 +51,10 @@ export class PageCacheReader {
       this.#lastAccess[this.#slotOf(fd, block)] = period;
   }
 
-  /** The number of bytes read, perhaps not all; undefined if a thread must read them. @throws the system's error */
+  /**
+   * Returns the number of bytes read, which may be short, or undefined if the caller must use the thread pool.
+   * @throws the system error
+   */
   read(fd: number, into: Buffer, position: number): number | undefined {
     if (into.length > maxSyncReadBytes) return undefined;
     const startMs = this.#clock.monotonicMs();
@@ -76,7 +83,7 @@ export class PageCacheReader {
   }
 }
 
-/** 0 is for what was never touched. */
+/** Numbers time in periods of `warmMs`. 0 is reserved for blocks that were never accessed. */
 function periodAt(nowMs: number): number {
   return 2 + Math.floor(nowMs / warmMs);
 }

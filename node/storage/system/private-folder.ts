@@ -1,9 +1,14 @@
+/**
+ * Restricts the permissions of a data directory to the user that runs the node: a umask for new files, and a recursive
+ * chmod for directories that an older release created.
+ */
+
 import { chmod, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 
 /**
- * For `process.umask`: all that a node writes is private to its account, including LevelDB's files with the names of
- * all files.
+ * For `process.umask`. Makes everything that the node writes private to its user, including LevelDB's files, which
+ * contain the names of all stored files.
  */
 export const privateUmask = 0o077;
 
@@ -11,8 +16,8 @@ const privateFolder = 0o700;
 const privateFile = 0o600;
 
 /**
- * Makes a folder from an older release private, with everything in it. The top folder is first, which protects all of
- * it at once; every other folder comes after its content, so that a private one need not be checked again.
+ * Makes a folder and its contents private. The top folder is changed first, which protects everything at once. Each
+ * subfolder is changed after its contents, so a subfolder that is already private can be skipped.
  */
 export async function makePrivate(folder: string): Promise<void> {
   await chmod(folder, privateFolder);

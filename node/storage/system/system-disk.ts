@@ -1,3 +1,5 @@
+/** Assembles the production `StorageDisk` from the operating system's files and LevelDB. */
+
 import { join } from "node:path";
 import type { StorageDisk } from "../disk/storage-disk.ts";
 import { lockFolder } from "./folder-lock.ts";
@@ -10,7 +12,6 @@ async function folderBytes(path: string): Promise<number> {
   return sizes.reduce<number>((sum, sizeBytes = 0) => sum + sizeBytes, 0);
 }
 
-/** The disk of production: the operating system's files, and LevelDB. */
 export const systemDisk: StorageDisk = {
   ...systemFiles,
   lock: lockFolder,

@@ -1,12 +1,17 @@
+/**
+ * Implements the file and directory operations of `StorageDisk` with `node:fs`. It uses the callback API, because
+ * `fs.promises` would double the cost of storing a small blob.
+ */
+
 import fs from "node:fs";
 import { systemClock } from "../../base/clock.ts";
 import { type StorageDisk, systemErrorCode } from "../disk/storage-disk.ts";
 import { PageCacheReader } from "./page-cache-reader.ts";
 
-/** The part of a disk that is about files and names. */
+/** `StorageDisk` without locking and LevelDB. */
 export type DiskFiles = Omit<StorageDisk, "lock" | "createLevelDb" | "levelDbBytes" | "repairLevelDb" | "openLevelDb">;
 
-/** With fewer free inodes a disk counts as full: replicas, which take one each, must leave some to LevelDB. */
+/** With fewer free inodes, a disk counts as full. Replicas take one inode each, and must leave some for LevelDB. */
 const minFreeInodes = 1000;
 
 /** With `O_DSYNC` Linux writes and syncs in one call. Elsewhere the flag may leave bytes in the drive's own cache. */
@@ -17,8 +22,8 @@ const flags = { read: "r", update: "r+", synced: writesThrough ? O_RDWR | O_DSYN
 const pageCache = new PageCacheReader(systemClock);
 
 /**
- * The operating system's files. Calls run in libuv's thread pool, except those that hardly ever wait for the disk: `close`,
- * `sizeOf`, and small reads of what was touched lately. `fs.promises` would double the cost of storing a small blob.
+ * Calls run in libuv's thread pool, except those that rarely wait for the disk: `close`, `sizeOf`, and small reads of
+ * recently accessed bytes.
  */
 export const systemFiles: DiskFiles = {
   create: (path) => trackOpened(call((done) => fs.open(path, "wx", 0o600, done))),
@@ -75,14 +80,17 @@ export const systemFiles: DiskFiles = {
   close: (fd) => fs.closeSync(fd),
 };
 
-/** Room for files on a disk. Blocks are counted in `frsize`; `bsize` is the preferred size of a read, and mostly the same. */
+/**
+ * Returns the free space of a disk. Blocks are counted in `frsize`; `bsize` is the preferred read size, and usually
+ * equal.
+ */
 export function freeBytesOf(
   disk: Pick<fs.StatsFs, "bavail" | "files" | "ffree" | "bsize"> & Partial<fs.StatsFs>,
 ): number {
   const { bavail, files, ffree, frsize = disk.bsize } = disk;
-  // File systems that make inodes as needed report a total of 0.
+  // File systems that allocate inodes on demand report a total of 0.
   const lacksInodes = files > 0 && ffree < minFreeInodes;
-  // Those that grow without a limit, like Amazon EFS, report 8 EiB, which is more than a number can count.
+  // Elastic file systems such as Amazon EFS report 8 EiB, which exceeds the safe integer range.
   return lacksInodes ? 0 : Math.min(bavail * frsize, Number.MAX_SAFE_INTEGER);
 }
 
@@ -107,7 +115,7 @@ async function orMissing<T>(result: Promise<T>): Promise<T | undefined> {
   }
 }
 
-/** What is left of `parts` once the first `written` bytes are gone. */
+/** Returns `parts` without the first `written` bytes. */
 function skipBytes(parts: readonly Uint8Array[], written: number): Uint8Array[] {
   const rest: Uint8Array[] = [];
   let skip = written;
