@@ -1,3 +1,8 @@
+/**
+ * Tracks whether this node is serving clients, so that background work can yield to them. Also owns the node-wide
+ * throttles for background work and the memory budgets for client transfers.
+ */
+
 import type { Clock } from "../base/clock.ts";
 import { BackgroundThrottle, type Throttle } from "../base/flow/background-throttle.ts";
 import { FairSharePool } from "../base/flow/fair-share-pool.ts";
@@ -6,40 +11,44 @@ import { TickLimiter } from "../base/flow/tick-limiter.ts";
 import { ReadBufferPool } from "../storage/blobs/read-buffer-pool.ts";
 import type { BlobSink, LocalHolder } from "../storage/local-holder.ts";
 
-/** So long after the last request, the next one of the same client may still be on its way. */
+/**
+ * The node counts as idle this long after the last request. Until then, the client's next request may be in transit.
+ */
 const idleAfterMs = 200;
-/** A node that has just been started leaves the processors to others that start beside it, and to what it has to catch up with. */
+/**
+ * After a start, background work is throttled this long, to leave the CPU to catch-up and to other starting processes.
+ */
 const warmUpMs = 20_000;
-/** Of what leaves this node by itself. */
+/** Budget for transfers that complete without waiting for a client. */
 const transferMemoryBytes = 32 << 20;
-/** Of what clients can hold up for as long as they are patient. */
+/** Budget for buffers that a slow client can hold indefinitely. */
 export const bufferMemoryBytes = 64 << 20;
 const largeChunkSlotCount = 12;
 
-/** Whether this node does anything for clients now, as their door or as a holder of what they deposit. */
+/** Client activity on this node, either as the coordinator of a request or as a holder of a deposit. */
 export class ClientTraffic {
   readonly #clock: Clock;
-  /** What they leave of this node's time; for work that nobody waits for. */
+  /** For work that nobody waits for: it gets 5 % of the time while clients are active. */
   readonly backgroundThrottle: Throttle;
-  /** The same, but more of it: for work on which it depends how soon files are safe again, or what a node has is known. */
+  /** For work that makes files safe again or establishes what a disk holds: it gets 25 % while clients are active. */
   readonly urgentThrottle: Throttle;
-  /** A twentieth of it, whatever clients do: for work that goes over all files again and again, and finds next to nothing. */
+  /** For recurring scans of all files that rarely find anything: they get 5 % of the time, even on an idle node. */
   readonly slowThrottle: Throttle;
-  /** For what clients leave behind that go away in the middle: a proxy that restarts takes hundreds along. */
+  /** Spreads out the cleanup after aborted requests: a proxy that restarts aborts hundreds at once. */
   readonly abortCleanups: TickLimiter;
   /**
-   * Memory for what clients deposit: for small files from when they leave for their holders until these have them, for larger ones while a piece
-   * of them is passed on, or they are synced. Many that come at once wait for each other.
+   * Memory for deposits. A small file holds it until its holders have received the file. A larger file holds it while a
+   * chunk is forwarded or the file is synced. Concurrent deposits queue for it.
    */
   readonly transferMemory: Semaphore;
   /**
-   * Memory for what lasts as long as clients want: answers that they read, documents that they send. What has some may wait for room to travel,
-   * and never the other way round.
+   * Memory whose lifetime the client controls: responses being read and request documents being sent. Lock order: a
+   * request may wait for `transferMemory` while it holds this memory, but never the reverse.
    */
   readonly bufferMemory = new FairSharePool(bufferMemoryBytes);
-  /** Slots for bodies that are passed on in pieces of 1 MiB. Each holds two pieces, and one while its client pauses. */
+  /** Slots for bodies that are forwarded in 1 MiB chunks. A slot holds two chunks, or one while its client pauses. */
   readonly largeChunkSlots = new FairSharePool(largeChunkSlotCount);
-  /** What clients read is read into. */
+  /** Buffers for the file content that clients read. */
   readonly buffers = new ReadBufferPool(this.bufferMemory);
   #inFlight = 0;
   #lastActivityMs = Number.NEGATIVE_INFINITY;
@@ -63,7 +72,10 @@ export class ClientTraffic {
     return this.#inFlight === 0 && this.#clock.monotonicMs() - this.#lastActivityMs > idleAfterMs;
   }
 
-  /** Another door asked this node whether it is up to date: its clients wait for the answer, and for no piece of long work. */
+  /**
+   * Records a read barrier request from another coordinator. Its clients wait for the response, so background work must
+   * yield.
+   */
   noteRemoteActivity(): void {
     this.#lastRemoteActivityMs = this.#clock.monotonicMs();
   }
@@ -78,7 +90,10 @@ export class ClientTraffic {
     }
   }
 
-  /** The same holder; what peers store there is noticed. What they read may be for a replica of their own, and is not. */
+  /**
+   * Wraps `holder` so that writes by peers count as client traffic. Reads do not count: the peer may be making a
+   * replica.
+   */
   trackHolder(holder: LocalHolder): LocalHolder {
     return {
       openSink: async (...blob) => this.#trackSink(await this.track(() => holder.openSink(...blob))),
@@ -91,12 +106,12 @@ export class ClientTraffic {
     };
   }
 
-  /** A client took something that needed no waiting. */
+  /** Records client activity that completed synchronously. */
   noteActivity(): void {
     this.#lastActivityMs = this.#clock.monotonicMs();
   }
 
-  /** The same chunks; each that a client takes is noticed. */
+  /** Passes `chunks` through, and records activity for each chunk that the client consumes. */
   async *trackChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, void> {
     for await (const chunk of chunks) {
       this.noteActivity();

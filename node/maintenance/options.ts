@@ -1,3 +1,8 @@
+/**
+ * The dependencies and settings shared by the workers that maintain a node's replicas (reconciler, garbage collector,
+ * scrub). Each worker picks the fields that it needs.
+ */
+
 import type { Clock } from "../base/clock.ts";
 import type { NodeId } from "../base/ids.ts";
 import type { RandomSource } from "../base/random-source.ts";
@@ -10,7 +15,6 @@ import type { ScanProgressStore } from "../storage/scrub-progress-file.ts";
 import type { ClientTraffic } from "./client-traffic.ts";
 import type { LocalDisk } from "./local-disk.ts";
 
-/** What looking after one node's replicas needs; each part takes what it needs of it. */
 export interface MaintenanceOptions {
   readonly self: NodeId;
   readonly replication: Replication;
@@ -19,7 +23,7 @@ export interface MaintenanceOptions {
   readonly peers: PeerClient;
   readonly gossip: Gossip;
   readonly clock: Clock;
-  /** What clients want of this node now. */
+  /** Client activity on this node, and the throttles that depend on it. */
   readonly clients: ClientTraffic;
   readonly random: RandomSource;
   readonly logger: Logger;
@@ -28,10 +32,12 @@ export interface MaintenanceOptions {
   readonly keeping: GcSettings;
   readonly metrics: Metrics | undefined;
   readonly scrubRecord: ScanProgressStore;
-  /** Set when the catalog came from a backup: called once it knows which replicas are not on this disk. */
+  /**
+   * Set if the catalog was restored from a backup. Called once the replicas missing from this disk have been reported.
+   */
   readonly onDiskCompared?: (() => void) | undefined;
-  /** Set with it: called once all replicas on this disk were read and verified. */
+  /** Set together with `onDiskCompared`. Called once all replicas on this disk have been read and verified. */
   readonly onReplicasCompared?: (() => Promise<void>) | undefined;
-  /** A bug came to light in the background: the process must end. */
+  /** Called on a bug in background work; the process must exit. */
   readonly onFatal: (error: unknown) => void;
 }

@@ -1,13 +1,15 @@
+/** Proposes commands for many files as batched log entries. The leader's lifecycle and expiry jobs use it. */
+
 import type { FileCommand } from "../catalog/commands/command-types.ts";
 import type { Outcome } from "../catalog/model/types.ts";
 import type { ProposalRequest, Replication } from "../consensus/types.ts";
 
-/** Every node applies them, and clients wait for that. */
+/** Kept small: every node applies a batch in one step, and clients wait meanwhile. */
 const maxBatchCommands = 64;
 
 /**
- * Orders changes of different files in one entry of the log: an outcome for each, in their order.
- * @throws {DepositoError} as `Replication.propose`: none of them is known to have happened then
+ * Proposes commands for distinct files as one log entry, and returns their outcomes in order.
+ * @throws {DepositoError} as `Replication.propose`; it is then unknown whether the commands took effect
  */
 export async function proposeBatch(
   cluster: Pick<Replication, "propose">,
@@ -19,7 +21,7 @@ export async function proposeBatch(
   return outcome.type === "batch" ? outcome.results.map((result) => result.outcome) : commands.map(() => outcome);
 }
 
-/** The same for any number of changes, a few at a time. @throws likewise */
+/** Proposes any number of commands, and yields after each batch. @throws {DepositoError} as `proposeBatch` */
 export async function* proposeInBatches(
   cluster: Pick<Replication, "propose">,
   commands: readonly FileCommand[],

@@ -1,3 +1,8 @@
+/**
+ * Orders the nodes from which a file's content can be read, best first. Client reads, replica pulls and proofs all use
+ * this order.
+ */
+
 import type { BlobId, NodeId } from "../base/ids.ts";
 import type { FileRecord } from "../catalog/model/types.ts";
 import { stayingMembers } from "../catalog/placement/members.ts";
@@ -5,15 +10,14 @@ import type { MaintenanceOptions } from "./options.ts";
 
 type SourceOptions = Pick<MaintenanceOptions, "self" | "gossip" | "replication">;
 
-/** The nodes to read a file's bytes from, in the order to try them: those that are said to have them, then all others. */
+/** All nodes to try, in order: first the holders with a present replica, then all other members. */
 export function sourcesOf(options: SourceOptions, record: FileRecord): readonly NodeId[] {
   return [...presentSources(options, record), ...otherSources(options, record)];
 }
 
 /**
- * The nodes whose replica is present: this one, then live peers, then those that are leaving, which often do because something
- * is wrong with them, then silent ones, which may only be slow to tell of themselves. Each file begins with another of the
- * peers, so that none serves them all.
+ * The nodes with a present replica, in this order: this node, live peers, leaving peers (which are often faulty), and
+ * silent peers (which may only be slow to report). The blob id rotates the peers, which spreads the load.
  */
 export function presentSources(options: SourceOptions, { holders, blob }: FileRecord): readonly NodeId[] {
   const present = holders.filter(({ state }) => state === "present").map(({ node }) => node);
@@ -21,8 +25,8 @@ export function presentSources(options: SourceOptions, { holders, blob }: FileRe
 }
 
 /**
- * All other members. Those that are to have a replica may have a damaged one that can be read in part; and after a restore,
- * replicas lie where they were moved since the backup, whatever the record says.
+ * The members without a present replica. A holder whose replica is missing may still have a damaged, partly readable
+ * copy. After a restore, any member may have a replica that was moved there since the backup.
  */
 export function otherSources(options: SourceOptions, { holders, blob }: FileRecord): readonly NodeId[] {
   const isPresent = (node: NodeId) => holders.some((holder) => holder.node === node && holder.state === "present");
@@ -42,7 +46,7 @@ function orderSources(options: SourceOptions, blobId: BlobId, nodes: readonly No
   return [...local, ...rotated.sort((one, other) => rank(one) - rank(other))];
 }
 
-/** Of nodes in the order to try them, one and others like it, of which none is better than the next. */
+/** Those of the ordered `sources` that rank as high as the first. */
 export function bestRankedSources(
   options: Pick<MaintenanceOptions, "gossip" | "replication">,
   sources: readonly NodeId[],

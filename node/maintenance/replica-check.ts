@@ -1,3 +1,8 @@
+/**
+ * Checks a single replica on this node's disk: whether it exists, and whether its content is intact. The scrub, the
+ * proofs and the loss reports share these checks.
+ */
+
 import { createHash } from "node:crypto";
 import { hasCode } from "../base/errors.ts";
 import type { BlobId } from "../base/ids.ts";
@@ -5,13 +10,13 @@ import type { BlobInfo } from "../catalog/model/types.ts";
 import { ReadBufferPool } from "../storage/blobs/read-buffer-pool.ts";
 import type { LocalHolder, LostReplica } from "../storage/local-holder.ts";
 
-/** What became of one look at a replica; `stopped`: it was not read to its end. */
+/** The result of a check. `sound` means intact; `stopped` means that the check was cut short. */
 export type ReplicaCondition = "sound" | LostReplica["how"] | "stopped";
 
 /**
- * Reads a whole replica of this node, each block against its checksum and all of it against the digest that the catalog
- * names. `takeBytes` is asked after each chunk whether the next may be read.
- * @throws {DepositoError} what says nothing about the replica: `storage-unreadable` where the disk does not show it now.
+ * Reads a whole local replica. Verifies each block against its checksum, and the whole content against the catalog's
+ * SHA-256. `takeBytes` is awaited after each chunk, and stops the check by resolving to false.
+ * @throws {DepositoError} if the result is inconclusive, such as `storage-unreadable` when the disk cannot be read now.
  */
 export async function checkReplica(
   holder: Pick<LocalHolder, "read">,
@@ -27,13 +32,13 @@ export async function checkReplica(
     return digest.digest("hex") === sha256 ? "sound" : "damaged";
   } catch (error) {
     if (hasCode(error, "blob-not-found")) return "gone";
-    // A size that does not fit the catalog's is damage too, wherever it comes from.
+    // A replica whose size differs from the catalog's is damaged too, whatever the cause.
     if (hasCode(error, "blob-damaged") || hasCode(error, "range-not-satisfiable")) return "damaged";
     throw error;
   }
 }
 
-/** Whether this node's disk has anything of a blob, as far as it shows. */
+/** Whether this node's disk has the blob. A damaged or unreadable blob counts as existing. */
 export async function existsOnDisk(holder: Pick<LocalHolder, "read">, blobId: BlobId): Promise<boolean> {
   try {
     for await (const _ of await holder.read(blobId, { start: 0, end: 0 })) break;

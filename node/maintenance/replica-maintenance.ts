@@ -1,3 +1,8 @@
+/**
+ * Creates and wires the background workers that maintain one node's replicas: the reconciler, the garbage collector,
+ * the scrub, and the removal of unreachable nodes. This is the entry point to `holder/`.
+ */
+
 import type { BlobInfo } from "../catalog/model/types.ts";
 import type { LostReplica } from "../storage/local-holder.ts";
 import type { CatalogSnapshot, ScrubProgress } from "../storage/types.ts";
@@ -10,19 +15,21 @@ import { createUnreachableNodeRemoval } from "./holder/unreachable-node-removal.
 import type { MaintenanceOptions } from "./options.ts";
 
 export interface ReplicaMaintenanceOptions extends MaintenanceOptions {
-  /** The applied catalog as it stands now; must be closed. */
+  /** Returns a snapshot of the applied catalog, which the caller must close. */
   readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
 }
 
-/** What looks after the replicas of one node, from `start` to `close`. */
+/** The workers as one unit. They run from `start` until `close`. */
 export interface ReplicaMaintenance {
   start(): void;
   close(): Promise<void>;
-  /** Told of a replica that a reader found damaged or gone. */
+  /** Reports a replica that a reader found damaged or gone. */
   readonly reportLost: (lost: LostReplica) => void;
-  /** Whether each is whole here, read from the disk to its end, in the order of `blobs`; null: it cannot be read now. @throws the signal's reason. */
+  /**
+   * Reads each replica in full from disk. Returns, in order, whether it is intact, or null if it is unreadable for now.
+   * @throws the signal's reason.
+   */
   prove(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
-  /** How far the verifying of this node's replicas is. */
   scrubProgress(): ScrubProgress;
 }
 
@@ -52,7 +59,8 @@ export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): Re
     start: () => {
       reconciler.start();
       nodeRemoval.start();
-      // Until then the catalog may be older than what this node deleted before it was killed, and that would be missed.
+      // Until it has caught up, the catalog may list replicas that this node deleted before a crash, which would look
+      // lost.
       void replication.caughtUp.then(() => {
         collector.start();
         scrub.start();

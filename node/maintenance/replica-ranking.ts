@@ -1,3 +1,8 @@
+/**
+ * Ranks the nodes that could take a new replica of an existing file, by zone and free space. Repair, lifecycle rules
+ * and replica handover use the ranking.
+ */
+
 import type { NodeId } from "../base/ids.ts";
 import type { Limits } from "../base/settings.ts";
 import type { FileRecord, MemberRecord } from "../catalog/model/types.ts";
@@ -5,24 +10,29 @@ import { rankNodes } from "../catalog/placement/rank-nodes.ts";
 import type { Gossip, Replication } from "../consensus/types.ts";
 import { fitsInto, usableBytesOf } from "./disk/capacity.ts";
 
-/** Nodes that have no replica of a file yet, best first. */
+/** The nodes without a present replica of the file, best first within each tier. */
 export interface RankedCandidates {
-  /** They live, and have room besides all that they are still to make. */
+  /** Live nodes with space for the replica in addition to all their pending pulls. */
   readonly fit: readonly NodeId[];
-  /** They live and have room now, though not for all that: some of it may never come, as no node has the bytes any more, or no disk is large enough. */
+  /**
+   * Live nodes with space now, but not after their pending pulls. Some of those pulls may never happen, because no node
+   * has the bytes or no disk is large enough.
+   */
   readonly overcommitted: readonly NodeId[];
   readonly unfit: readonly NodeId[];
 }
 
-/** By what to judge whether a node has room. */
+/** The information needed to judge whether a node has space. */
 export interface CapacityView {
   readonly gossipOf: Gossip["of"];
   readonly limits: Pick<Limits, "minFreeBytes">;
-  /** What each node is still to make takes room as well. */
+  /** Gives each node's pending pulls, which will need space too. */
   readonly totals: ReturnType<Replication["totals"]>;
 }
 
-/** Which nodes of `placement` may take a replica of the file, in zones without one first; of a zone, those that make one already. */
+/**
+ * Ranks the nodes of `placement`. Zones without a replica come first; within a zone, nodes already pulling the file do.
+ */
 export function rankCandidates(
   { blob, holders }: FileRecord,
   placement: readonly MemberRecord[],
@@ -38,7 +48,7 @@ export function rankCandidates(
       const acceptsWrites = peer?.alive === true && peer.status.takesBytes;
       const usableBytes = usableBytesOf(freeBytes, limits);
       const pendingBytes = totals.nodes.get(id)?.missingBytes ?? 0;
-      // A node that is at it already has taken some of the room.
+      // An assigned node's pending bytes already include this replica.
       const isFit = acceptsWrites && (isAssigned || fitsInto(usableBytes - pendingBytes, blob.sizeBytes));
       const fitsNow = acceptsWrites && fitsInto(usableBytes, blob.sizeBytes);
       return { node: id, zone, weight: freeBytes, isCoordinator: false, tier: isFit ? 0 : fitsNow ? 1 : 2, isAssigned };

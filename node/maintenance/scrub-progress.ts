@@ -1,10 +1,15 @@
+/**
+ * Derives figures from a node's scrub cursor, for metrics and file health reports: when a replica was last verified,
+ * and how much of the current round is done.
+ */
+
 import type { BlobId } from "../base/ids.ts";
 import type { WallMs } from "../catalog/model/types.ts";
 import type { ScrubProgress } from "../storage/types.ts";
 
 /**
- * Since when, at least, a present replica of a node is known to be sound, as the node itself tells of its scrub; undefined:
- * it was not read since it was made. A replica that was made later is verified since then: its maker does so.
+ * A lower bound on when a present replica was last verified, from its node's scrub progress. Undefined if the scrub has
+ * not read it yet. A replica created after that time was verified when it was written.
  */
 export function verifiedAt(progress: ScrubProgress | undefined, blobId: BlobId): WallMs | undefined {
   if (progress === undefined) return undefined;
@@ -12,17 +17,20 @@ export function verifiedAt(progress: ScrubProgress | undefined, blobId: BlobId):
   return cursor !== undefined && blobId <= cursor ? roundStartedAt : previousRoundStartedAt;
 }
 
-/** When the round began that read, or is to read, what was not read for the longest time. */
+/** The start of the round that covers the least recently verified replica. */
 export function oldestVerifiedAt({ roundStartedAt, previousRoundStartedAt }: ScrubProgress): WallMs {
   return previousRoundStartedAt ?? roundStartedAt;
 }
 
-/** How much of its round a scrub has done, from 0 to 1. */
+/** The completed fraction of the current round, from 0 to 1. */
 export function roundRatio({ cursor }: ScrubProgress): number {
   return cursor === undefined ? 0 : idFraction(cursor);
 }
 
-/** Where a blob stands in the order of all ids, from 0 to 1: ids are random, so it is how much of a round comes before it. */
+/**
+ * A blob's position in the id space, from 0 to 1. Ids are random, so this is the fraction of a round that precedes the
+ * blob.
+ */
 export function idFraction(blobId: BlobId): number {
   return Number.parseInt(blobId.slice(0, 8), 16) / 2 ** 32;
 }

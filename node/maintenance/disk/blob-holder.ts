@@ -1,3 +1,8 @@
+/**
+ * The node's gateway to its blob store, used by local requests, peers and repair. It writes blobs from a stream, in
+ * batches or by pulling them from a peer, always keeps `minFreeBytes` free, and serves verified reads.
+ */
+
 import { createHash } from "node:crypto";
 import { totalLength } from "../../base/chunks.ts";
 import type { Clock } from "../../base/clock.ts";
@@ -32,24 +37,25 @@ export interface BlobHolderOptions {
   /** Free bytes of this node's disk, as last measured. */
   readonly freeBytes: () => number;
   readonly minFreeBytes: number;
-  /** The applied fence of this node: a blob staged up to there can no longer be named, though it is here. */
+  /**
+   * This node's applied GC fence. No command can reference a blob staged at or below it, even if the blob is on disk.
+   */
   readonly collectionFence: () => Staged;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** What is pulled and has no more bytes than this is read, held in memory and stored together with others: a call each costs more. */
+/** Pulled blobs up to this size are buffered in memory and batched, because one call for each blob costs more. */
 const maxBufferedBytes = 2 * 1024 * 1024;
 const maxWaitingBytes = 64 * 1024 * 1024;
-/** A node that is started again is back before. */
+/** Long enough for a peer to restart. */
 const maxReconnectWaitMs = 60_000;
 const retryMs = 500;
 
-/** This node's disk behind the low-water mark: blobs in by stream, in groups or from a peer; verified bytes out. */
 export class BlobHolder implements LocalDisk {
   readonly #options: BlobHolderOptions;
   readonly #budget: SpaceBudget;
-  /** Of small blobs that wait for the disk. */
+  /** Bytes of small blobs that are queued for the disk. */
   #waitingBytes = 0;
   readonly #pullBatcher: PullBatcher;
   readonly #uncommitted: UncommittedCopies;
@@ -85,7 +91,7 @@ export class BlobHolder implements LocalDisk {
   }
 
   async linkParts({ blobId, parts, hashes }: LinkRequest, signal: AbortSignal): Promise<LinkedParts> {
-    // Nothing is set aside: only a part that cannot be linked takes space.
+    // Reserve nothing up front: only a part that cannot be linked takes space.
     const reservation = this.#budget.reserve(undefined);
     const writer = await this.#options.blobs.stageLinked(blobId);
     const sink = this.#createSink(writer, reservation);
@@ -108,12 +114,15 @@ export class BlobHolder implements LocalDisk {
     }
   }
 
-  /** @throws {DepositoError} `not-enough-space`; `too-many-requests` when too much waits for the disk already. */
+  /** @throws {DepositoError} `not-enough-space`; `too-many-requests` if the disk's write queue is full. */
   async storeSmall(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
     let bytes = 0;
     for (const blob of blobs) bytes += blob.bytes.length;
     if (this.#waitingBytes > 0 && this.#waitingBytes + bytes > maxWaitingBytes)
-      throw new DepositoError("too-many-requests", `${this.#waitingBytes} bytes wait for this node's disk already`);
+      throw new DepositoError(
+        "too-many-requests",
+        `${this.#waitingBytes} bytes are already queued for this node's disk; retry the request`,
+      );
     const reservation = this.#budget.reserve(bytes);
     this.#waitingBytes += bytes;
     try {
@@ -125,7 +134,7 @@ export class BlobHolder implements LocalDisk {
     }
   }
 
-  /** The result must be iterated or returned from: until then it may hold a file open. */
+  /** The caller must iterate the result or call its `return`; until then it may hold a file open. */
   async read(
     blobId: BlobId,
     range: { readonly start: number; readonly end: number },
@@ -156,7 +165,7 @@ export class BlobHolder implements LocalDisk {
     if (stored !== undefined && !("failed" in stored)) return stored.staged;
     throw new DepositoError(
       "digest-mismatch",
-      `blob ${source} has other bytes than its copy ${info.blobId} is to have`,
+      `cannot copy blob ${source} to ${info.blobId}: its content does not match the expected digest`,
     );
   }
 
@@ -189,13 +198,16 @@ export class BlobHolder implements LocalDisk {
     return this.#options.blobs.remove(blobIds);
   }
 
-  /** Ends pulls. The blob store stays open, and waits for what is being stored when it closes. */
+  /** Aborts pulls. The blob store stays open; its own `close` waits for in-flight writes. */
   async close(): Promise<void> {
     this.#closing.abort();
     await Promise.allSettled(this.#pulls.values());
   }
 
-  /** Undefined where the spool is better copied into a segment, or cannot be linked. */
+  /**
+   * Stages the blob by linking the spool file. Returns undefined if it is small enough for a segment, or cannot be
+   * linked.
+   */
   async #stageFromSpool(blobId: BlobId, spool: FileExtent): Promise<BlobWriter | undefined> {
     const { blobs } = this.#options;
     if (spool.sizeBytes <= blobs.smallBytes) return undefined;
@@ -217,7 +229,10 @@ export class BlobHolder implements LocalDisk {
         for (const chunk of chunks) await writer.write(chunk);
       },
       commit: async (info, checksum) => {
-        invariant(info.blobId === writer.blobId, () => `${info.blobId} committed into the sink of ${writer.blobId}`);
+        invariant(
+          info.blobId === writer.blobId,
+          () => `blob ${info.blobId} was committed to the sink of ${writer.blobId}`,
+        );
         try {
           const { staged } = await writer.commit(info, checksum);
           this.#uncommitted.add(info.blobId, staged, clock.monotonicMs() - startedMs);
@@ -249,13 +264,16 @@ export class BlobHolder implements LocalDisk {
     }
   }
 
-  /** Right bytes get another number where they lie behind the fence, and a new header and checksums where only those have rotted. */
+  /**
+   * Rewrites a local copy whose content is intact. The new copy gets a staged number above the GC fence, and a new
+   * header and checksums in case only those were corrupt.
+   */
   async #rewriteLocalCopy(info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged> {
     try {
       return await this.#storeStream(info, async () => this.#readUnverified(info), onBytes);
     } catch (error) {
       if (!hasCode(error, "digest-mismatch") && !hasCode(error, "size-mismatch")) throw error;
-      throw new DepositoError("blob-damaged", `blob ${info.blobId}: its bytes are wrong`, { cause: error });
+      throw new DepositoError("blob-damaged", `blob ${info.blobId}: its content is corrupt`, { cause: error });
     }
   }
 
@@ -284,8 +302,8 @@ export class BlobHolder implements LocalDisk {
   }
 
   /**
-   * A peer's replica. A copy that takes hours goes on after a connection that broke, instead of beginning anew; the peer is waited for as
-   * long as the copy has taken, since that is what the beginning costs.
+   * Streams a peer's replica, and resumes at the same offset after a broken connection. It waits for the peer as long
+   * as the copy has taken so far (at most `maxReconnectWaitMs`), since starting over would cost that much.
    */
   async *#readFrom(
     from: NodeId,
@@ -313,8 +331,8 @@ export class BlobHolder implements LocalDisk {
   }
 
   /**
-   * The staged number of the blob if every byte of it is here, and the number can still be named. Its bytes are read, not
-   * only its header: a pull is asked for when a replica was found damaged, and the damaged one still stands in its place.
+   * Returns the blob's staged number if an intact copy is on disk and above the GC fence. Verifies the whole content,
+   * not just the header: a pull often follows the discovery of a damaged replica, which is still on disk.
    */
   async #findIntactCopy(info: BlobInfo): Promise<Staged | undefined> {
     let reader: BlobReader;
@@ -324,7 +342,7 @@ export class BlobHolder implements LocalDisk {
       return this.#handleUnreadable(info, error);
     }
     const { sizeBytes, sha256, staged } = reader.blob;
-    // What lies behind the fence may be deleted at any moment; a new copy takes its place under a new number.
+    // A copy at or below the fence may be deleted at any moment, so a new copy with a new number must replace it.
     const isCollected = staged <= this.#options.collectionFence();
     if (isCollected || sizeBytes !== info.sizeBytes || sha256 !== info.sha256) {
       await reader.close();
@@ -337,7 +355,7 @@ export class BlobHolder implements LocalDisk {
         digest.update(chunk);
       }
       if (digest.digest("hex") !== sha256) return undefined;
-      // Another request may be storing it right now: it can be read before it is durable.
+      // A concurrent request may be storing the blob, which is readable before it is durable.
       await this.#options.blobs.ensureDurable(info.blobId);
       return (await this.#isStillStored(info.blobId, staged)) ? staged : undefined;
     } catch (error) {
@@ -345,7 +363,10 @@ export class BlobHolder implements LocalDisk {
     }
   }
 
-  /** What is deleted, or replaced, can be read to its end by who has opened it before. @throws as `BlobStore.open` */
+  /**
+   * An open reader survives the deletion or replacement of its blob, so this opens the blob again.
+   * @throws as `BlobStore.open`
+   */
   async #isStillStored(blobId: BlobId, staged: Staged): Promise<boolean> {
     const reader = await this.#options.blobs.open(blobId);
     await reader.close();
@@ -353,12 +374,12 @@ export class BlobHolder implements LocalDisk {
   }
 
   #requireOpen(): void {
-    if (this.#closing.signal.aborted) throw new DepositoError("upload-aborted", "this node is closing");
+    if (this.#closing.signal.aborted) throw new DepositoError("upload-aborted", "this node is stopping");
   }
 
   #handleUnreadable(info: BlobInfo, error: unknown): undefined {
     if (hasCode(error, "blob-not-found")) return;
     if (!hasCode(error, "blob-damaged") && !hasCode(error, "storage-unreadable")) throw error;
-    this.#options.logger.warn({ blobId: info.blobId, why: error.code }, "a replica that cannot be read is replaced");
+    this.#options.logger.warn({ blobId: info.blobId, why: error.code }, "replacing an unreadable replica");
   }
 }

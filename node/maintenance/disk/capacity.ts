@@ -1,38 +1,42 @@
+/**
+ * Free-space arithmetic shared by placement, eviction and the cluster status: how much of a disk replicas may use, and
+ * when a disk counts as nearly full.
+ */
+
 import type { Limits } from "../../base/settings.ts";
 
-/** What a disk with so much free space has for replicas: all above the low-water mark, at which LevelDB goes on and nothing else. */
+/** The free space that replicas may use. The last `minFreeBytes` (the low-water mark) are reserved for LevelDB. */
 export function usableBytesOf(freeBytes: number, { minFreeBytes }: Pick<Limits, "minFreeBytes">): number {
   return freeBytes - minFreeBytes;
 }
 
-/** Whether a replica fits into that; an empty one needs some of it, too. */
+/** Whether a replica fits into `usableBytes`. Even an empty replica needs some space. */
 export function fitsInto(usableBytes: number, sizeBytes: number): boolean {
   return Math.max(1, sizeBytes) <= usableBytes;
 }
 
-/** A disk and what a node has on it. */
 export interface DiskSpace {
   readonly freeBytes: number;
-  /** What its replicas take. */
+  /** Bytes used by the node's replicas. */
   readonly usedBytes: number;
 }
 
-/** What a disk lacks until a twentieth is left of what the node has, and could have; 0 or less: nothing. */
+/** How many bytes must be freed for 5 % of the node's space (used plus free) to be usable. Zero or less means none. */
 export function spaceDeficit({ freeBytes, usedBytes }: DiskSpace, limits: Pick<Limits, "minFreeBytes">): number {
   return (usedBytes + freeBytes) / 20 - usableBytesOf(freeBytes, limits);
 }
 
-/** A little more than the twentieth, since what is known of a disk is behind the deposits in flight. */
+/** 6 % of the node's space: slightly above the 5 % threshold, because disk statistics lag behind in-flight deposits. */
 export function headroomBytes({ freeBytes, usedBytes }: DiskSpace): number {
   return Math.ceil((usedBytes + freeBytes) * 0.06);
 }
 
-/** Whether an operator should look after it. */
+/** Whether the disk is nearly full and needs an operator's attention. */
 export function isLowOnSpace(disk: DiskSpace, limits: Pick<Limits, "minFreeBytes">): boolean {
   return spaceDeficit(disk, limits) > 0;
 }
 
-/** What an operator is told of nodes whose disk is full, or will be soon; undefined where there are none. */
+/** The warning for operators about full or nearly full disks, or undefined if there are none. */
 export function lowSpaceWarning(
   nodes: readonly (DiskSpace & { readonly id: string })[],
   limits: Pick<Limits, "minFreeBytes">,
@@ -47,5 +51,5 @@ export function lowSpaceWarning(
       ? []
       : `${which.length === 1 ? "the disk" : "the disks"} of ${which.map(({ id }) => id).join(", ")} ${which.length === 1 ? "is" : "are"} ${what}`,
   );
-  return parts.length === 0 ? undefined : `${parts.join("; ")}. Make room there, or add a node`;
+  return parts.length === 0 ? undefined : `${parts.join("; ")}. Free up space or add a node`;
 }

@@ -1,11 +1,13 @@
+/** Computes the disk usage (blob count and bytes) that a node reports to its peers in its status. */
+
 import type { NodeTotals } from "../../catalog/model/types.ts";
 import { noNodeTotals } from "../../catalog/tables/totals.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { BlobStore } from "../../storage/types.ts";
 
 /**
- * What a node tells of its disk. What the catalog says of its `replicas` is known at once after a start; what lies there besides, or
- * does not lie there, only when the disk has been counted.
+ * Returns the blob store's figures once it has counted the disk. Until then it returns the catalog's totals
+ * (`replicas`), which are available right after a start but know nothing of orphaned or vanished blobs.
  */
 export function diskUsage(
   blobs: Pick<BlobStore, "isCounted" | "hasUnknownBlobs" | "usage">,

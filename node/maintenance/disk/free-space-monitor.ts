@@ -1,3 +1,8 @@
+/**
+ * Measures the free space of the node's file systems in the background, exports it as metrics, and logs a warning when
+ * a disk is nearly full. It measures every second while space is low or changing, and less often otherwise.
+ */
+
 import { alignedDelay, type Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
@@ -5,16 +10,16 @@ import type { StorageDisk } from "../../storage/disk/storage-disk.ts";
 import { isLowOnSpace } from "./capacity.ts";
 
 export interface FreeSpaceMonitorOptions {
-  /** Folders that may lie on file systems of their own, by the names that `/metrics` gives them. */
+  /** Paths of the folders to measure, keyed by their label in `/metrics`. Each may be on its own file system. */
   readonly folders: Readonly<Record<string, string>>;
   readonly disk: Pick<StorageDisk, "space">;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics | undefined;
   readonly minFreeBytes: number;
-  /** What the replicas here take. */
+  /** Bytes used by this node's replicas. */
   readonly usedBytes: () => number;
-  /** Told each measurement but the first. */
+  /** Called after each measurement except the first. */
   readonly onMeasured: (freeBytes: number) => void;
 }
 
@@ -27,15 +32,14 @@ interface Volume {
 }
 
 const refreshMs = 1000;
-/** While there is plenty of room, and it changes by less than `steadyRatio` from one measurement to the next. */
+/** The interval while space is plentiful and changes by less than `steadyRatio` between measurements. */
 const steadyRefreshMs = 5000;
 const steadyRatio = 0.001;
 
-/** How much room a node has where it has least, measured in the background: each second while that changes or is short. */
 export class FreeSpaceMonitor {
   readonly #options: FreeSpaceMonitorOptions;
   #volumes: readonly Volume[];
-  /** Folders whose room is short, which was logged. */
+  /** Folders for which the low-space warning has been logged. */
   readonly #lowFolders = new Set<string>();
   #cancelRefresh: () => void = () => undefined;
   #usedBytes: number | undefined;
@@ -49,13 +53,13 @@ export class FreeSpaceMonitor {
       this.#volumes.map((volume) => [{ folder: volume.folder }, bytesOf(volume)] as const);
     labeledGauge(
       "deposito_disk_free_bytes",
-      "What this node may still write on the file system of each folder",
+      "Bytes available to this node on the file system of each folder",
       ["folder"],
       perVolume(({ freeBytes }) => freeBytes),
     );
     labeledGauge(
       "deposito_disk_total_bytes",
-      "What the file system of each folder has in all",
+      "Total size of the file system of each folder",
       ["folder"],
       perVolume(({ totalBytes }) => totalBytes),
     );
@@ -69,7 +73,7 @@ export class FreeSpaceMonitor {
     return space;
   }
 
-  /** What an unprivileged process may still take, as last measured. */
+  /** Bytes available to an unprivileged process on the file system with the least free space, as last measured. */
   bytes(): number {
     return Math.min(...this.#volumes.map(({ freeBytes }) => freeBytes));
   }
@@ -99,13 +103,13 @@ export class FreeSpaceMonitor {
         this.#usedBytes === usedBefore &&
         Math.abs(this.bytes() - freeBefore) < steadyRatio * freeBefore;
     } catch (error) {
-      // The last value stands: to invent another would refuse deposits, or fill the disk.
+      // Keep the last value: a guess would either refuse deposits or fill the disk.
       logger.warn({ folders, error: String(error) }, "the free space could not be measured");
     }
     this.#refreshLater(isSteady ? steadyRefreshMs : refreshMs);
   }
 
-  /** Once for each folder, until it has got well clear of the mark. */
+  /** Warns once for each folder, and again only after its free space has been well above the threshold. */
   #warnIfLow(): void {
     const { logger, minFreeBytes, usedBytes } = this.#options;
     for (const { folder, path, freeBytes, totalBytes } of this.#volumes) {
@@ -116,7 +120,7 @@ export class FreeSpaceMonitor {
         this.#lowFolders.add(folder);
         logger.warn(
           { path, freeBytes, totalBytes, minFreeBytes },
-          "the disk is nearly full: make room, or add a node; at `minFreeBytes` this node takes no more files",
+          "the disk is nearly full: free up space or add a node; at `minFreeBytes` this node stops accepting files",
         );
       }
     }

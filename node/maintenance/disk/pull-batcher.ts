@@ -1,3 +1,8 @@
+/**
+ * Batches pulls of small blobs from peers, for `BlobHolder`: many blobs share one peer call and one write. While a
+ * peer's batches are in flight, new pulls from that peer accumulate into the next batch.
+ */
+
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { NodeId, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -7,7 +12,7 @@ import { inParallel } from "../../storage/blobs/in-parallel.ts";
 import type { SmallBlob, StoreResult } from "../../storage/types.ts";
 
 export interface PullBatcherOptions {
-  /** The number of the blob if all of it is here already. */
+  /** Returns the blob's staged number if an intact copy is already on this node. */
   readonly findLocal: (info: BlobInfo) => Promise<Staged | undefined>;
   readonly read: (from: NodeId, blobs: readonly BlobInfo[]) => AsyncIterable<BlobRead>;
   readonly store: (blobs: readonly SmallBlob[]) => Promise<readonly StoreResult[]>;
@@ -24,15 +29,15 @@ interface SourceQueue {
 }
 
 const maxBatchBytes = 4 * 1024 * 1024;
-/** One is stored while the next is read. */
+/** One batch is stored while the next is read. */
 const maxBatchesPerSource = 2;
 const checkConcurrency = 8;
 
 /**
- * Small blobs from peers, many in one call: while batches of a peer are under way, the next one gathers.
+ * Each caller gets its own result, although the blobs are transferred together:
  *
- *   pull ─┐                       ┌─ here already ──────────────────► each caller its own number, or
- *   pull ─┼─► waiting, by source ─┤                                   ▲   its own failure
+ *   pull ─┐                       ┌─ already local ─────────────────► a staged number or an error
+ *   pull ─┼─► waiting, by source ─┤                                   ▲   for each caller
  *   pull ─┘                       └─ one read ──► one call of `store` ┘
  */
 export class PullBatcher {
@@ -43,12 +48,15 @@ export class PullBatcher {
     this.#options = options;
   }
 
-  /** Resolves once the blob is durable here. @throws {DepositoError} what reading and storing throw, `digest-mismatch` */
+  /**
+   * Resolves once the blob is durable on this node.
+   * @throws {DepositoError} `digest-mismatch`, or any read or write error
+   */
   pull(from: NodeId, info: BlobInfo): Promise<Staged> {
     const source = this.#sourceFor(from);
     return new Promise((resolve, reject) => {
       source.waiting.push({ info, resolve, reject });
-      // Pulls of the same moment travel together.
+      // Deferred, so that pulls requested in the same tick share a batch.
       if (source.waiting.length === 1) queueMicrotask(() => this.#startBatches(from, source));
     });
   }
@@ -96,16 +104,16 @@ export class PullBatcher {
           else
             waiting.reject(new DepositoError(blob.failed, `blob ${waiting.info.blobId} cannot be read from ${from}`));
         }
-      invariant(read === missing.length, () => `${read} of ${missing.length} blobs were read`);
+      invariant(read === missing.length, () => `expected ${missing.length} blobs from the peer, got ${read}`);
     } catch (error) {
-      // A node that is out of reach holds up no other, when others have the same.
+      // Fail all pulls queued for an unreachable peer, so that they can try another source at once.
       const others = hasCode(error, "peer-unreachable") ? source.waiting.splice(0) : [];
       for (const { reject } of [...missing.slice(read), ...others]) reject(error);
     }
     await this.#store(arrived);
   }
 
-  /** Answers those whose blob is here. */
+  /** Resolves the waiters whose blob is already on this node, and returns those that still need a transfer. */
   async #filterMissing(batch: readonly Waiter[]): Promise<readonly Waiter[]> {
     const isMissing = await inParallel(batch, checkConcurrency, async ({ info, resolve, reject }) => {
       try {
@@ -127,10 +135,10 @@ export class PullBatcher {
       for (const [index, { info, resolve, reject }] of arrived.entries()) {
         const result = results[index];
         if (result !== undefined && "staged" in result) resolve(result.staged);
-        else reject(new DepositoError("digest-mismatch", `what was pulled is not blob ${info.blobId}`));
+        else reject(new DepositoError("digest-mismatch", `the pulled bytes do not match blob ${info.blobId}`));
       }
     } catch (error) {
-      // Where there is no room for all of them there may be for one.
+      // The whole batch does not fit, but single blobs may.
       const retrySingly = hasCode(error, "not-enough-space") && arrived.length > 1;
       if (retrySingly) for (const blob of arrived) await this.#store([blob]);
       else for (const { reject } of arrived) reject(error);

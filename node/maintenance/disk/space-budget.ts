@@ -1,25 +1,32 @@
+/**
+ * Reserves disk space for blob writes so that `minFreeBytes` always stay free: LevelDB shares the disk and must never
+ * run out of space. `BlobHolder` takes a reservation for every write.
+ */
+
 import { approximateBytes } from "../../base/approximate-bytes.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { fitsInto, usableBytesOf } from "./capacity.ts";
 
 export interface SpaceBudgetOptions {
-  /** As last measured; may be about a second old. */
+  /** As last measured, so it may be about a second old. */
   readonly freeBytes: () => number;
   readonly minFreeBytes: number;
 }
 
-/** Room set aside for one blob. */
+/** Disk space reserved for one blob. */
 export interface Reservation {
-  /** Bytes of it are about to be written. @throws {DepositoError} `not-enough-space` below the low-water mark. */
+  /**
+   * Accounts for bytes that are about to be written.
+   * @throws {DepositoError} `not-enough-space` at the low-water mark.
+   */
   take(bytes: number): void;
-  /** Gives back what was not taken. May be called twice. */
+  /** Releases the unused part of the reservation. Idempotent. */
   release(): void;
 }
 
 /**
- * Keeps `minFreeBytes` free, because LevelDB on the same disk must never meet its end: sizes that are known are reserved
- * before anything moves, sizes that are not are refused when the mark is reached. What was written since the last
- * measurement counts as taken, so that a fast upload cannot run past the mark within the second.
+ * A write of known size is reserved before it starts. A write of unknown size fails when it reaches the low-water mark.
+ * Bytes written since the last measurement count as used, so a fast upload cannot overshoot between two measurements.
  */
 export class SpaceBudget {
   readonly #options: SpaceBudgetOptions;
@@ -39,7 +46,7 @@ export class SpaceBudget {
     if (!fitsInto(usableBytes, wantedBytes))
       throw new DepositoError(
         "not-enough-space",
-        `${wantedBytes} bytes wanted, room for ${approximateBytes(Math.max(0, usableBytes))}`,
+        `${wantedBytes} bytes needed, but only ${approximateBytes(Math.max(0, usableBytes))} available`,
       );
     this.#reservedBytes += wantedBytes;
     let remainingBytes = wantedBytes;
@@ -50,10 +57,13 @@ export class SpaceBudget {
     };
     return {
       take: (bytes) => {
-        // What was not announced must leave the room that is set aside for others.
+        // Bytes beyond this reservation must not use space that other writes have reserved.
         const reservedByOthers = bytes > remainingBytes ? this.#reservedBytes - remainingBytes : 0;
         if (this.#usableBytes() - reservedByOthers < bytes)
-          throw new DepositoError("not-enough-space", `the low-water mark of ${this.#options.minFreeBytes} is reached`);
+          throw new DepositoError(
+            "not-enough-space",
+            `free space has reached the low-water mark of ${this.#options.minFreeBytes} bytes`,
+          );
         this.#takenSinceMeasured += bytes;
         unreserve(bytes);
       },

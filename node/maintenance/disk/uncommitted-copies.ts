@@ -1,16 +1,17 @@
+/**
+ * Tracks large local copies whose deposit is not committed yet because other nodes are still writing theirs, which can
+ * take hours. The garbage collector keeps its fence below these copies, so that the deposit can still succeed.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import type { BlobId, Staged } from "../../base/ids.ts";
 
-/** Of what took less, other nodes make theirs before the garbage collection begins to ask. */
+/** Faster writes need no tracking: the other nodes finish theirs before garbage collection considers the copy. */
 const minTrackedMs = 60_000;
-/** Other nodes may take so many times as long for their copy of the same bytes. */
+/** Other nodes may take this many times as long to write their copy of the same bytes. */
 const waitFactor = 8;
 const maxWaitMs = 24 * 3_600_000;
 
-/**
- * Copies that no command names yet, because their deposit waits until other nodes have made theirs: of hundreds of gigabytes that takes
- * hours. The fence of the garbage collection stays below them.
- */
 export class UncommittedCopies {
   readonly #clock: Clock;
   readonly #copies = new Map<BlobId, { readonly staged: Staged; readonly untilMs: number }>();
@@ -29,7 +30,9 @@ export class UncommittedCopies {
     for (const blobId of blobIds) this.#copies.delete(blobId);
   }
 
-  /** The lowest number of them; those that a row names by now are left out from then on. */
+  /**
+   * The lowest staged number of the tracked copies. Stops tracking copies that have timed out or are referenced by now.
+   */
   lowestStaged(isReferenced: (blobId: BlobId) => boolean): Staged | undefined {
     let lowest: Staged | undefined;
     for (const [blobId, { staged, untilMs }] of this.#copies) {

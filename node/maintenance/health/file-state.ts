@@ -1,12 +1,13 @@
 /**
- * How safe a file is, in one word: whatever tells a person or a program of it asks here.
+ * Classifies a file's health by its readable replicas, and names the remedy. Everything that reports file health to a
+ * person or a program uses this module.
  *
- *   replicas that can be read now             state          what makes it safe
- *   as many as are wanted                     safe
- *   fewer, but several                        short       ┐  wait, add-node or return-node, by who can take
- *   one                                       at-risk     ┘  as many as are wanted
- *   none; a node that is out of reach has one unreachable    return-node
- *   none, and no node is known to have one    lost           deposit
+ *   replicas readable now              state          remedy
+ *   as many as the replica count       safe
+ *   fewer, but at least two            short       ┐  wait, add-node or return-node, depending on
+ *   fewer, and only one                at-risk     ┘  whether enough nodes can take a replica
+ *   none; an unreachable node has one  unreachable    return-node
+ *   none known on any node             lost           deposit
  */
 import type { NodeId } from "../../base/ids.ts";
 import type { FileRecord, Holder, MemberRecord } from "../../catalog/model/types.ts";
@@ -15,13 +16,19 @@ import type { Gossip } from "../../consensus/types.ts";
 
 export type FileState = "safe" | "short" | "at-risk" | "unreachable" | "lost";
 
-/** `wait`: it is being done; `add-node`: or make room, or want fewer replicas; `return-node`: bring one back; `deposit`: the bytes, again. */
+/**
+ * What makes a file safe again:
+ * - `wait`: repair is in progress.
+ * - `add-node`: add a node, free up space, or lower the replica count.
+ * - `return-node`: bring an unreachable node back.
+ * - `deposit`: deposit the file again.
+ */
 export type Remedy = "wait" | "add-node" | "return-node" | "deposit";
 
-/** Whether a node's replicas can be read now, may be later, or are given up. */
+/** Whether a node's replicas are readable now (`here`), may be readable later (`away`), or are given up (`gone`). */
 export type Reachability = "here" | "away" | "gone";
 
-/** The nodes as they are now, as far as this one knows. */
+/** This node's current view of the members and their liveness. */
 export interface ClusterView {
   readonly members: readonly MemberRecord[];
   readonly gossipOf: Gossip["of"];
@@ -56,7 +63,7 @@ export function fileStateOf(
   return away > 0 ? "unreachable" : "lost";
 }
 
-/** What makes a file safe that is in `state`; undefined where nothing is needed. */
+/** The remedy for a file in `state`, or undefined if the file is safe. */
 export function remedyOf(file: FileReplicas, state: FileState, nodes: ClusterView): Remedy | undefined {
   switch (state) {
     case "safe":
@@ -71,7 +78,7 @@ export function remedyOf(file: FileReplicas, state: FileState, nodes: ClusterVie
   }
 }
 
-/** What it takes for as many replicas as are wanted to be on nodes that keep them. */
+/** What is needed for the file to reach its replica count on nodes that are eligible for placement. */
 export function remedyForCount({ replicas, holders }: FileReplicas, nodes: ClusterView): Remedy {
   const isReachable = ({ id }: MemberRecord) => reachabilityOf(nodes, id) === "here";
   const hasReplica = (node: NodeId) =>

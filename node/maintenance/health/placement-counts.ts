@@ -1,3 +1,8 @@
+/**
+ * Counts files by the set of nodes that hold them. `RiskCounter` uses these counts to compute the effect of a node
+ * outage without scanning the files.
+ */
+
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
 import type { LogIndex } from "../../base/ids.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
@@ -9,7 +14,7 @@ import type { Row } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { CatalogSnapshot } from "../../storage/types.ts";
 
-/** Files that want the same number of replicas, and have them on the same nodes: their present holders. */
+/** The number of files that share a replica count and a set of present holders. */
 export interface Placement extends Pick<FileRecord, "replicas" | "holders"> {
   readonly files: number;
 }
@@ -25,16 +30,14 @@ export interface PlacementCountsOptions {
 }
 
 const pageRows = 200;
-/** Rows say the same in many ways, as their holders may stand in any order; so many of these are remembered. */
+/** One placement has many keys, since rows list their holders in any order. At most this many keys are cached. */
 const maxCachedKeys = 10_000;
 
 /**
- * How many files lie on the same nodes, so that what the absence of a node means is known without a look at the files:
+ * Each node scans its own catalog once per process, and then updates the counts incrementally:
  *
- *   the catalog as it was at one moment ──► counted in pieces ──┐
- *   the changes of each apply since then ───────────────────────┴─► one sum for each set of nodes
- *
- * Each node makes it from its own catalog, once in its life.
+ *   a snapshot of the catalog ──► counted page by page ──┐
+ *   the changes applied since then ──────────────────────┴─► one count for each set of nodes
  */
 export class PlacementCounts {
   readonly #options: PlacementCountsOptions;
@@ -51,7 +54,10 @@ export class PlacementCounts {
     return this.#isComplete ? this.#counters.values() : undefined;
   }
 
-  /** Counts all files, and their changes from then on until `signal` aborts. @throws what reading the catalog throws; it can be tried again */
+  /**
+   * Counts all files, then follows changes until `signal` aborts.
+   * @throws catalog read errors; the call can be retried
+   */
   async start(signal: AbortSignal): Promise<void> {
     const { cluster, snapshotCatalog, throttle } = this.#options;
     this.#counters.clear();

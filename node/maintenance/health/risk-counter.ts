@@ -1,3 +1,8 @@
+/**
+ * Counts the files in the cluster that are under-replicated, at risk, unreadable or lost, either now or if certain
+ * nodes were to go down.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
@@ -6,15 +11,15 @@ import type { Gossip, Replication } from "../../consensus/types.ts";
 import { type FileState, fileStateOf, type Reachability, reachabilityOf } from "./file-state.ts";
 import { type Placement, PlacementCounts, type PlacementCountsOptions } from "./placement-counts.ts";
 
-/** Files that have less than they want, that one more loss would end, or that cannot be read now. */
+/** Numbers of unhealthy files. The categories overlap. */
 export interface FilesAtRisk {
-  /** Fewer replicas than they want are on nodes that are there. */
+  /** Files with fewer reachable replicas than their replica count. */
   readonly short: number;
-  /** They want several replicas, and one of them is on a node that is there. */
+  /** Files that should have several replicas and have exactly one reachable. */
   readonly atRisk: number;
-  /** None of their replicas is on a node that is there. */
+  /** Files with no reachable replica. */
   readonly unreadable: number;
-  /** Of the unreadable ones, those of which no node is known to have a replica. */
+  /** Unreadable files of which no node is known to have a replica. */
   readonly lost: number;
 }
 
@@ -22,17 +27,17 @@ export interface RiskCounterOptions extends PlacementCountsOptions {
   readonly cluster: PlacementCountsOptions["cluster"] & Pick<Replication, "members" | "totals">;
   readonly isSilent: Gossip["isSilent"];
   readonly clock: Clock;
-  /** A bug came to light: the process must end. */
+  /** Called on a bug; the process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
 
-/** How long a request waits for the first count; of millions of files it takes longer. */
+/** How long a request waits for the initial count, which takes longer than this with millions of files. */
 const firstCountTimeoutMs = 500;
 export const noFilesAtRisk: FilesAtRisk = { short: 0, atRisk: 0, unreadable: 0, lost: 0 };
 
 /**
- * Counts the files at risk. The totals of the catalog know them while all nodes are there, and the counts for each set of nodes
- * while some are away. These are begun when the first question comes, and kept from then on.
+ * While all nodes are reachable, the catalog's totals give the result. Otherwise it comes from `PlacementCounts`, which
+ * is built on first use and kept up to date from then on.
  */
 export class RiskCounter {
   readonly #options: RiskCounterOptions;
@@ -45,7 +50,9 @@ export class RiskCounter {
     this.#placements = new PlacementCounts(options);
   }
 
-  /** `isExact`: no node that has anything is away, or all files are counted. */
+  /**
+   * The current counts. `isExact` is true if all nodes with replicas are reachable, or the initial count has finished.
+   */
   read(): FilesAtRisk & { readonly isExact: boolean } {
     this.#startCounting();
     const unreachable = this.#unreachableNodes();
@@ -57,17 +64,21 @@ export class RiskCounter {
     return { ...countAtRisk(unreachable, placements), isExact: true };
   }
 
-  /** The same if these nodes were out of reach, too, once all files are counted. @throws {DepositoError} `no-quorum` */
+  /** The counts if `nodes` were also unreachable. Waits for the initial count. @throws {DepositoError} `no-quorum` */
   async assumingDown(nodes: ReadonlySet<NodeId>): Promise<FilesAtRisk> {
     this.#startCounting();
     await this.#inFlight;
     const placements = this.#placements.all;
-    if (placements === undefined) throw new DepositoError("no-quorum", "the files cannot be counted now: ask again");
+    if (placements === undefined)
+      throw new DepositoError(
+        "no-quorum",
+        "cannot count the files while this node is stopping or its catalog is unavailable; retry the request",
+      );
     const unreachable = this.#unreachableNodes();
     return countAtRisk(new Map([...[...nodes].map((node) => [node, "away"] as const), ...unreachable]), placements);
   }
 
-  /** Resolves once `read` is exact, or soon. */
+  /** Resolves once `read` is exact, or after `firstCountTimeoutMs`. */
   async waitUntilExact(): Promise<void> {
     if (this.read().isExact || this.#inFlight === undefined) return;
     const ended = new AbortController();
@@ -75,13 +86,13 @@ export class RiskCounter {
     await sleep(this.#options.clock, firstCountTimeoutMs, ended.signal);
   }
 
-  /** Resolves when nothing is counted any more. */
+  /** Resolves when counting has stopped. */
   async close(): Promise<void> {
     this.#closing.abort(new DepositoError("no-quorum", "this node is stopping"));
     await this.#inFlight;
   }
 
-  /** The nodes whose replicas cannot be read now, of those that have any. */
+  /** The nodes that hold replicas and are not reachable now. */
   #unreachableNodes(): ReadonlyMap<NodeId, Reachability> {
     const { cluster, isSilent } = this.#options;
     const { nodes } = cluster.totals();
@@ -97,7 +108,7 @@ export class RiskCounter {
     this.#inFlight = this.#placements
       .start(signal)
       .catch((error: unknown) => {
-        // The catalog cannot be read now: the next request has the files counted.
+        // A `DepositoError` means that the catalog is unreadable for now. The next request restarts the count.
         if (!(error instanceof DepositoError)) this.#options.onFatal(error);
       })
       .finally(() => {
@@ -117,7 +128,7 @@ function countAtRisk(unreachable: ReadonlyMap<NodeId, Reachability>, placements:
   return total;
 }
 
-/** What one file of each state adds. */
+/** What one file in each state contributes to the counts. */
 export const riskByState: Readonly<Record<FileState, FilesAtRisk>> = {
   safe: noFilesAtRisk,
   short: { ...noFilesAtRisk, short: 1 },

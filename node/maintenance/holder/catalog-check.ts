@@ -1,3 +1,5 @@
+/** Verifies the integrity of this node's copy of the catalog. The scrub runs this check at the start of each round. */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
@@ -10,13 +12,13 @@ const pageRows = 256;
 export interface CatalogCheckOptions {
   readonly throttle: Throttle;
   readonly signal: AbortSignal;
-  /** Asked after each page whether the next may be read. */
+  /** Rate limit, awaited after each page. Resolving to false stops the check. */
   readonly takeBytes: (bytes: number) => Promise<boolean>;
 }
 
 /**
- * Reads a frozen catalog whole: every row against its checksum, and all of them together against the digest that was kept
- * while they were written. The rows; undefined: stopped.
+ * Reads a whole catalog snapshot. Verifies each row against its checksum, and all rows against the digest that was
+ * maintained as they were written. Returns the number of rows, or undefined if the check was stopped.
  * @throws {DepositoError} `catalog-damaged`; the signal's reason
  */
 export async function checkCatalog(
@@ -40,5 +42,5 @@ export async function checkCatalog(
   }
   const found = digestHex(digest.value);
   if (found === digestHex(expected)) return rows;
-  throw new DepositoError("catalog-damaged", `the rows have digest ${found} instead of ${digestHex(expected)}`);
+  throw new DepositoError("catalog-damaged", `expected catalog digest ${digestHex(expected)}, found ${found}`);
 }

@@ -1,3 +1,8 @@
+/**
+ * Compares the blob ids on this node's disk with the catalog. The garbage collector uses the result to find orphaned
+ * blobs and vanished replicas.
+ */
+
 import { throttlePages } from "../../base/flow/background-throttle.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import { blobRange, parseTaskKey, taskRange } from "../../catalog/tables/keys.ts";
@@ -5,27 +10,29 @@ import { heldBlobOfRow } from "../../catalog/tables/read-rows.ts";
 import type { LocalDisk } from "../local-disk.ts";
 import { type ThrottledCatalog, throttledScan } from "./throttled-scan.ts";
 
-/** A part of what disk and catalog disagree about. */
+/** One batch of differences between the disk and the catalog. */
 export type DiskDifference =
-  /** Blobs that the catalog does not name here: orphaned, or copies whose command is still on its way. */
+  /** Blobs that the catalog does not assign to this node: orphans, or copies whose command is still in flight. */
   | { readonly type: "unnamed"; readonly blobIds: readonly BlobId[] }
-  /** Replicas that the catalog calls present, and no blob is there; one that was made a moment ago may be among them. */
+  /**
+   * Replicas that the catalog lists as present but the disk lacks. May wrongly include a replica created a moment ago.
+   */
   | { readonly type: "gone"; readonly blobIds: readonly BlobId[] };
 
-/** A part of all ids; what is left out has no bound. */
+/** A range of blob ids. An omitted bound is open. */
 export interface BlobIdRange {
   readonly after?: BlobId;
   readonly through?: BlobId;
 }
 
 /**
- * Holds the names of the blobs on this node's disk against what the catalog says it has, both in id order, a page at a time, of which
- * `onProgress` is told the last:
+ * Merges the disk's blob ids with this node's replicas in the catalog, in id order and one page at a time. Calls
+ * `onProgress` with the last id of each page.
  *
- *   names     ── a ── b ──────── d ──►      c: a replica without a blob
- *   catalog   ── a ── b ── c ────────►      d: a blob that is no replica, nor is one to be made or deleted
+ *   disk      ── a ── b ──────── d ──►      c: a replica without a blob
+ *   catalog   ── a ── b ── c ────────►      d: a blob with no replica and no task
  *
- * Names are read before the rows that cover them: a blob that is deposited meanwhile is not orphaned.
+ * Disk ids are read before the rows that cover them, so a concurrent deposit is not mistaken for an orphan.
  * @throws {DepositoError} as `throttledScan`
  */
 export async function* compareDisk(

@@ -1,15 +1,17 @@
 /**
- * Removes orphaned blobs, which no command will ever name: copies whose deposit was refused or given up, replicas that were given up. A command
- * that names a copy may be on its way for long, so the log decides from when on it cannot be named any more:
+ * Deletes orphaned blobs from this node's disk: copies from refused or aborted deposits, and abandoned replicas. A
+ * command that references a copy can be in flight for a long time, so the collector first commits a fence to the log:
  *
- *   staged ──── unnamed for one pause ────► fence ordered ──► applied here ──► deleted
- *                  │                            │
- *                  └ a command names it: not orphaned   a command that names it later is refused by `decide`
+ *   staged ──── unreferenced for one pause ────► fence proposed ──► applied here ──► deleted
+ *                  │                               │
+ *                  │                               └ `decide` refuses any later command that references the copy
+ *                  └ a command references the copy: not an orphan
  *
- * A group without orphaned blobs orders no fence, so no request is refused for being slow there. What a file still has is not orphaned, though no
- * row of this node names it: it stays until another holder has shown that it has all of it (`replica-proofs.ts`).
+ * Without orphans no fence is proposed, so slow requests are not refused needlessly. If a file still has the blob's
+ * content, the copy stays until another holder has verified its own (`replica-proofs.ts`), even if no row assigns it to
+ * this node.
  *
- * A node that is being removed goes when its disk is empty. No command names a copy there any more, so it waits for no pause.
+ * A leaving node is removed once its disk is empty. No command can reference its copies, so it skips the pause.
  */
 
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
@@ -25,12 +27,12 @@ import type { ReplicaProofs } from "./replica-proofs.ts";
 
 const collectBatchSize = 256;
 /**
- * So many times as long as a look lasted passes before the next: the larger a disk, the more seldom, within a bound. A look itself
- * rests for most of its time, so more would only let a replica that is gone wait to be made again.
+ * The pause after a pass is this many times the pass's duration, up to `maxPauseIntervals`, so larger disks are scanned
+ * less often. A pass is already throttled, so a higher factor would only delay the repair of vanished replicas.
  */
 const pauseFactor = 5;
 const maxPauseIntervals = 10;
-/** Between two looks whether it is time. */
+/** How often to check whether a pass is due. */
 const pollIntervalMs = 1000;
 
 export interface GarbageCollectorOptions
@@ -50,27 +52,27 @@ export interface GarbageCollectorOptions
   > {
   readonly proofs: ReplicaProofs;
   readonly throttle: Throttle;
-  /** Where something waits for it. */
+  /** Used when a restore or a node removal is waiting for the pass. */
   readonly urgentThrottle: Throttle;
-  /** Tells the group of replicas that are not here, where that is so; resolves once the catalog says so. */
+  /** Reports those replicas as lost that really are absent from the disk. Resolves once the catalog reflects that. */
   readonly reportGone: (blobIds: readonly BlobId[]) => Promise<void>;
 }
 
-/** Looks for orphaned blobs on this node's disk, and for replicas that are not there, from `start` to `close`. */
+/** Periodically scans this node's disk for orphaned blobs and vanished replicas. */
 export class GarbageCollector {
   readonly #options: GarbageCollectorOptions;
   readonly #metrics: ReturnType<typeof createGcMetrics>;
   readonly #loop: PeriodicTask;
-  /** Whatever was staged up to here has lain there for a whole pause. */
+  /** Blobs staged up to this number have been on disk for at least one full pause. */
   #agedUpTo = staged(0);
   #dueMs = Number.NEGATIVE_INFINITY;
   #hasCompared: boolean;
-  /** Up to here the disk was looked at last; the next look begins there, and ends there. */
+  /** The last blob id compared. The next pass starts after it and wraps around to it. */
   #cursor: BlobId;
 
   constructor(options: GarbageCollectorOptions) {
     const { random, clock, logger, metrics, scrubRecord, onFatal } = options;
-    // At first anywhere, so that a node that never runs for long gets everywhere in the end.
+    // Start at a random id, so that a node that restarts often still covers the whole disk eventually.
     this.#cursor = scrubRecord.comparedUpTo ?? newBlobId(random);
     this.#options = options;
     this.#hasCompared = options.onDiskCompared === undefined;
@@ -79,7 +81,7 @@ export class GarbageCollector {
       clock,
       runOnce: (signal) => this.#runPass(signal),
       onFailure: (error) => {
-        logger.info({ err: error }, "the disk could not be compared with the catalog to the end; it is tried again");
+        logger.info({ err: error }, "could not finish comparing the disk with the catalog; retrying");
         return pollIntervalMs;
       },
       onFatal,
@@ -118,7 +120,9 @@ export class GarbageCollector {
     return pollMs;
   }
 
-  /** A catalog from a backup does not know what the disk has lost since: that comes before anything that takes long. */
+  /**
+   * A catalog restored from a backup may list replicas that the disk has lost since. Report them before any slow work.
+   */
   async #reportMissingReplicas(signal: AbortSignal): Promise<void> {
     const { self, replication, holder, reportGone, urgentThrottle: throttle, onDiskCompared } = this.#options;
     for await (const difference of compareDisk({ self, replication, throttle }, holder, signal))
@@ -128,14 +132,14 @@ export class GarbageCollector {
     onDiskCompared?.();
   }
 
-  /** Whether this node is being removed, and has nothing any more that its rows name. */
+  /** Whether this node is leaving and the catalog has no replica or task left for it. */
   #isFinishingRemoval(): boolean {
     const { self, replication } = this.#options;
     const isLeaving = readMembers(replication.catalog).some(({ id, state }) => id === self && state === "leaving");
     return isLeaving && !replication.totals().nodes.has(self);
   }
 
-  /** Up to where nothing waits any more to be named. */
+  /** The highest staged number that can be fenced without failing a deposit that is still in flight. */
   #safeFence(): Staged {
     const { self, replication, holder } = this.#options;
     const uncommitted = holder.lowestUncommitted(
@@ -144,7 +148,9 @@ export class GarbageCollector {
     return uncommitted === undefined ? this.#agedUpTo : staged(Math.min(this.#agedUpTo, uncommitted - 1));
   }
 
-  /** Goes once round the whole disk; the lowest number of what may still be named by a command, if there is any. */
+  /**
+   * Makes one pass over the disk. Returns the lowest staged number of the unreferenced blobs above the fence, if any.
+   */
   async #collectOrphans(signal: AbortSignal): Promise<Staged | undefined> {
     const { self, replication, holder, reportGone, urgentThrottle, scrubRecord } = this.#options;
     const throttle = this.#isFinishingRemoval() ? urgentThrottle : this.#options.throttle;
@@ -167,7 +173,7 @@ export class GarbageCollector {
         for (let offset = 0; offset < difference.blobIds.length; offset += collectBatchSize)
           noteRemaining(await this.#collect(difference.blobIds.slice(offset, offset + collectBatchSize)));
       }
-    // What a row names and is away has been reported as gone.
+    // Small blobs whose segment is missing. The referenced ones were reported as gone above; collect the rest.
     for await (const blobIds of throttlePages(throttle, signal, holder.awayIds())) {
       const unreferenced = blobIds.filter((blobId) => readReplica(replication.catalog, self, blobId) === undefined);
       if (unreferenced.length > 0) noteRemaining(await this.#collect(unreferenced));
@@ -181,13 +187,13 @@ export class GarbageCollector {
     let lowestLeft: Staged | undefined;
     await proofs.deleteWhenProven(self, blobIds, async (deletable) => {
       const { catalog, epoch } = replication;
-      // The fence before the rows: a row that is not there behind an applied fence will never name these copies.
+      // Read the fence before the rows: once a fence is applied, no new row can reference a copy at or below it.
       const fence = memberInEpoch(readMembers(catalog), self, epoch)?.collectionFence ?? staged(0);
       const unreferenced = deletable.filter((blobId) => readReplica(catalog, self, blobId) === undefined);
       const collected = await holder.collect(unreferenced, fence);
       this.#metrics.collected(collected);
       if (collected.files > 0)
-        logger.info({ files: collected.files, bytes: collected.bytes }, "orphaned blobs were deleted");
+        logger.info({ files: collected.files, bytes: collected.bytes }, "deleted orphaned blobs");
       lowestLeft = minStaged(lowestLeft, collected.lowestRemaining);
     });
     return lowestLeft;
@@ -196,6 +202,6 @@ export class GarbageCollector {
   async #advanceFence(upTo: Staged): Promise<void> {
     const { self, replication, logger } = this.#options;
     await replication.propose({ type: "collection-fence", node: self, life: replication.epoch, upTo });
-    logger.info({ upTo }, "copies staged up to here can no longer be named");
+    logger.info({ upTo }, "advanced the garbage collection fence");
   }
 }

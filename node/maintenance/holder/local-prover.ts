@@ -1,3 +1,9 @@
+/**
+ * Verifies this node's replicas in full, for a node that is about to delete its own copy of the same blobs
+ * (`replica-proofs.ts`). It reads from disk, since cached bytes prove nothing, and is throttled while clients are
+ * active.
+ */
+
 import { hasCode } from "../../base/errors.ts";
 import { throttlePages } from "../../base/flow/background-throttle.ts";
 import { ByteThrottle } from "../../base/flow/byte-throttle.ts";
@@ -14,15 +20,14 @@ export interface LocalProverOptions
 
 type Readable = Pick<LocalHolder, "read">;
 
-/** So many small replicas are read in one turn of some milliseconds; a larger one in as many turns as it has chunks. */
+/**
+ * This many small replicas are read in one throttled step of a few milliseconds. A large replica takes one step per
+ * chunk.
+ */
 const smallBatchSize = 16;
 const smallBytes = 64 * 1024;
 const readConcurrency = 4;
 
-/**
- * Reads replicas of this node to their end for a node that is about to give up another copy of the same bytes. From the disk: what
- * is kept in memory says nothing of it. Beside clients, it takes no more than a share of this node's time.
- */
 export class LocalProver {
   readonly #options: LocalProverOptions;
   readonly #rate: ByteThrottle;
@@ -33,7 +38,8 @@ export class LocalProver {
   }
 
   /**
-   * Whether each is whole, in the order of `blobs`, or null where it cannot be read now; of one that is not whole, this node is told.
+   * Returns a verdict for each of `blobs`, in order: true if intact, false if damaged or gone, null if unreadable for
+   * now. Damaged and vanished replicas are also passed to `reportLost`.
    * @throws the signal's reason.
    */
   async prove(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]> {
@@ -59,7 +65,7 @@ export class LocalProver {
     return verdicts;
   }
 
-  /** What waits for a turn is let go. */
+  /** Releases proofs that are waiting for the rate limit. */
   close(): void {
     this.#rate.close();
   }
@@ -76,7 +82,7 @@ export class LocalProver {
       return condition === "stopped" ? null : condition === "sound";
     } catch (error) {
       if (!hasCode(error, "storage-unreadable")) throw error;
-      logger.info({ blob: blob.blobId, err: error }, "a replica cannot be read now, and so proves nothing");
+      logger.info({ blob: blob.blobId, err: error }, "cannot verify a replica: it is unreadable for now");
       return null;
     }
   }

@@ -1,21 +1,23 @@
+/**
+ * Decides when the reconciler searches all nodes for files that have no known reachable replica. After a failed search
+ * only a returning node is likely to help, so the search repeats when a node returns, and otherwise every few hours.
+ */
+
 import type { NodeId } from "../../base/ids.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import type { MaintenanceOptions } from "../options.ts";
 
-/** A disk may show again what it did not, and no node tells of that. */
+/** A disk can recover without any node announcing it, so the search also repeats on a timer. */
 const searchIntervalMs = 4 * 3_600_000;
-/** What is not found within this time is told together. */
+/** Failed searches within this window are logged as one line. */
 const logDelayMs = 10_000;
 
 type LostFileSearchOptions = Pick<MaintenanceOptions, "self" | "clock" | "gossip" | "logger" | "replication">;
 
-/**
- * When to look for files that no node which answers is known to have: all of them were asked, so only one that returns
- * can have the bytes. Each search goes over all tasks once; between two of them such files cost nothing, however many.
- */
+/** Each search scans all tasks once. Between searches, lost files cost nothing, however many there are. */
 export class LostFileSearch {
   readonly #options: LostFileSearchOptions;
-  /** The nodes that answered, with all of their disks, when this was asked last. */
+  /** The nodes that were reachable, with their disks fully counted, at the last call of `isDue`. */
   #reachableNodes: ReadonlySet<NodeId> = new Set();
   #isRequested = true;
   #dueMs = 0;
@@ -26,7 +28,7 @@ export class LostFileSearch {
     this.#options = options;
   }
 
-  /** Asked again and again: whether a node has returned since the last search, or that was hours ago. */
+  /** Whether a node has returned since the last search, or the interval has passed. Must be polled. */
   isDue(): boolean {
     const { clock, gossip, replication } = this.#options;
     const isReachable = ({ id }: { readonly id: NodeId }) =>
@@ -47,25 +49,25 @@ export class LostFileSearch {
     this.#dueMs = this.#options.clock.monotonicMs() + searchIntervalMs;
   }
 
-  /** The search did not come to its end. */
+  /** Requests another search because the last one was interrupted. */
   reschedule(): void {
     this.#isRequested = true;
   }
 
-  /** Whether another node that answers is said to have the bytes: then no search is needed. */
+  /** Whether the record lists a present replica on another reachable node, in which case no search is needed. */
   hasLiveSource({ holders }: Pick<FileRecord, "holders">): boolean {
     const { self, gossip } = this.#options;
     return holders.some(({ node, state }) => state === "present" && node !== self && !gossip.isSilent(node));
   }
 
-  /** No node that answers has the bytes of a file. */
+  /** Records that no reachable node has a file's content. */
   noteNotFound(): void {
     const { clock, logger } = this.#options;
     this.#notFoundCount += 1;
     this.#cancelLog ??= clock.after(logDelayMs, () => {
       logger.error(
         { files: this.#notFoundCount },
-        "no node that answers has the bytes of files: bring back those that are away, or deposit them again",
+        "no reachable node has the content of some files: bring back the unreachable nodes, or deposit the files again",
       );
       this.#notFoundCount = 0;
       this.#cancelLog = undefined;

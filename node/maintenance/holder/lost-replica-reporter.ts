@@ -1,3 +1,8 @@
+/**
+ * Reports this node's damaged or vanished replicas to the cluster, so that they stop counting and are repaired.
+ * Readers, the scrub and the garbage collector supply the suspects.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, Staged } from "../../base/ids.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
@@ -12,13 +17,13 @@ import type { ReplicaReporter } from "./replica-reporter.ts";
 
 const maxWaiting = 65_536;
 const checkConcurrency = 8;
-/** Where the disk does not show a replica now. */
+/** Retry delay when a replica is temporarily unreadable. */
 const recheckMs = 4000;
 
 /**
- * Tells the group which replicas of this node are damaged or gone, so that no node counts on them and they are made anew. Readers that
- * found that out may be late: each is looked at again before. Nothing is moved for that, so it waits for nothing that is. A damaged one
- * stays where it is, for what can still be read of it, until a new one takes its place.
+ * A reader's finding may be stale, so each replica is checked again before it is reported. The checks transfer no data
+ * and have their own queue, so they never wait behind pulls. A damaged replica stays on disk until it is replaced,
+ * because parts of it may still be readable.
  */
 export class LostReplicaReporter {
   readonly #options: MaintenanceOptions;
@@ -43,11 +48,14 @@ export class LostReplicaReporter {
     });
   }
 
-  /** False when too much waits already, or nothing can be looked up: the next read finds it again. */
+  /**
+   * Queues a check. Returns false if the queue is full or the catalog is unreadable; the next read finds the loss
+   * again.
+   */
   add({ blobId }: LostReplica): boolean {
     try {
       const copy = this.#localCopyOf(blobId);
-      // What does not count is looked after already.
+      // The catalog does not count this replica as present, so there is nothing to report.
       if (copy === undefined) return true;
       return this.#checks.add(blobId, { lane: "repair", copies: 0, bytes: copy.blob.sizeBytes });
     } catch (error) {
@@ -56,13 +64,13 @@ export class LostReplicaReporter {
     }
   }
 
-  /** Tells at once of those blobs that are not on this disk, where the group counts on them. */
+  /** Immediately reports those blobs that the catalog lists as present here but the disk lacks. */
   async addGone(blobIds: readonly BlobId[]): Promise<void> {
     const copies = blobIds.map((blobId) => this.#localCopyOf(blobId)?.staged);
     const exist = await inParallel(blobIds, checkConcurrency, (blobId) => existsOnDisk(this.#options.holder, blobId));
     const gone = blobIds.filter((blobId, index) => exist[index] === false && this.#isSameCopy(blobId, copies[index]));
     if (gone.length === 0) return;
-    this.#options.logger.warn({ replicas: gone.length }, "replicas are not on this disk; they are made anew");
+    this.#options.logger.warn({ replicas: gone.length }, "replicas are missing from this disk; repairing them");
     await Promise.all(gone.map((blobId) => this.#reports.add({ type: "lost", blobId })));
     this.#metrics.lost("gone", gone.length);
   }
@@ -71,31 +79,31 @@ export class LostReplicaReporter {
     return this.#checks.close();
   }
 
-  /** Answers when to look again, where it cannot be told now. */
+  /** Returns a retry delay if the check was inconclusive. */
   async #verifyAndReport(blobId: BlobId): Promise<number | undefined> {
     const { holder, logger } = this.#options;
     try {
       const copy = this.#localCopyOf(blobId);
       const how = copy && (await checkReplica(holder, copy.blob, async () => true));
       if ((how !== "damaged" && how !== "gone") || !this.#isSameCopy(blobId, copy?.staged)) return undefined;
-      // The last one too: a record that called it present would answer a new deposit of the same bytes with "unchanged".
+      // Report even the last replica. If it stayed present, a new deposit of the same bytes would return "unchanged".
       await this.#reports.add({ type: "lost", blobId });
       this.#metrics.lost(how);
-      logger.warn({ blob: blobId, how }, "a replica was lost; another is made from a peer");
+      logger.warn({ blob: blobId, how }, "a replica was lost; repairing it from a peer");
       return undefined;
     } catch (error) {
       if (!(error instanceof DepositoError)) throw error;
-      logger.info({ blob: blobId, err: error }, "whether a replica is lost could not be told yet");
+      logger.info({ blob: blobId, err: error }, "could not determine whether a replica is lost; retrying");
       return recheckMs;
     }
   }
 
-  /** While one was looked at, another may have been made: each has a number of its own. */
+  /** The replica may have been replaced during the check. The staged number tells the copies apart. */
   #isSameCopy(blobId: BlobId, staged: Staged | undefined): boolean {
     return staged !== undefined && this.#localCopyOf(blobId)?.staged === staged;
   }
 
-  /** This node's copy that the catalog counts on. */
+  /** This node's replica, if the catalog lists it as present. */
   #localCopyOf(blobId: BlobId): { readonly blob: BlobInfo; readonly staged: Staged } | undefined {
     const { replication, self } = this.#options;
     const { blob, holders = [] } = readFileByBlob(replication.catalog, blobId) ?? {};

@@ -1,3 +1,5 @@
+/** Defines the `/metrics` counters and gauges for garbage collection, lost replicas, replica pulls and the scrub. */
+
 import type { Clock } from "../../base/clock.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import type { ReplicaLane } from "../../catalog/model/types.ts";
@@ -6,17 +8,16 @@ import type { CollectResult, ScrubProgress } from "../../storage/types.ts";
 import { oldestVerifiedAt, roundRatio } from "../scrub-progress.ts";
 import { type PullPriority, pullLanes } from "./pull-priority-queue.ts";
 
-/** What garbage collection tells of itself at `/metrics`. */
 export function createGcMetrics(metrics: Metrics | undefined) {
   const { counter } = meterOf(metrics);
   const gcPasses = counter(
     "deposito_sweep_looks_total",
-    "Times that all blobs on this node's disk were compared with the catalog",
+    "Completed comparisons of this node's whole disk with the catalog",
   );
-  const files = counter("deposito_sweep_files_total", "Blobs removed because no record can name them");
+  const files = counter("deposito_sweep_files_total", "Orphaned blobs deleted by garbage collection");
   const bytes = counter(
     "deposito_sweep_bytes_total",
-    "Plain bytes of the blobs removed because no record can name them",
+    "Plaintext bytes of the orphaned blobs deleted by garbage collection",
   );
   return {
     swept: () => gcPasses.inc(),
@@ -27,7 +28,7 @@ export function createGcMetrics(metrics: Metrics | undefined) {
   };
 }
 
-/** What a node tells of its own lost replicas. */
+/** Counters for this node's lost and repaired replicas. */
 export type LossMetrics = ReturnType<typeof createLossMetrics>;
 
 export function createLossMetrics(metrics: Metrics | undefined) {
@@ -37,26 +38,24 @@ export function createLossMetrics(metrics: Metrics | undefined) {
     "Replicas of this node that were found damaged or gone, by readers, the scrub or garbage collection",
     ["how"],
   );
-  const replaced = counter("deposito_replicas_replaced_total", "Lost replicas of this node that were made anew");
+  const replaced = counter("deposito_replicas_replaced_total", "Lost replicas of this node that were repaired");
   return {
     lost: (how: LostReplica["how"], count = 1) => lost.inc({ how }, count),
     replaced: () => replaced.inc(),
   };
 }
 
-/** What making replicas tells of itself at `/metrics`; `waitingIn` says how many of a lane wait. */
+/** `waitingIn` returns the number of pulls queued in a lane. */
 export function createPullMetrics(metrics: Metrics | undefined, waitingIn: (lane: ReplicaLane) => number) {
   const { counter, labeledGauge } = meterOf(metrics);
-  labeledGauge("deposito_pull_waiting", "Replicas that wait to be made on this node", ["lane"], () =>
+  labeledGauge("deposito_pull_waiting", "Replicas queued to be pulled to this node", ["lane"], () =>
     pullLanes.map((lane) => [{ lane }, waitingIn(lane)]),
   );
-  const made = counter("deposito_pull_made_total", "Replicas made on this node from another's", ["lane"]);
-  const bytes = counter("deposito_pull_bytes_total", "Bytes of the replicas made on this node from another's", [
-    "lane",
-  ]);
+  const made = counter("deposito_pull_made_total", "Replicas pulled to this node", ["lane"]);
+  const bytes = counter("deposito_pull_bytes_total", "Bytes of the replicas pulled to this node", ["lane"]);
   const failures = counter(
     "deposito_pull_failures_total",
-    "Attempts to make a replica on this node that failed, each of which is made again",
+    "Failed attempts to pull a replica to this node; each is retried",
   );
   return {
     made({ lane, bytes: sizeBytes }: PullPriority): void {
@@ -67,7 +66,7 @@ export function createPullMetrics(metrics: Metrics | undefined, waitingIn: (lane
   };
 }
 
-/** What the scrub tells of itself at `/metrics`; `progress` tells how far it is. */
+/** `progress` returns the scrub's current position. */
 export function createScrubMetrics(
   metrics: Metrics | undefined,
   { progress, clock }: { readonly progress: () => ScrubProgress; readonly clock: Clock },
@@ -75,23 +74,20 @@ export function createScrubMetrics(
   const { counter, gauge } = meterOf(metrics);
   const replicas = counter(
     "deposito_scrub_replicas_total",
-    "Replicas on this node's disk that were read whole, by what they were found to be",
+    "Replicas on this node's disk that the scrub has checked, by result",
     ["condition"],
   );
-  const bytes = counter(
-    "deposito_scrub_bytes_total",
-    "Plain bytes of the replicas that were read whole and found sound",
-  );
+  const bytes = counter("deposito_scrub_bytes_total", "Plaintext bytes of the replicas that the scrub found intact");
   const rows = counter(
     "deposito_scrub_catalog_rows_total",
-    "Rows of the catalog that were held against their checksums and the digest of them all",
+    "Catalog rows that the scrub has verified against their checksums and the catalog digest",
   );
-  gauge("deposito_scrub_round_ratio", "How much of the round is done, by the order of the blobs", () =>
+  gauge("deposito_scrub_round_ratio", "Completed fraction of the current scrub round, by blob id", () =>
     roundRatio(progress()),
   );
   gauge(
     "deposito_scrub_oldest_seconds",
-    "How long ago what was not verified for the longest time was verified, at most",
+    "Upper bound on the time since any replica on this node was last verified",
     () => (clock.wallMs() - oldestVerifiedAt(progress())) / 1000,
   );
   return {

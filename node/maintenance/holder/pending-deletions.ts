@@ -1,3 +1,8 @@
+/**
+ * Deletes the replicas that the catalog marks for deletion on this node, in batches and after a short grace period, and
+ * reports them as dropped. The reconciler feeds it.
+ */
+
 import type { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import { PeriodicTask } from "../../base/flow/periodic-task.ts";
@@ -10,33 +15,33 @@ import { existsOnDisk } from "../replica-check.ts";
 import type { ReplicaProofs } from "./replica-proofs.ts";
 import type { ReplicaReporter } from "./replica-reporter.ts";
 
-/** Readers that saw the record right before it changed get this long to open their replica. */
+/** Gives readers that saw the record just before it changed time to open the replica. */
 const readersGraceMs = 2000;
-/** A deletion is not waited for, and what is asked about together costs least. */
+/** Nobody waits for a deletion, and larger batches make the proofs cheaper. */
 const pollIntervalMs = 2000;
 const maxWaiting = 65_536;
 const maxBatchSize = 256;
 const maxBatchBytes = 64 * 1024 * 1024;
-/** Beside clients, deletions rest as long as they took, up to this. */
+/** While clients are active, each batch is followed by a pause as long as the batch took, up to this limit. */
 const maxPauseMs = 500;
 const checkConcurrency = 8;
 
-/** What a replica that is pending deletion is in the way of, and what looks after its blob next. */
+/** What `PendingDeletions` needs from the reconciler. */
 export interface DeletionDependencies {
   readonly reports: ReplicaReporter;
   readonly proofs: ReplicaProofs;
-  /** Something else is under way with this blob; that looks at the row when it has ended. */
+  /** Whether a pull of this blob is in flight. The pull reads the task row again when it finishes. */
   isBusy(blobId: BlobId): boolean;
   recheck(blobId: BlobId): void;
 }
 
-/** Blobs that are pending deletion, in the order in which readers are through with them. */
+/** Blobs pending deletion, in the order in which their grace periods end. */
 type Lane = Map<BlobId, { readonly dueMs: number; readonly bytesToProve: number }>;
 
 /**
- * Deletes the replicas of one node that are pending deletion, each after a little while, many at a time, and reports them. What a file still has
- * stays until another holder has proved its replica (`replica-proofs.ts`), however long that takes; until then any node that is to
- * have the file can pull it from here. Very large replicas have a lane of their own: their proofs last.
+ * If a file still has a replica's content, the replica stays until another holder has verified its own
+ * (`replica-proofs.ts`), however long that takes. Until then other nodes can pull it from here. Very large replicas
+ * have their own lane, because their proofs are slow.
  */
 export class PendingDeletions {
   readonly #options: MaintenanceOptions;
@@ -51,7 +56,7 @@ export class PendingDeletions {
     this.#options = options;
     this.#dependencies = dependencies;
     const onFailure = (error: DepositoError) => {
-      logger.info({ err: error }, "replicas could not be deleted yet");
+      logger.info({ err: error }, "could not delete replicas; retrying");
       return pollIntervalMs;
     };
     this.#loops = [this.#normalLane, this.#largeLane].map(
@@ -63,7 +68,7 @@ export class PendingDeletions {
     for (const loop of this.#loops) loop.start();
   }
 
-  /** False when too many wait already. */
+  /** Returns false if the queue is full. */
   add({ blob: { blobId, sizeBytes } }: TaskRow): boolean {
     if (this.#deleting.has(blobId) || this.#normalLane.has(blobId) || this.#largeLane.has(blobId)) return true;
     if (this.#normalLane.size + this.#largeLane.size >= maxWaiting) return false;
@@ -116,7 +121,8 @@ export class PendingDeletions {
   async #delete(blobIds: readonly BlobId[]): Promise<void> {
     const { self, holder } = this.#options;
     const { reports, proofs } = this.#dependencies;
-    // What was heard by then may have saved some: a catalog that a power cut threw back shows old rows until it has caught up.
+    // After a power cut the catalog may show stale rows until it has caught up, and some of these replicas may be
+    // needed again.
     await reports.announceStart();
     const deleted = new Set<BlobId>();
     await proofs.deleteWhenProven(self, blobIds, async (deletable) => {

@@ -1,9 +1,14 @@
+/**
+ * The priority queue that decides which missing replica `PullScheduler` pulls next. Repairs come before replica count
+ * changes and rebalancing, and files with fewer copies come first.
+ */
+
 import type { ReplicaLane } from "../../catalog/model/types.ts";
 
-/** How urgent it is to make a replica, and how much there is to move. */
+/** The urgency and size of a pull. */
 export interface PullPriority {
   readonly lane: ReplicaLane;
-  /** Present replicas of the file: the fewer, the sooner. */
+  /** The file's present replicas. Fewer means more urgent. */
   readonly copies: number;
   readonly bytes: number;
 }
@@ -16,17 +21,16 @@ export interface Pull<K> {
 /** The most urgent lane first. */
 export const pullLanes = ["repair", "change", "rebalance"] as const satisfies readonly ReplicaLane[];
 
-/** As many copies, and more, are as urgent as this many. */
+/** Files with this many copies or more are equally urgent. */
 const maxRankedCopies = 3;
-/** A pull that was passed over so often is next, however urgent the others are. */
+/** A lane that was skipped this many times is served next, however urgent the others are. */
 const starvationLimit = 16;
 
 /**
- * Replicas that wait to be made, each key once: lane by lane, in a lane those of the files with the fewest copies first,
- * among equals first come, first served.
+ * Holds each key at most once. Orders by lane, then by fewest copies, then first in, first out.
  *
- *   repair     ▒▒ 0 copies ▒▒▒▒ 1 ▒▒▒ 2 …      one of sixteen is the oldest of its lane, and
- *   change     ▒ …                              one of sixteen comes from a lower lane: nothing waits for ever
+ *   repair     ▒▒ 0 copies ▒▒▒▒ 1 ▒▒▒ 2 …      against starvation, one pick in 16 is the oldest of its lane,
+ *   change     ▒ …                              and one in 16 comes from a lower lane
  *   rebalance  ▒▒▒ …
  */
 export class PullPriorityQueue<K> {
@@ -49,7 +53,7 @@ export class PullPriorityQueue<K> {
     return this.#priorities.has(key);
   }
 
-  /** Adds it, or moves it to where it belongs now; as it was, it keeps its place. */
+  /** Adds the key or changes its priority. If its lane and urgency are unchanged, it keeps its position. */
   set(key: K, priority: PullPriority): void {
     const existing = this.#priorities.get(key);
     if (existing?.lane === priority.lane && urgencyOf(existing) === urgencyOf(priority)) return;
@@ -69,7 +73,7 @@ export class PullPriorityQueue<K> {
     for (const key of this.#priorities.keys()) this.delete(key);
   }
 
-  /** Takes out what is to be made next, of the lanes that may move now. */
+  /** Removes and returns the next pull from the lanes that `mayStart` allows. */
   take(mayStart: (lane: ReplicaLane) => boolean): Pull<K> | undefined {
     const eligible = pullLanes
       .filter((name) => this.#lanes[name].size > 0 && mayStart(name))
@@ -84,7 +88,7 @@ export class PullPriorityQueue<K> {
     return { key, priority };
   }
 
-  /** Takes out what is least urgent, if it is less urgent than `priority`. */
+  /** Removes and returns the least urgent key, if it is less urgent than `priority`. */
   evictLessUrgent(priority: PullPriority): K | undefined {
     const name = pullLanes.findLast((each) => this.#lanes[each].size > 0);
     if (name === undefined) return undefined;
@@ -102,9 +106,9 @@ function urgencyOf({ copies }: PullPriority): number {
   return Math.min(copies, maxRankedCopies);
 }
 
-/** The keys of one lane, by how many copies there are. */
+/** The keys of one lane, grouped by number of copies. */
 class Lane<K> {
-  /** In the order in which they came. */
+  /** In insertion order. */
   readonly #keys = new Set<K>();
   readonly #byUrgency = Array.from({ length: maxRankedCopies + 1 }, () => new Set<K>());
   #picksSinceOldest = 0;

@@ -1,3 +1,8 @@
+/**
+ * Schedules the pulls by which a node fetches its missing replicas. `PullScheduler` handles priority, concurrency and
+ * retries, `PullDutyCycle` leaves half of the time to clients, and `PullRateLimiter` limits the bandwidth.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { ByteThrottle } from "../../base/flow/byte-throttle.ts";
 import type { ReplicaLane } from "../../catalog/model/types.ts";
@@ -5,45 +10,47 @@ import { type Pull, type PullPriority, PullPriorityQueue, pullLanes } from "./pu
 
 export interface PullSchedulerOptions<K> {
   readonly clock: Clock;
-  /** How many keys may wait; what failed gives way to any other, and is to be added again, and what is least urgent to more urgent ones. */
+  /**
+   * Queue capacity. A full queue first drops a key that awaits a retry, then the least urgent key. The owner must add
+   * dropped keys again.
+   */
   readonly maxWaiting: number;
-  /** How much may move at once now: the smallest replica counts 1, a large one as much as `maxPullWeight`. At least 1. */
+  /** The current concurrency limit, at least 1. A small replica weighs 1, a large one up to `maxPullWeight`. */
   readonly maxWeight: () => number;
-  /** Whether clients are served beside: then there are rests. */
+  /** Whether clients are active. If so, the scheduler pauses between bursts. */
   readonly hasClientTraffic: () => boolean;
   readonly rates: {
     waitMs(lane: ReplicaLane): number;
     charge(lane: ReplicaLane, bytes: number): void;
   };
   /**
-   * Works on a key; answers after how many milliseconds to do so again, or undefined for done. Calls `onTransferred` when its bytes are
-   * there and it only waits to tell of them: others may move theirs meanwhile.
+   * Processes a key. Resolves to a retry delay in milliseconds, or to undefined when done. Calls `onTransferred` once
+   * the bytes are stored and only the report remains, so that other transfers can start.
    */
   readonly work: (key: K, priority: PullPriority, onTransferred: () => void) => Promise<number | undefined>;
-  /** Something had to give way: it must be added again later. */
+  /** Called when a more urgent key displaced a queued key, which must be added again later. */
   readonly onEvicted: () => void;
-  /** `work` rejected, which it never may. */
+  /** Called if `work` rejects, which is a bug. */
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Bytes that count 1. */
 const bytesPerWeight = 32 * 1024;
-/** What one replica counts at most, however large. */
+/** The maximum weight of one replica, however large. */
 export const maxPullWeight = 128;
-/** Keys under way at most, those too that only wait to tell. */
+/** The maximum number of keys in flight, including those that only wait for their report. */
 const maxInFlight = 2048;
 
 /**
- * Which replicas are being made, and which is next: each key at most once at a time, as many at once as the width allows and
- * as fast as the rates allow, in the order of `PullPriorityQueue`, when `PullDutyCycle` lets them begin. A key added while it is worked on is
- * worked on again afterwards, so no change of it goes unseen.
+ * Runs `work` for queued keys in the order of `PullPriorityQueue`, within the weight limit, the rate limits and the
+ * duty cycle. A key never runs twice concurrently. A key that is added while it runs is run again afterwards, so no
+ * change is missed.
  */
 export class PullScheduler<K> {
   readonly #options: PullSchedulerOptions<K>;
   readonly #ready = new PullPriorityQueue<K>();
-  /** Keys to come back to, with what cancels their timer. */
+  /** Keys that await a retry, each with the function that cancels its timer. */
   readonly #retryTimers = new Map<K, () => void>();
-  /** Keys under way, and how they were added meanwhile. */
+  /** Keys in flight. `requeued` is set if the key was added again in the meantime. */
   readonly #running = new Map<K, { requeued: PullPriority | undefined }>();
   #weightInFlight = 0;
   readonly #dutyCycle: PullDutyCycle;
@@ -57,7 +64,9 @@ export class PullScheduler<K> {
     this.#dutyCycle = new PullDutyCycle({ clock, hasClientTraffic, onResume: () => this.#startReady() });
   }
 
-  /** Works on `key` as soon as its turn comes; false when too much that is no less urgent waits already, or it is closed. */
+  /**
+   * Queues `key`. Returns false if the scheduler is closed, or the queue is full of keys that are at least as urgent.
+   */
   add(key: K, priority: PullPriority): boolean {
     if (this.#isClosed) return false;
     const running = this.#running.get(key);
@@ -73,7 +82,7 @@ export class PullScheduler<K> {
     return true;
   }
 
-  /** Keys of a lane that wait for their turn; those that wait for their time are left out. */
+  /** The number of keys queued in a lane, excluding those that await a retry. */
   waitingIn(lane: ReplicaLane): number {
     return this.#ready.sizeOf(lane);
   }
@@ -82,7 +91,7 @@ export class PullScheduler<K> {
     return this.#running.has(key);
   }
 
-  /** Starts nothing any more; resolves when what is under way has ended. */
+  /** Stops starting work, and resolves when the work in flight has finished. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#cancelTimer?.();
@@ -95,7 +104,7 @@ export class PullScheduler<K> {
 
   #ensureSlot(priority: PullPriority): boolean {
     if (this.#ready.size + this.#retryTimers.size < this.#options.maxWaiting) return true;
-    // What failed may fail for ever, and would keep out all others as long.
+    // Drop a failed key first: it may keep failing, and would occupy its slot for ever.
     const [failed] = this.#retryTimers;
     if (failed !== undefined) {
       const [key, cancel] = failed;
@@ -125,10 +134,10 @@ export class PullScheduler<K> {
     if (this.#weightInFlight === 0) this.#dutyCycle.end();
   }
 
-  /** No lane may move now: goes on as soon as one may. */
+  /** All lanes are rate-limited: sets a timer for when the first of them may start. */
   #startLater(): void {
     const { clock, rates } = this.#options;
-    // What came since may have less to wait for.
+    // Replace any earlier timer, since a newly added key may have a shorter wait.
     this.#cancelTimer?.();
     const waits = pullLanes.filter((lane) => this.#ready.sizeOf(lane) > 0).map((lane) => rates.waitMs(lane));
     this.#cancelTimer = clock.after(Math.min(...waits), () => {
@@ -185,27 +194,27 @@ export class PullScheduler<K> {
 
 export interface PullDutyCycleOptions {
   readonly clock: Clock;
-  /** Whether this node serves clients too. */
+  /** Whether clients are active on this node. */
   readonly hasClientTraffic: () => boolean;
-  /** A rest is over: more may begin. */
+  /** Called when a pause ends. */
   readonly onResume: () => void;
 }
 
-/** After a large replica that took minutes, too. */
+/** Caps the pause, even after a large replica that took minutes. */
 const maxPauseMs = 500;
 
 /**
- * When replicas may begin to be made: beside clients in turns, after each of which the node rests for as long as the turn took.
+ * While clients are active, runs pulls in bursts, and pauses after each burst for as long as it took.
  *
- *   alone            ▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒
- *   beside clients   ▒▒▒    ▒▒  ▒▒▒▒▒     ▒▒▒
+ *   no clients       ▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒▒
+ *   with clients     ▒▒▒    ▒▒  ▒▒▒▒▒     ▒▒▒
  *
- * So half of the time is the clients' own, however fast the machine is: where processors or disks are short a turn takes longer, and so
- * does the rest. And what begins together travels together, is synced together and told in one command.
+ * Clients thus get half of the time on any machine: a slow CPU or disk lengthens both the burst and the pause. Pulls
+ * that start together also share a transfer, a sync and a report.
  */
 export class PullDutyCycle {
   readonly #options: PullDutyCycleOptions;
-  /** When the turn under way began. */
+  /** When the current burst started. */
   #startedMs: number | undefined;
   #cancelPause: (() => void) | undefined;
 
@@ -213,7 +222,10 @@ export class PullDutyCycle {
     this.#options = options;
   }
 
-  /** Whether something may begin now; beside clients that begins a turn, and all that begins at once belongs to it. */
+  /**
+   * Whether pulls may start now. While clients are active, this opens a burst, which covers all pulls started in this
+   * call.
+   */
   tryStart(): boolean {
     const { clock, hasClientTraffic } = this.#options;
     if (!hasClientTraffic()) return true;
@@ -222,7 +234,7 @@ export class PullDutyCycle {
     return true;
   }
 
-  /** Nothing is under way any more. */
+  /** Ends the burst. Called when no transfer is in flight. */
   end(): void {
     if (this.#startedMs === undefined) return;
     const { clock, onResume } = this.#options;
@@ -241,12 +253,15 @@ export class PullDutyCycle {
   }
 }
 
-/** What a lane may have at most: repair everything, since files are at risk; rebalancing is never in a hurry. */
+/**
+ * Each lane's maximum share of the bandwidth. Repair may use all of it, since files are at risk; rebalancing is never
+ * urgent.
+ */
 const laneShares: Readonly<Record<ReplicaLane, number>> = { repair: 1, change: 1 / 2, rebalance: 1 / 4 };
-/** Debts up to this hold nothing up: without it a timer would have to end for each small replica. */
+/** Rate debt up to this does not delay a pull. Otherwise every small replica would wait for a timer. */
 const slackMs = 20;
 
-/** The byte limits of the lanes: one for each, and one for all of them together. */
+/** Bandwidth limits for pulls: one for each lane, and one for their total. */
 export class PullRateLimiter {
   readonly #total: ByteThrottle;
   readonly #lanes: Readonly<Record<ReplicaLane, ByteThrottle>>;
@@ -257,7 +272,7 @@ export class PullRateLimiter {
     this.#lanes = { repair: rateOf("repair"), change: rateOf("change"), rebalance: rateOf("rebalance") };
   }
 
-  /** After how many milliseconds something of this lane may begin. */
+  /** Milliseconds until a pull in this lane may start. */
   waitMs(lane: ReplicaLane): number {
     return Math.max(0, Math.max(this.#total.debtMs, this.#lanes[lane].debtMs) - slackMs);
   }

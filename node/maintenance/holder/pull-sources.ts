@@ -1,22 +1,26 @@
+/**
+ * Chooses the node from which the reconciler pulls each replica. It spreads the load over the holders, and moves on to
+ * other nodes after failures.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { bestRankedSources, otherSources, presentSources, sourcesOf } from "../read-sources.ts";
 
-/** Chooses from whom each replica is pulled, so that no holder has to serve them all. */
 export class PullSources {
   readonly #options: Pick<MaintenanceOptions, "self" | "gossip" | "replication">;
-  /** Pulls under way, by whom they come from. */
+  /** The number of pulls in flight from each node. */
   readonly #inFlight = new Map<NodeId, number>();
   constructor(options: Pick<MaintenanceOptions, "self" | "gossip" | "replication">) {
     this.#options = options;
   }
 
   /**
-   * Pulls from that one of the best holders that this node asks for least now; after failures from each other one in turn, and
-   * after each round of them from one member that no record names, which may have the bytes all the same.
-   * @throws {DepositoError} `not-enough-nodes` when there is no other node.
+   * Pulls from the best-ranked holder with the fewest pulls in flight. Each failure selects the next holder. After each
+   * cycle through the holders it tries one other member, which may have the bytes although the record does not say so.
+   * @throws {DepositoError} `not-enough-nodes` if there is no other node.
    */
   async pull<Result>(
     record: FileRecord,
@@ -37,9 +41,10 @@ export class PullSources {
   }
 
   /**
-   * Asks every node that answers, where none of them is said to have the bytes. This one is the first: the last whole replica may be
-   * here, though it does not count, as it was given up and wanted again, or could not be read for a while. Undefined: none has them.
-   * @throws {DepositoError} where one could not tell
+   * Tries every reachable node, for a file with no known reachable replica. Starts with this node: it may have an
+   * intact copy that does not count, because the copy was once marked for deletion or was temporarily unreadable.
+   * Returns undefined if no node has the bytes.
+   * @throws {DepositoError} if the result for some node was inconclusive
    */
   async search<Result>(record: FileRecord, pullFrom: (source: NodeId) => Promise<Result>): Promise<Result | undefined> {
     const { self, gossip } = this.#options;

@@ -1,3 +1,8 @@
+/**
+ * Hands a missing replica over to another node when it does not fit on this node's disk. The reconciler does this
+ * itself, because only this node knows exactly how much still fits.
+ */
+
 import type { NodeId } from "../../base/ids.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
@@ -6,9 +11,10 @@ import type { MaintenanceOptions } from "../options.ts";
 import { rankCandidates } from "../replica-ranking.ts";
 
 /**
- * Has another node named for a replica that this one has no room for: no other node may know how large a file still
- * fits here. Answers that node, or undefined when no node that lives has room, or all of them have the file already. `mayOvercommit` is asked
- * before one is named that has more to make than fits: some of that may never come, but if it does, the node hands this one over in its turn.
+ * Returns the new holder, or undefined if every live node lacks space or is already a holder.
+ *
+ * If `mayOvercommit` agrees, the new holder may be a node whose pending pulls exceed its free space. Some of those
+ * pulls may never happen; if they do, that node hands this replica on again.
  * @throws {DepositoError} what `propose` throws
  */
 export async function reassignReplica(

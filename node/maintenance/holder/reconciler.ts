@@ -1,16 +1,16 @@
 /**
- * How a node makes its disk agree with the catalog. Every row of the task table with this node's name says what the
- * node shall do, and the node says in the log what it did:
+ * Makes this node's disk match the catalog: pulls missing replicas and deletes unwanted ones. Each of the node's rows
+ * in the task table says what to do, and the node reports the result through the log:
  *
  *   deposit, edit ──► missing ──pull, verify, sync──► report "made" ──► present
  *                        ▲                                                │ a reader or the scrub finds it lost:
  *                        └───────────────── report "lost" ◄───────────────┘
  *   replace, remove, edit ──► doomed ──delete──► report "dropped" ──► no row
  *
- * That a replica is lost is told before all that waits to be made: until then others' may be given up because of it.
+ * Loss reports do not queue behind pulls: while a lost replica still counts, other replicas may be given up.
  *
- * Rows are looked at when they change, and all of them from time to time, in case a change was not seen. What a row says
- * is read again right before it is acted on, and a blob is pulled or deleted, never both at once.
+ * The reconciler handles a row when it changes, and periodically scans all rows in case it missed a change. It reads
+ * the row again just before acting, and never pulls and deletes the same blob concurrently.
  */
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
@@ -32,26 +32,28 @@ import type { ReplicaProofs } from "./replica-proofs.ts";
 import { ReplicaReporter } from "./replica-reporter.ts";
 import { TaskScanner } from "./task-scanner.ts";
 
-/** So much helps: four large replicas at once, or many small ones that share their syncs. */
+/** The useful concurrency on an idle node: four large replicas, or many small ones that share their syncs. */
 const idlePullWeight = 4 * maxPullWeight;
-/** In one turn beside clients: one large replica, or so many small ones that no client waits long behind them. */
+/** One burst while clients are active: one large replica, or few enough small ones that no client waits long. */
 const busyPullWeight = maxPullWeight / 4;
 const maxWaitingPulls = 65_536;
 const firstRetryMs = 250;
 const maxRetryMs = 8000;
-/** Where no node is known to have the bytes, and one could not tell whether it has. */
+/** The backoff limit when no node is known to have the bytes and the search was inconclusive. */
 const maxSearchRetryMs = 3_600_000;
-/** For want of room: what else is on its way here may have it only for now; and where no other node has any either. */
+/**
+ * Retry delays on a full disk. The first is short, since other in-flight writes may hold the space only briefly. The
+ * second applies when no other node has space either.
+ */
 const firstDiskFullRetryMs = 2000;
 const diskFullRetryMs = 30_000;
-/** Between two replicas that are handed over to nodes that may hand them on. */
+/** The minimum interval between handovers to overcommitted nodes, which may hand the replica on again. */
 const overcommitIntervalMs = 100;
 
 export interface ReconcilerOptions extends MaintenanceOptions {
   readonly proofs: ReplicaProofs;
 }
 
-/** Looks after the replicas of one node, from `start` to `close`. */
 export class Reconciler {
   readonly #options: ReconcilerOptions;
   readonly #reports: ReplicaReporter;
@@ -63,7 +65,7 @@ export class Reconciler {
   readonly #deletions: PendingDeletions;
   readonly #search: LostFileSearch;
   readonly #scan: TaskScanner;
-  /** Failed attempts in a row to mend a replica. */
+  /** Consecutive failed pulls of each blob. */
   readonly #failures = new Map<BlobId, number>();
   readonly #lost: LostReplicaReporter;
   #lastOvercommitMs = Number.NEGATIVE_INFINITY;
@@ -110,13 +112,13 @@ export class Reconciler {
     });
     this.#deletions.start();
     this.#scan.start();
-    // Each start is heard of, also one that has nothing to report: by that an older copy of the data directory is known.
+    // Announce every start, even with nothing to report: that is how a stale copy of the data directory is detected.
     this.#reports.announceStart().catch((error: unknown) => {
       if (!hasCode(error, "no-quorum")) this.#options.onFatal(error);
     });
   }
 
-  /** Starts nothing new; resolves when pulls and removals under way have ended. */
+  /** Stops starting work, and resolves when the pulls and deletions in flight have finished. */
   async close(): Promise<void> {
     this.#unsubscribe?.();
     this.#reports.close();
@@ -124,17 +126,17 @@ export class Reconciler {
     await Promise.all([this.#scan.close(), this.#lost.close(), this.#pulls.close(), this.#deletions.close()]);
   }
 
-  /** As `LostReplicaReporter` has it. */
+  /** See `LostReplicaReporter.add`. */
   reportLost(lost: LostReplica): boolean {
     return this.#lost.add(lost);
   }
 
-  /** As `LostReplicaReporter` has it. */
+  /** See `LostReplicaReporter.addGone`. */
   reportGone(blobIds: readonly BlobId[]): Promise<void> {
     return this.#lost.addGone(blobIds);
   }
 
-  /** False when too much waits already, and the row must be looked at later. */
+  /** Returns false if the queue is full; a later scan must then pick up the row. */
   #enqueue(row: TaskRow): boolean {
     switch (row.state) {
       case "missing":
@@ -145,7 +147,7 @@ export class Reconciler {
     }
   }
 
-  /** A replica to be made whose bytes no node is known to have: it waits for the next search. */
+  /** Whether the row is a missing replica with no known reachable source. Such a row waits for the next search. */
   #hasNoSource(row: TaskRow): boolean {
     const record = row.state === "missing" && readFile(this.#options.replication.catalog, row.clientId, row.name);
     return record !== undefined && record !== false && !this.#search.hasLiveSource(record);
@@ -158,7 +160,7 @@ export class Reconciler {
     });
   }
 
-  /** The catalog may be closed already; the next run of the node looks at all rows. */
+  /** Tolerates a closed catalog: the next scan, at the latest after a restart, reads all rows. */
   #readCatalog(read: () => void): void {
     try {
       read();
@@ -182,9 +184,11 @@ export class Reconciler {
     return readTask(this.#options.replication.catalog, this.#options.self, blobId);
   }
 
-  /** Brings one replica nearer to what its row says; answers when to try again. */
+  /**
+   * Takes one step towards the state that the blob's task row demands. Returns a retry delay, or undefined when done.
+   */
   async #reconcile(blobId: BlobId, priority: PullPriority, onTransferred: () => void): Promise<number | undefined> {
-    if (this.#deletions.isDeleting(blobId)) return undefined; // looks at the row again when that has ended
+    if (this.#deletions.isDeleting(blobId)) return undefined; // the deletion rechecks the row when it finishes
     try {
       if (this.#readTask(blobId)?.state === "missing") await this.#pullReplica(blobId, priority, onTransferred);
       this.#failures.delete(blobId);
@@ -194,11 +198,11 @@ export class Reconciler {
       if (!(error instanceof DepositoError) && !isAbort(error)) throw error;
       const failures = (this.#failures.get(blobId) ?? 0) + 1;
       this.#failures.set(blobId, failures);
-      // What failed gives way to others in the queue, and is forgotten here in its turn.
+      // The scheduler may drop failed keys, so their failure counts must be bounded too.
       evictOldest(this.#failures);
       this.#metrics.failed();
       const { logger } = this.#options;
-      logger.info({ blob: blobId, failures, err: error }, "a replica could not be mended yet");
+      logger.info({ blob: blobId, failures, err: error }, "could not repair a replica; retrying");
       const delayMs = firstRetryMs * 2 ** (failures - 1);
       if (priority.copies === 0) return Math.min(delayMs, maxSearchRetryMs);
       if (hasCode(error, "not-enough-space")) return failures === 1 ? firstDiskFullRetryMs : diskFullRetryMs;
@@ -206,7 +210,7 @@ export class Reconciler {
     }
   }
 
-  /** Pulls a missing replica from one present holder, another one after each failure. */
+  /** Pulls a missing replica from a present holder, using a different holder after each failure. */
   async #pullReplica(blobId: BlobId, priority: PullPriority, onTransferred: () => void): Promise<void> {
     const record = this.#recordOf(blobId);
     if (record === undefined) return;
@@ -231,7 +235,7 @@ export class Reconciler {
       this.#metrics.made(priority);
       if (wasLost) this.#losses.replaced();
     } catch (error) {
-      // Others need not wait for what never came.
+      // Refund the bytes that never arrived, so that they do not delay other pulls.
       this.#rates.charge(priority.lane, receivedBytes - priority.bytes);
       if (!hasCode(error, "not-enough-space")) throw error;
       await this.#discardDamagedCopy(blobId);
@@ -239,23 +243,29 @@ export class Reconciler {
     }
   }
 
-  /** The damaged one may be what takes the room that others' whole one needs, and may be the best that is left of the file. */
+  /**
+   * Frees the space of a damaged copy for its replacement. This needs a proof, since the copy may be the best that is
+   * left.
+   */
   async #discardDamagedCopy(blobId: BlobId): Promise<void> {
     const { self, holder, proofs } = this.#options;
     if (!(await existsOnDisk(holder, blobId))) return;
-    // A new start of the node may still hear that it was made anew before.
+    // A report from before a restart may still be in flight and mark this replica as repaired.
     await this.#reports.announceStart();
     await proofs.deleteWhenProven(self, [blobId], async (deletable) => {
       if (this.#recordOf(blobId) !== undefined) await holder.discard(deletable);
     });
   }
 
-  /** Whether another node makes a replica that this one has no room for. */
+  /** Hands over a replica that does not fit on this disk. Returns whether this node no longer has to pull it. */
   async #reassign(blobId: BlobId): Promise<boolean> {
     const record = this.#recordOf(blobId);
     const taker = record && (await reassignReplica(this.#options, record, () => this.#mayOvercommit()));
     if (taker !== undefined)
-      this.#options.logger.warn({ blob: blobId, taker }, "no room for a replica; another makes it");
+      this.#options.logger.warn(
+        { blob: blobId, taker },
+        "not enough space for a replica; reassigned it to another node",
+      );
     return record === undefined || (taker !== undefined && this.#recordOf(blobId) === undefined);
   }
 
@@ -266,7 +276,7 @@ export class Reconciler {
     return true;
   }
 
-  /** The file whose replica is missing here; undefined when none is wanted any more. */
+  /** The file whose replica is missing here, or undefined if this node no longer needs the replica. */
   #recordOf(blobId: BlobId): FileRecord | undefined {
     const row = this.#readTask(blobId);
     const record =
@@ -275,13 +285,13 @@ export class Reconciler {
   }
 }
 
-/** Of no more blobs than can wait. */
+/** Bounds the map to the capacity of the pull queue. */
 function evictOldest(entries: Map<BlobId, unknown>): void {
   const [oldest] = entries.keys();
   if (oldest !== undefined && entries.size > maxWaitingPulls) entries.delete(oldest);
 }
 
-/** The holder is closing. */
+/** Whether a pull was aborted because the blob holder is closing. */
 function isAbort(error: unknown): boolean {
   return error instanceof DOMException && error.name === "AbortError";
 }

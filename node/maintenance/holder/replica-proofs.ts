@@ -1,26 +1,27 @@
 /**
- * The one rule about the last copy: **no node destroys a copy of bytes that a record names until another holder that stays has
- * just proved its own, from the first byte to the last.**
+ * Protects the last copy of a file: **no node deletes a copy of a blob that a record references until another holder,
+ * which is not leaving, has just verified every byte of its own copy.** That verification is called a proof.
  *
- *   a copy is to go ──► does a record name its bytes? ──no─────────────────────────────────────► destroyed
- *                               └─yes─► a present holder reads all of its copy ──sound──► still so? ──► destroyed
- *                                               └─ damaged, gone or silent: the next one; none: the copy stays
+ *   copy to delete ──► does a record reference the blob? ──no──────────────────────────────────────────► deleted
+ *                             └─yes─► a present holder reads its whole copy ──intact──► still present? ──► deleted
+ *                                             └─ damaged, gone or unreachable: try the next; none left: keep the copy
  *
- * So `decide` may name whom it likes: a wrong guess costs room on a disk, not a file. Why this is enough:
+ * So `decide` may choose any holders: a wrong choice costs disk space, never a file.
  *
- * Call the place of a deletion what its node had applied right before it: there its own row was not present, the file had these
- * bytes, and the holder that had proved its copy was still present. A row becomes present only by a word of its own node, which it
- * gives after it has made a copy, and never while it deletes one. Now suppose that all copies were deleted, and take the deletion
- * whose place in the log is the last. Its prover was present there, so it deleted its own copy by a row that changed later: behind
- * the last place. That cannot be.
+ * Why this suffices. Define the position of a deletion as the log index that its node had applied just before it. At
+ * that position the node's own row was not present, the file had this blob, and the prover's row was present. A row
+ * becomes present only through its own node's report, which the node sends after making a copy and never while deleting
+ * one. Suppose that all copies were deleted, and take the deletion with the highest position. Its prover was present
+ * there, so the prover deleted its own copy at a higher position, which is a contradiction.
  *
- *   two holders at once         each needs a holder that is present where it stands; of two that rely on each other one stands behind the other
- *   the row changes meanwhile   it is read again after the proof, in the same turn of the event loop as the order to delete
- *   counts raised and lowered   a row that is wanted again is no pending deletion; a new one is asked about anew
- *   a restart in between        proofs are in memory only; and nothing is deleted before an own word of this start is applied, so not by an older catalog
- *   a partition, or a sleep     a proof counts only where a majority was heard after it, and all that it had decided by then is applied
- *   the prover leaves           a node that is being removed is not asked, and its proof counts for nothing: it is to lose its copy
- *   a silent node is forgotten  the leader asks in its place, and what stood when it ordered that counts as the place
+ *   two holders delete at once  each needs a prover present at its position; the later one finds the other absent
+ *   the row changes meanwhile   it is read again after the proof, in the same tick that starts the deletion
+ *   count lowered, then raised  a row that is needed again is not pending deletion; a new deletion needs a new proof
+ *   a restart in between        proofs are in memory only, and nothing is deleted until a report of this start is
+ *                               applied, so a stale catalog causes no deletion
+ *   a partition or a pause      a proof counts only after a read barrier that follows it
+ *   the prover is leaving       it will lose its copy, so it is not asked and its proof does not count
+ *   a silent node is removed    the leader gets the proof for it; the position is the leader's when it proposes
  */
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
@@ -37,9 +38,12 @@ export interface ReplicaProofsOptions
   readonly localProver: Pick<LocalProver, "prove">;
 }
 
-/** Replicas of up to this size are proved many at a time; a question about a larger one may last. */
+/** Replicas up to this size are proved in batches. Larger ones are proved singly, since each may take long. */
 const smallBytes = 1024 * 1024;
-/** So many times as long as a disk tried in vain to show a replica, it is left alone with it: its clients waited, too. */
+/**
+ * After a holder fails to read a replica, back off for this many times as long as the attempt took: it delayed clients
+ * too.
+ */
 const unreadableBackoffFactor = 10;
 const maxBackoffMs = 3_600_000;
 const maxUnreadable = 65_536;
@@ -47,7 +51,7 @@ const maxUnreadable = 65_536;
 export class ReplicaProofs {
   readonly #options: ReplicaProofsOptions;
   readonly #closing = new AbortController();
-  /** Until when a holder is not asked again about a replica that its disk did not show. */
+  /** For each unreadable replica, the time until which its holder is not asked for another proof. */
   readonly #backoffUntilMs = new Map<string, number>();
 
   constructor(options: ReplicaProofsOptions) {
@@ -55,10 +59,12 @@ export class ReplicaProofs {
   }
 
   /**
-   * Has `destroy` do away with the copies that `node` has of some of these blobs: at once with those that no file has, and with others
-   * as soon as another holder has proved its own, so that no proof grows old while more are made. It is called in the turn in which
-   * that was looked up, perhaps again before it has ended, and must itself look up there whether the copies are still to go. At most
-   * `maxBlobsPerRead` at a time.
+   * Calls `destroy` for those of `node`'s copies that are safe to delete: immediately for blobs that no file
+   * references, and for the others right after each proof, so that no proof goes stale. Pass at most `maxBlobsPerRead`
+   * blobs.
+   *
+   * `destroy` is called in the same tick as the safety check, and calls may overlap. It must itself check, in that
+   * tick, that the copies should still be deleted.
    */
   async deleteWhenProven(
     node: NodeId,
@@ -78,12 +84,12 @@ export class ReplicaProofs {
     });
   }
 
-  /** Proofs under way come to nothing. */
+  /** Aborts the proofs in flight. */
   close(): void {
     this.#closing.abort(new DepositoError("no-quorum", "this node is stopping"));
   }
 
-  /** Holders that are present and stay are asked in turn, each about many at a time, until one has proved its replica. */
+  /** Asks the eligible present holders of each file one after another, in batches, until one has proved its replica. */
   async #prove(
     files: readonly FileRecord[],
     except: NodeId,
@@ -110,24 +116,24 @@ export class ReplicaProofs {
     }
   }
 
-  /** Those of which the node has read every byte. */
+  /** Returns the blobs that `node` has read completely and found intact. */
   async #requestProof(node: NodeId, blobs: readonly BlobInfo[]): Promise<readonly BlobId[]> {
     const { self, localProver, peers, clock, logger, replication } = this.#options;
     const { signal } = this.#closing;
     try {
       signal.throwIfAborted();
-      // Else the holder would read all of it again and again, in vain.
+      // Without a majority the proof cannot count, and the holder would reread everything on each retry for nothing.
       await replication.barrier();
       const startedMs = clock.monotonicMs();
       const verdicts = await (node === self ? localProver.prove(blobs, signal) : peers.verify(node, blobs, signal));
       const unreadable = blobs.filter((_, index) => verdicts[index] === null);
       this.#backOff(node, unreadable, clock.monotonicMs() - startedMs);
-      // A node that was cut off, or slept, does not know yet what became of the holder since.
+      // If this node was partitioned or paused, it must first learn what has happened to the holder since.
       await replication.barrier();
       return blobs.flatMap(({ blobId }, index) => (verdicts[index] === true ? blobId : []));
     } catch (error) {
       if (!(error instanceof DepositoError)) throw error;
-      logger.debug({ holder: node, err: error }, "a holder could not prove its replicas");
+      logger.debug({ holder: node, err: error }, "a holder could not verify its replicas");
       return [];
     }
   }
@@ -135,7 +141,7 @@ export class ReplicaProofs {
   #backOff(node: NodeId, blobs: readonly BlobInfo[], durationMs: number): void {
     const untilMs = this.#options.clock.monotonicMs() + Math.min(unreadableBackoffFactor * durationMs, maxBackoffMs);
     for (const { blobId } of blobs) {
-      // Most may be of files that are not asked about any more.
+      // Bound the map. Most entries probably belong to files that no longer need a proof.
       if (this.#backoffUntilMs.size >= maxUnreadable) this.#backoffUntilMs.clear();
       this.#backoffUntilMs.set(`${node} ${blobId}`, untilMs);
     }
@@ -149,7 +155,7 @@ export class ReplicaProofs {
     return false;
   }
 
-  /** Whether that node's replica still counts, and it is not about to lose it. */
+  /** Whether `node`'s replica is still present, and the node is neither leaving nor away. */
   #isKeptBy({ holders }: FileRecord, node: NodeId): boolean {
     const isPresent = holders.some((holder) => holder.node === node && holder.state === "present");
     return isPresent && this.#eligibleProvers().some(({ id }) => id === node);
@@ -161,7 +167,7 @@ export class ReplicaProofs {
   }
 }
 
-/** Small replicas together, each large one alone. */
+/** One batch for all small replicas, and one for each large replica. */
 function proofBatchesOf(blobs: readonly BlobInfo[]): readonly (readonly BlobInfo[])[] {
   const small = blobs.filter(({ sizeBytes }) => sizeBytes <= smallBytes);
   const large = blobs.filter(({ sizeBytes }) => sizeBytes > smallBytes);

@@ -1,3 +1,8 @@
+/**
+ * Proposes this node's replica reports (`made`, `lost`, `dropped`) to the log, in batches and one command at a time. It
+ * also detects that the node was started from a stale copy of its data directory.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
@@ -12,26 +17,29 @@ import { staleDirectoryError } from "../../consensus/membership/start-counter.ts
 import type { Replication } from "../../consensus/types.ts";
 import type { LocalDisk } from "../local-disk.ts";
 
-/** Reports that one command carries at most. */
 const maxReportsPerCommand = 256;
-/** From one command to the next, at least, unless there are that many: each costs every node more than a report in it does. */
+/**
+ * The minimum interval between commands, unless a batch is full. A command costs every node more than a report in it
+ * does.
+ */
 const batchWindowMs = 200;
-/** After a proposal without an answer, the same reports are proposed again this much later. */
+/** Delay before retrying a proposal that got no response. */
 const retryMs = 500;
 
 interface Waiter {
-  /** Undefined: only to be heard. */
+  /** Undefined for the announcement of a start, which carries no report. */
   readonly report: ReplicaReport | undefined;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
 
 /**
- * Brings a node's reports into the log, many in one command, one command at a time. A report whose command may have
- * been lost is proposed again: `decide` ignores what no longer fits, and what comes behind a younger one.
+ * Retrying a command that may have been lost is safe: `decide` ignores reports that are obsolete or arrive after newer
+ * ones.
  *
- * Each start of the node is known by its reports. So an older copy of its data directory, a snapshot that was put back, is told
- * by a report of a later start: it would count on replicas that it does not have, and nothing that it reports would be taken.
+ * Each report identifies the start of the node that sent it. If the catalog has a report from a later start, this data
+ * directory is stale, such as a restored disk snapshot. The node must then stop: it would count on replicas that it
+ * lacks, and all its reports would be ignored.
  */
 export class ReplicaReporter {
   readonly #self: NodeId;
@@ -43,7 +51,7 @@ export class ReplicaReporter {
   #waiting: Waiter[] = [];
   #isProposing = false;
   readonly #closing = new AbortController();
-  /** Set while nothing is proposed: others gather. */
+  /** Set during a pause, in which reports accumulate. */
   #cancelPause: (() => void) | undefined;
   #lastFlushMs = Number.NEGATIVE_INFINITY;
   #startAnnounced: Promise<void> | undefined;
@@ -54,7 +62,7 @@ export class ReplicaReporter {
     readonly holder: Pick<LocalDisk, "lastStaged">;
     readonly clock: Clock;
     readonly logger: Logger;
-    /** Told `data-directory-foreign` when this is an older copy of the node's directory, and `storage-failed`. */
+    /** Called with `data-directory-foreign` if the data directory is a stale copy, or with `storage-failed`. */
     readonly onFatal: (error: unknown) => void;
   }) {
     this.#self = options.self;
@@ -65,7 +73,10 @@ export class ReplicaReporter {
     this.#onFatal = options.onFatal;
   }
 
-  /** Resolves once the report is decided and applied here. @throws {DepositoError} `no-quorum` when closed before. */
+  /**
+   * Resolves once the report is committed and applied here.
+   * @throws {DepositoError} `no-quorum` if the reporter closes first.
+   */
   add(report: ReplicaReport): Promise<void> {
     return this.#add(report);
   }
@@ -79,16 +90,17 @@ export class ReplicaReporter {
   }
 
   /**
-   * Resolves once no report of an earlier start of this node can come to pass any more: nothing may be deleted before, as such
-   * a report might tell of it. It waits its turn: a command that overtook another would make that one late.
-   * @throws {DepositoError} `no-quorum` when closed before.
+   * Resolves once no report from an earlier start of this node can take effect. Nothing may be deleted before then,
+   * since such a report could mark the deleted copy as present. The announcement queues like any report, because a
+   * command that overtook another would make that one stale.
+   * @throws {DepositoError} `no-quorum` if the reporter closes first.
    */
   announceStart(): Promise<void> {
     this.#startAnnounced ??= this.#add(undefined);
     return this.#startAnnounced;
   }
 
-  /** Reports that are not decided yet are made again by the next run of this node. */
+  /** Rejects the queued reports. The node produces them again after its next start. */
   close(): void {
     this.#closing.abort(stoppingError());
     this.#cancelPause?.();
@@ -129,7 +141,7 @@ export class ReplicaReporter {
   }
 
   async #proposeReports(reports: readonly ReplicaReport[]): Promise<void> {
-    // An older catalog does not know yet what else this node has reported.
+    // A catalog that has not caught up may lack this node's latest reports.
     await unlessAborted(this.#closing.signal, this.#replication.caughtUp);
     const { epoch, startCounter } = this.#replication;
     this.#rejectStaleDirectory();
@@ -142,11 +154,12 @@ export class ReplicaReporter {
       reports,
     });
     if (outcome.type === "refused") throw refusalError(outcome);
-    invariant(outcome.type === "done", () => `replica reports: ${outcome.type}`);
+    invariant(outcome.type === "done", () => `unexpected outcome of replica reports: ${outcome.type}`);
   }
 
   /**
-   * Where the copy was made while the node ran, and it was not started since, the fence may tell: none is ordered behind what was staged.
+   * The start counter misses a copy that was taken while the node ran, if the node has not restarted since. The GC
+   * fence may reveal that case: a fence above our last staged number proves that this directory is a stale copy.
    * @throws {DepositoError} `data-directory-foreign`
    */
   #rejectStaleDirectory(): void {
@@ -161,7 +174,7 @@ export class ReplicaReporter {
       for (const { reject } of batch) reject(stoppingError());
       return;
     }
-    this.#logger.info({ reports: batch.length, err: error }, "replica reports are proposed again");
+    this.#logger.info({ reports: batch.length, err: error }, "retrying replica reports");
     this.#waiting.unshift(...batch);
     this.#pause(retryMs);
   }

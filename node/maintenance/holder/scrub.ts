@@ -1,12 +1,13 @@
 /**
- * Reads everything that this node keeps again and again, so that damage is found while others still have what it took:
+ * The scrub: periodically reads and verifies this node's catalog and all its replicas, so that corruption is found
+ * while other nodes still have intact copies.
  *
  *   round  ── catalog ── 00… ── 4a… ──► cursor ── …ff ──► next round ──►
- *          0                              (written down)     0.45 × interval
+ *          0                              (persisted)        0.45 × interval
  *
- * Blob ids are random, so where a blob stands in their order says when its turn is: the reads of a round are spread over its
- * whole time, and a node that was down catches up as fast as repair may read. Two rounds fit into the interval: so what was
- * read at the start of one is never older than that before the next one has read it again, wherever it stands.
+ * Blob ids are random, so a blob's id determines when it is due, which spreads the reads over the round. A node that
+ * was down catches up at the repair rate limit. Two rounds fit into the scrub interval, so every replica is verified
+ * again within the interval, wherever it falls in each round.
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
@@ -28,13 +29,13 @@ import { checkCatalog } from "./catalog-check.ts";
 import { createScrubMetrics } from "./metrics.ts";
 import { throttledScan } from "./throttled-scan.ts";
 
-/** How much of the interval a round takes; the rest is for reads that take long. */
+/** The fraction of the scrub interval that a round takes. The remainder is slack for slow reads. */
 const roundShare = 0.45;
 const retryMs = 5000;
 const saveEveryMs = 30_000;
-/** Timers of the runtime do not go beyond weeks. */
+/** The runtime's timers overflow after a few weeks, so long sleeps are split. */
 const maxPauseMs = 3_600_000;
-/** What one look at a replica costs beside its bytes. */
+/** The fixed cost of checking a replica, charged to the rate limit in addition to its bytes. */
 const checkOverheadBytes = 4096;
 
 export interface ScrubOptions
@@ -43,21 +44,20 @@ export interface ScrubOptions
     "self" | "replication" | "holder" | "clock" | "logger" | "repair" | "metrics" | "onFatal"
   > {
   readonly throttle: Throttle;
-  /** The applied catalog as it stands now; must be closed. */
+  /** Returns a snapshot of the applied catalog, which the caller must close. */
   readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
   readonly record: ScrubProgressStore;
-  /** False when too much waits to be mended already: it must be told again. */
+  /** Returns false if the queue of lost replicas is full; the caller must then retry. */
   readonly reportLost: (lost: LostReplica) => boolean;
-  /** Puts another holder's copy in the place of a replica that the disk does not show; whether there was one. */
+  /** Replaces an unreadable replica with another holder's copy. Returns whether that succeeded. */
   readonly replaceUnreadable: (blobId: BlobId) => Promise<boolean>;
   /**
-   * Set when the catalog came from a backup, so that the disk may not be as it says: everything is read once,
-   * as fast as repair may, and then this is called.
+   * Set if the catalog was restored from a backup and may not match the disk. The scrub then verifies everything at
+   * once, at the repair rate limit, and calls this function afterwards.
    */
   readonly onCompared: (() => Promise<void>) | undefined;
 }
 
-/** Verifies this node's replicas and its catalog in rounds, from `start` to `close`. */
 export class Scrub {
   readonly #options: ScrubOptions;
   readonly #rate: ByteThrottle;
@@ -77,7 +77,7 @@ export class Scrub {
       runOnce: (signal) => this.#runRound(signal),
       onFailure: (error) => {
         if (error.code === "catalog-damaged") throw error;
-        logger.info({ err: error }, "the scrub was interrupted; it goes on where it was");
+        logger.info({ err: error }, "the scrub was interrupted; it will resume at its cursor");
         return retryMs;
       },
       onFatal,
@@ -87,7 +87,8 @@ export class Scrub {
     this.#isUrgent = onCompared !== undefined;
     this.#progress = (this.#isUrgent ? undefined : record.saved) ?? firstRound(wallMs);
     const { cursor, roundStartedAt } = this.#progress;
-    // A wall clock that was set back must not make the round longer: what stands at the cursor was not read before its turn.
+    // A wall clock that was set back must not lengthen the round. The blob at the cursor was due, which bounds the
+    // elapsed time.
     const minElapsedMs = cursor === undefined ? 0 : this.#roundMs * idFraction(cursor);
     const elapsedMs = Math.max(minElapsedMs, wallMs - roundStartedAt);
     this.#startedMs = clock.monotonicMs() - elapsedMs;
@@ -116,10 +117,10 @@ export class Scrub {
     return 0;
   }
 
-  /** Goes on behind the cursor, to the end. */
+  /** Verifies everything from the cursor to the end of the round. */
   async #verifyRemaining(signal: AbortSignal): Promise<void> {
     const { replication, self } = this.#options;
-    // What is to be known soon does not wait for spare time.
+    // The first round after a restore is urgent, so it does not yield to clients.
     const throttle = this.#isUrgent ? unthrottled : this.#options.throttle;
     const { cursor: after } = this.#progress;
     if (after === undefined) await this.#checkCatalog(throttle, signal);
@@ -131,7 +132,7 @@ export class Scrub {
       for (const blob of blobs) {
         await this.#sleepUntil(this.#dueMs(blob.blobId), signal);
         if (signal.aborted) return;
-        // Long after its page was read: what was given up or lost meanwhile is looked after already.
+        // The page may be old by now. Skip replicas that have since been given up or reported lost.
         if (readBlob(replication.catalog, blob.blobId)?.present.includes(self) === true) {
           const condition = await this.#check(blob);
           if (condition === "stopped" || !(await this.#rate.acquire(checkOverheadBytes))) return;
@@ -152,11 +153,11 @@ export class Scrub {
     }
   }
 
-  /** Where that does not succeed, the next round looks at it again. */
+  /** If the replacement fails, the next round tries again. */
   async #replaceUnreadable({ blobId, sizeBytes }: BlobInfo): Promise<void> {
     if (!(await this.#rate.acquire(sizeBytes))) return;
     const isRenewed = await this.#options.replaceUnreadable(blobId);
-    this.#options.logger.warn({ blob: blobId, isRenewed }, "the disk does not show a replica");
+    this.#options.logger.warn({ blob: blobId, isRenewed }, "the scrub could not read a replica from the disk");
   }
 
   async #checkCatalog(throttle: Throttle, signal: AbortSignal): Promise<void> {
@@ -171,7 +172,7 @@ export class Scrub {
 
   async #report(lost: LostReplica, signal: AbortSignal): Promise<void> {
     const { clock, logger, reportLost } = this.#options;
-    logger.warn({ blob: lost.blobId, how: lost.how }, "the scrub found a replica that must be made anew");
+    logger.warn({ blob: lost.blobId, how: lost.how }, "the scrub found a replica that needs repair");
     while (!reportLost(lost) && !signal.aborted) await sleep(clock, retryMs, signal);
   }
 
@@ -218,8 +219,8 @@ function firstRound(roundStartedAt: number): ScrubProgress {
 }
 
 /**
- * Puts another holder's copy in the place of a replica that this node's disk does not show. Nothing is known of its bytes, so no loss
- * is reported, and it stays until the copy is verified and synced. Whether it was renewed.
+ * Replaces a replica that the disk cannot read with another holder's copy, and returns whether that succeeded. The old
+ * bytes may be intact, so no loss is reported, and they stay until the new copy is verified and synced.
  */
 export async function replaceUnreadableReplica(
   options: Pick<MaintenanceOptions, "self" | "gossip" | "replication" | "holder" | "logger">,
@@ -234,7 +235,10 @@ export async function replaceUnreadableReplica(
       return true;
     } catch (error) {
       if (!(error instanceof DepositoError)) throw error;
-      logger.info({ blob: blobId, holder: node, err: error }, "a replica could not be renewed from there");
+      logger.info(
+        { blob: blobId, holder: node, err: error },
+        "could not replace an unreadable replica from this holder",
+      );
     }
   }
   return false;

@@ -1,3 +1,8 @@
+/**
+ * Periodically scans the catalog for this node's tasks (replicas to pull or delete) and passes them to the reconciler.
+ * This catches tasks whose change notification was missed, mostly those from before the node started.
+ */
+
 import type { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
@@ -10,9 +15,9 @@ import type { MaintenanceOptions } from "../options.ts";
 import type { LostFileSearch } from "./lost-file-search.ts";
 import { throttledScan } from "./throttled-scan.ts";
 
-/** Between the end of one scan and the next, at least; and at least as long as the scan took. */
+/** The minimum pause between scans. The pause is also at least as long as the last scan took. */
 const minPauseMs = 30_000;
-/** While those who look after the tasks have no room for more. */
+/** Retry delay while the reconciler's queue is full. */
 const retryMs = 1000;
 
 export interface TaskScannerOptions extends Pick<MaintenanceOptions, "self" | "clock" | "logger" | "onFatal"> {
@@ -23,7 +28,7 @@ export interface TaskScannerOptions extends Pick<MaintenanceOptions, "self" | "c
 type Search = Pick<LostFileSearch, "isDue" | "markStarted" | "reschedule">;
 const noSearch: Search = { isDue: () => false, markStarted: () => undefined, reschedule: () => undefined };
 
-/** When the tasks of one kind are read next. */
+/** When the tasks of one kind are scanned next. */
 interface ScanSchedule {
   readonly state: TaskRow["state"];
   dueMs: number;
@@ -31,9 +36,8 @@ interface ScanSchedule {
 }
 
 /**
- * Looks from time to time for what one node has to do, in case it was not heard when that was ordered: before its start,
- * mostly. The catalog counts the tasks, so that they are read only where there are any. Each kind is read for itself: what is
- * to be made does not wait until millions of replicas are deleted.
+ * Skips the scan if the catalog's totals show no tasks. Pulls and deletions are scanned separately, so that pulls do
+ * not wait behind millions of deletions.
  */
 export class TaskScanner {
   readonly #options: TaskScannerOptions;
@@ -43,8 +47,8 @@ export class TaskScanner {
   readonly #loops: readonly PeriodicTask[];
 
   /**
-   * `enqueue` takes a task, or answers false when it has no room for it now; when `search` is due, all that are to be made are
-   * read with `isSearch`.
+   * `enqueue` accepts a task, or returns false if its queue is full. When `search` is due, all missing replicas are
+   * passed with `isSearch` set.
    */
   constructor(
     options: TaskScannerOptions,
@@ -57,7 +61,7 @@ export class TaskScanner {
     this.#search = search;
     this.#schedules = (["missing", "doomed"] as const).map((state) => ({ state, dueMs: 0, isRequested: true }));
     const onFailure = (error: DepositoError) => {
-      logger.info({ err: error }, "the tasks of this node could not be read to the end; they are read again later");
+      logger.info({ err: error }, "could not finish scanning this node's tasks; retrying later");
       return retryMs;
     };
     this.#loops = this.#schedules.map(
@@ -70,7 +74,7 @@ export class TaskScanner {
     for (const loop of this.#loops) loop.start();
   }
 
-  /** A task of this kind, or perhaps of any, had to be passed over: do not wait for the regular time. */
+  /** Requests an early scan because a task was dropped. Without `state`, both kinds are scanned. */
   requestScan(state?: TaskRow["state"]): void {
     for (const schedule of this.#schedules)
       if (state === undefined || state === schedule.state) schedule.isRequested = true;

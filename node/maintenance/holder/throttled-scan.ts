@@ -1,19 +1,21 @@
+/** Scans a key range of the catalog page by page under a throttle, so that long background scans yield to clients. */
+
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { keyAfter } from "../../catalog/tables/keys.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 
-/** Few enough for a piece of some milliseconds. */
+/** Small enough that a page takes only a few milliseconds. */
 const pageRows = 256;
 
-/** The catalog that is applied at each moment, and when there is time to read it. */
+/** The live catalog, and the throttle that paces reads from it. */
 export interface ThrottledCatalog {
   readonly replication: Pick<Replication, "catalog">;
   readonly throttle: Throttle;
 }
 
-/** Which rows, and what is made of each; undefined: it is passed over. */
+/** The rows to scan. `read` maps each row to an item, or to undefined to skip the row. */
 export interface RowScan<Item> {
   readonly signal: AbortSignal;
   readonly range: KeyRange;
@@ -21,9 +23,8 @@ export interface RowScan<Item> {
 }
 
 /**
- * What is found in the rows of a range, in their order; a page at a time, none empty. They are not of one moment: each page is
- * read when it is asked for.
- * @throws {DepositoError} `no-quorum` when the catalog is closed, `catalog-damaged`; the signal's reason
+ * Yields the items of a range in key order, in non-empty pages. This is not a snapshot: each page is read on demand.
+ * @throws {DepositoError} `no-quorum` if the catalog is closed, `catalog-damaged`; the signal's reason
  */
 export async function* throttledScan<Item>(
   { replication, throttle }: ThrottledCatalog,

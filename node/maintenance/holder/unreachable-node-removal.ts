@@ -1,3 +1,8 @@
+/**
+ * Lets the removal of an unreachable node finish. Such a node cannot carry out its pending deletions, so the leader
+ * drops them from the catalog once other holders have verified their own copies.
+ */
+
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import { PeriodicTask } from "../../base/flow/periodic-task.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
@@ -16,10 +21,9 @@ export interface UnreachableNodeRemovalOptions
 const pollIntervalMs = 1000;
 
 /**
- * Ends the removal of nodes that are silent, where this node leads. What such a node was to delete it cannot delete, and once it
- * is forgotten its disk is never read again: so what it was to delete is forgotten like copies are deleted, after another holder has
- * proved its own. Where none can, the removal waits for the node, or until an operator accepts the loss.
- * The proof is what makes this safe, so it does not wait for the grace after which a silent node is away.
+ * Creates the periodic task, which acts only on the leader. A removed node's disk is never read again, so forgetting a
+ * replica needs the same proof as deleting it. Without a proof, the removal waits until the node returns or an operator
+ * accepts the loss. The proof makes this safe, so the task does not wait for the node to be marked away.
  */
 export function createUnreachableNodeRemoval(options: UnreachableNodeRemovalOptions): PeriodicTask {
   const { replication, clock, logger, onFatal } = options;
@@ -32,7 +36,7 @@ export function createUnreachableNodeRemoval(options: UnreachableNodeRemovalOpti
       return pollIntervalMs;
     },
     onFailure: (error) => {
-      logger.debug({ err: error }, "what a silent node was to delete is not forgotten yet");
+      logger.debug({ err: error }, "could not drop the pending deletions of an unreachable node; retrying");
       return pollIntervalMs;
     },
   });
@@ -55,7 +59,7 @@ async function forgetDeletions(
   const range = taskRange(node, undefined);
   for await (const tasks of throttledScan({ replication, throttle }, { signal, range, read: taskOfRow })) {
     const pending = tasks.filter(({ state }) => state === "doomed").map(({ blob }) => blob.blobId);
-    // All of a page together: each question and each command costs round trips.
+    // Handle the whole page at once, since each proof request and each command costs round trips.
     await proofs.deleteWhenProven(node, pending, async (blobIds) => {
       signal.throwIfAborted();
       await replication.propose({ type: "forget-replicas", node, life, blobIds });

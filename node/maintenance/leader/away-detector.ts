@@ -1,16 +1,18 @@
+/**
+ * The leader's failure detector. It decides when a node has been silent long enough to be marked away, so that its
+ * replicas are rebuilt elsewhere, and when the node is back.
+ */
+
 import type { NodeId } from "../../base/ids.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
 
-/** A node that is to be noted as away, or as back. */
+/** A node to mark as away or as back. */
 export type AwayChange = Pick<MemberRecord, "id" | "life" | "away">;
 
-/** Between two looks no more than this counts as silence: a leader that slept itself has not heard any node. */
+/** At most this much silence counts between two checks: a leader that was itself paused could not hear any node. */
 const maxElapsedPerCheckMs = 1000;
 
-/**
- * Nodes that the leader has not heard of for so long that their replicas are made elsewhere. Silence counts from when this leader
- * began to listen: what a former one heard is not known any more.
- */
+/** Measures silence from the start of this leader's term, since it does not know what the previous leader received. */
 export class AwayDetector {
   readonly #self: NodeId;
   readonly #graceMs: number;
@@ -23,13 +25,13 @@ export class AwayDetector {
     this.#graceMs = options.graceMs;
   }
 
-  /** Begins anew, with the next leader. */
+  /** Forgets all measurements. Called when leadership changes. */
   reset(): void {
     this.#silentMs.clear();
     this.#lastCheckMs = undefined;
   }
 
-  /** Called again and again while this node leads, in `term`: what is to be noted now. */
+  /** Polled while this node is the leader in `term`. Returns the changes to propose. */
   check(
     at: { readonly nowMs: number; readonly term: number },
     members: readonly MemberRecord[],
@@ -43,7 +45,7 @@ export class AwayDetector {
       const isUp = id === this.#self || isAlive(id);
       const silentMs = isUp ? 0 : (this.#silentMs.get(id) ?? 0) + elapsedMs;
       this.#silentMs.set(id, silentMs);
-      // A node that was noted by a former leader stays away until it is heard of.
+      // A node that a previous leader marked away stays away until it responds.
       const away = !isUp && (wasAway || silentMs >= this.#graceMs);
       return away === wasAway ? [] : { id, life, away };
     });

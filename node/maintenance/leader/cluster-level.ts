@@ -1,11 +1,16 @@
+/**
+ * Decides when the leader may raise the cluster's level (the version of the catalog's rules) after an upgrade: once
+ * every node has been up for a while with a release that supports the new level.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { currentLevel } from "../../catalog/model/level.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
 import type { Gossip } from "../../consensus/types.ts";
 
 /**
- * The highest level that every node of the group can follow; undefined while one has not told. A node that is away counts as well: it may
- * come back as it was, and would end at once. Only one that was given up holds up no other.
+ * The highest level that every member supports, or undefined until all have reported theirs. Away nodes count too: one
+ * might return with its old release and would have to exit. Only lost nodes are ignored.
  */
 export function highestCommonLevel(
   members: readonly Pick<MemberRecord, "id" | "state">[],
@@ -21,15 +26,14 @@ export function highestCommonLevel(
   return level;
 }
 
-/** So many times as long as a node may be silent before it is away. */
+/** How long all nodes must be up, in multiples of the grace period after which a silent node is away. */
 const stableGracePeriods = 10;
-/** With more time between two looks this node was paused itself, and does not know how the others were. */
+/** A longer gap between checks means that this node was paused, and cannot know whether the others stayed up. */
 const stallThresholdMs = 10_000;
 
 /**
- * When the leader raises the group's level by itself: once every node has been up for a while, with a release that can follow. There is
- * no way back to an older release afterwards, and the first minutes show whether a node bears the new one. Followers watch as
- * well, so that a change of leader does not begin the wait anew.
+ * Delays the automatic raise, because it rules out a downgrade, and the first minutes show whether the new release
+ * works on every node. Followers watch too, so that a change of leader does not restart the wait.
  */
 export class LevelWatch {
   readonly #options: { readonly graceMs: number; readonly clock: Clock; readonly gossipOf: Gossip["of"] };
@@ -40,7 +44,7 @@ export class LevelWatch {
     this.#options = options;
   }
 
-  /** The level that the group may have now; undefined while that is too early to say. */
+  /** The level to which the cluster may be raised now, or undefined if it is too early. */
   check(members: readonly Pick<MemberRecord, "id" | "state">[]): number | undefined {
     const { graceMs, clock, gossipOf } = this.#options;
     const nowMs = clock.monotonicMs();

@@ -1,16 +1,21 @@
+/**
+ * Estimates how full each node's disk will be once the replica moves in flight have finished. The leader uses the
+ * estimates to plan rebalancing.
+ */
+
 import type { NodeId } from "../../base/ids.ts";
 import type { Limits } from "../../base/settings.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
 import { fitsInto, usableBytesOf } from "../disk/capacity.ts";
 
-/** How full the disk of a node is that takes replicas, once all moves under way have ended. */
+/** The projected disk usage of a node that is eligible for new replicas. */
 export interface DiskFill {
   readonly node: NodeId;
   readonly zone: string;
-  /** The share of its room that is used, with so many bytes more. */
+  /** The fraction of the node's space that would be used with `extraBytes` more. */
   usedRatio(extraBytes: number): number;
-  /** Whether a replica of this size fits besides all that the node is still to make. */
+  /** Whether a replica of this size fits in addition to the node's pending pulls. */
   accepts(sizeBytes: number): boolean;
 }
 
@@ -20,7 +25,7 @@ export interface DiskFillOptions {
   readonly limits: Pick<Limits, "minFreeBytes">;
 }
 
-/** Of the nodes that live; `movingBytes`: what is to come to a node, less what is to go. */
+/** The estimates for all live nodes. `movingBytes` returns a node's incoming minus outgoing bytes. */
 export function diskFills(
   { cluster, gossipOf, limits }: DiskFillOptions,
   movingBytes: (node: NodeId) => number,

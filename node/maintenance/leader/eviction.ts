@@ -1,8 +1,10 @@
 /**
- * How much of the undo history must go for space, and whose. Nothing else is ever evicted (`isEvictable`).
+ * Decides how much undo history `VersionExpiry` must evict to free space, and from which clients. Nothing but undo
+ * history is ever evicted (`isEvictable`).
  *
- *   a client is above its quota ──► its own undo history
- *   a disk is nearly full       ──► that of the clients that have at least the mean of all that have any
+ *   a client is over its quota ──► evict from that client
+ *   a disk is nearly full      ──► evict from the clients whose undo history is at least the mean size
+ *                                  (among the clients that have any)
  */
 import type { ClientId, NodeId } from "../../base/ids.ts";
 import { partsFolder } from "../../catalog/model/multipart-names.ts";
@@ -17,12 +19,14 @@ import { rangePages } from "./range-pages.ts";
 
 type ClusterView = Pick<Replication, "catalog" | "members" | "totals">;
 
-/** A round evicts what ended in this part of the time that the undo history goes back, so that the oldest goes first. */
+/**
+ * A pass evicts only from this oldest fraction of the undo history's time span, so that the oldest versions go first.
+ */
 const ageFractionPerPass = 1 / 16;
 
-/** What one round evicts for nearly full disks. */
+/** The eviction budget of one pass for nearly full disks. */
 export class DiskShortage {
-  /** Only what ended before is evicted. */
+  /** Only versions that became noncurrent by this time are evicted. */
   readonly beforeMs: WallMs;
   readonly #deficitBytes: Map<NodeId, number>;
   readonly #surplusBytes: Map<ClientId, number>;
@@ -33,7 +37,7 @@ export class DiskShortage {
     this.beforeMs = beforeMs;
   }
 
-  /** `oldestOf`: when the oldest evictable version of a client ended, if that is known. */
+  /** `oldestOf` returns when a client's oldest evictable version became noncurrent, if known. */
   static async find(
     options: DiskFillOptions & { readonly cluster: ClusterView },
     nowMs: WallMs,
@@ -47,13 +51,13 @@ export class DiskShortage {
     return new DiskShortage(deficitBytes, surplusBytes, beforeMs);
   }
 
-  /** Whether this round may still evict what the client ended at that time. */
+  /** Whether this pass may still evict a version of the client that became noncurrent at `endedAt`. */
   mayEvict(clientId: ClientId, endedAt: WallMs): boolean {
     if (endedAt > this.beforeMs || (this.#surplusBytes.get(clientId) ?? 0) <= 0) return false;
     return [...this.#deficitBytes.values()].some((bytes) => bytes > 0);
   }
 
-  /** Whether disks are short, and none of them has this version. */
+  /** Whether some disks are nearly full, but none of them holds this version. */
   isOnOtherDisks({ holders }: FileRecord): boolean {
     return this.#deficitBytes.size > 0 && !holders.some(({ node }) => this.#deficitBytes.has(node));
   }
@@ -62,7 +66,7 @@ export class DiskShortage {
     return this.mayEvict(clientId, endedAt) && holders.some(({ node }) => (this.#deficitBytes.get(node) ?? 0) > 0);
   }
 
-  /** The version is being removed, for whatever reason. */
+  /** Accounts for a version that is being removed, whether evicted or expired. */
   noteFreed({ clientId, holders, blob }: FileRecord): void {
     subtract(this.#surplusBytes, clientId, blob.sizeBytes);
     for (const { node } of holders) subtract(this.#deficitBytes, node, blob.sizeBytes);
@@ -70,8 +74,8 @@ export class DiskShortage {
 }
 
 /**
- * The bytes that a client has above its quota. The parts of uploads are left out: when an upload is completed they exist beside
- * its file for a moment, and one that is aborted should cost no history.
+ * The bytes by which a client exceeds its quota. Multipart parts do not count: they briefly coexist with the completed
+ * file, and an aborted upload should not cost any history.
  */
 export async function bytesOverQuota(cluster: Pick<ClusterView, "catalog">, clientId: ClientId): Promise<number> {
   const excessWithParts = () => {
@@ -87,7 +91,7 @@ export async function bytesOverQuota(cluster: Pick<ClusterView, "catalog">, clie
   let partsBytes = 0;
   for await (const rows of rangePages(cluster, fileRange(clientId, partsFolder, undefined)))
     for (const row of rows) partsBytes += listedFile(clientId, row).blob.sizeBytes;
-  // Parts come and go during the scan.
+  // Parts may be added or removed during the scan.
   return Math.max(0, Math.min(before, excessWithParts()) - partsBytes);
 }
 
@@ -95,7 +99,7 @@ export function undoBytesOf({ noncurrent, versionBytes = 0 }: ClientRecord): num
   return (noncurrent?.bytes ?? 0) - versionBytes;
 }
 
-/** What nearly full disks lack; nothing while they are still deleting. */
+/** The bytes that each nearly full disk must free. Skips nodes that still have pending deletions. */
 function deficitByNode({
   cluster,
   gossipOf,
@@ -112,7 +116,7 @@ function deficitByNode({
   return bytes;
 }
 
-/** The clients that are over their share, with what each has more than the largest that is not. */
+/** The clients with at least the mean undo history, each with its excess over the largest history below the mean. */
 async function surplusByClient(cluster: ClusterView): Promise<Map<ClientId, number>> {
   const undoBytesByClient: (readonly [ClientId, number])[] = [];
   for await (const rows of rangePages(cluster, clientRange(undefined)))

@@ -1,4 +1,7 @@
-/** When a delete marker of S3 hides nothing. Only then may it expire: otherwise what it deleted would come back. */
+/**
+ * Checks whether an S3 delete marker hides no other version. `VersionExpiry` may remove a marker only then; otherwise
+ * the deleted object would reappear.
+ */
 import type { BlobId } from "../../base/ids.ts";
 import { noncurrentName, noncurrentPrefixOf } from "../../catalog/model/names.ts";
 import type { DeleteMarker } from "../../catalog/model/types.ts";
@@ -13,10 +16,13 @@ import { rangePages } from "./range-pages.ts";
 
 type ClusterView = Pick<Replication, "catalog">;
 
-/** The first row mostly decides. */
+/** Small, because the first row usually decides. */
 const pageRows = 8;
 
-/** Whether S3 lists no older entry of its name, but for the markers `removing`. That lasts, since entries are added at the newest end. */
+/**
+ * Whether S3 lists no older entry for the marker's name, ignoring the markers in `removing`. Once true it stays true,
+ * since entries are only added at the newest end.
+ */
 export function isOldestVersion(
   cluster: ClusterView,
   marker: DeleteMarker,
@@ -31,7 +37,7 @@ export function isOldestVersion(
   return hasNoS3Versions(cluster, marker, older, removing);
 }
 
-/** Whether it is all that S3 lists of its name, but for the markers `removing`. */
+/** Whether the marker is the only entry that S3 lists for its name, ignoring the markers in `removing`. */
 export async function isLoneMarker(
   cluster: ClusterView,
   marker: DeleteMarker,

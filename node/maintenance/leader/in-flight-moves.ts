@@ -1,3 +1,8 @@
+/**
+ * Tracks the rebalancing moves in flight, for `PlacementScanner`. It limits their number, and sums the bytes moving to
+ * and from each node so that planning sees how full each disk will be.
+ */
+
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import type { Reassignment, ReplicaMove } from "../../catalog/commands/command-types.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
@@ -5,16 +10,15 @@ import { readFile, readTask } from "../../catalog/tables/read-rows.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
 import { moveInFlight } from "./placement-planner.ts";
 
-/** Replicas that move at once; only the half of them where all files lie in as many zones as they can. */
+/** The limit for moves that improve zone spread. Moves that only balance disks get half of it. */
 const maxConcurrentMoves = 64;
-/** Those too whose former replica is still to be deleted. */
+/** Includes completed transfers whose source replica is still pending deletion. */
 const maxTrackedMoves = 1024;
 
 interface Move extends ReplicaMove {
   readonly sizeBytes: number;
 }
 
-/** The replicas of whole files that are on their way between two nodes, so that neither is taken for fuller or emptier than it will be. */
 export class InFlightMoves {
   readonly #cluster: Pick<Replication, "catalog" | "members">;
   readonly #gossipOf: Gossip["of"];
@@ -34,7 +38,7 @@ export class InFlightMoves {
     this.#netBytesTo.clear();
   }
 
-  /** One that is known already counts once. */
+  /** Idempotent: adding a known move replaces it. */
   add({ clientId, name, blobId, from, to }: ReplicaMove, sizeBytes: number): void {
     this.#forget(blobId);
     const move = { clientId, name, blobId, from, to, sizeBytes };
@@ -42,26 +46,26 @@ export class InFlightMoves {
     this.#adjustBytes(move, 1);
   }
 
-  /** How many more may begin: for more zones, and for emptier disks. */
+  /** How many more moves may start, for zone spread and for disk balance. */
   freeSlots(): { readonly zones: number; readonly balance: number } {
     const moving = [...this.#moves.values()].filter((move) => this.#isMoving(move)).length;
     const slotsBelow = (limit: number) => (this.#moves.size >= maxTrackedMoves ? 0 : Math.max(0, limit - moving));
     return { zones: slotsBelow(maxConcurrentMoves), balance: slotsBelow(maxConcurrentMoves / 2) };
   }
 
-  /** The bytes that are to come to a node, less those that are to go. */
+  /** The node's incoming minus outgoing bytes. */
   netBytesTo(node: NodeId): number {
     return this.#netBytesTo.get(node) ?? 0;
   }
 
-  /** Forgets what has ended, and answers what is on its way to a node that does not take it now: it stays where it is. */
+  /** Forgets finished moves. Returns reassignments that cancel the moves whose target is down or accepts no writes. */
   prune(): readonly Reassignment[] {
     const eligible = placementMembers(this.#cluster.members()).map(({ id }) => id);
     const stuck: Reassignment[] = [];
     for (const [blobId, move] of this.#moves) {
       const { clientId, name, from, to } = move;
       if (!this.#isMoving(move)) {
-        // Until it has deleted its own, the node is as full as before.
+        // The source's disk does not get emptier until it has deleted its replica.
         const isDeleted = readTask(this.#cluster.catalog, from, blobId) === undefined;
         if (isDeleted || !eligible.includes(from)) this.#forget(blobId);
         continue;

@@ -1,6 +1,11 @@
+/**
+ * Runs one of the leader's recurring scans a step at a time, and pauses after each complete pass. This lets the
+ * supervisor interleave several long jobs.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 
-/** Work of the leader that goes through all there is, a step at a time, and rests after each round. */
+/** `runPass` is a generator that yields after each step. */
 export class IncrementalJob {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #pauseMs: number;
@@ -14,13 +19,16 @@ export class IncrementalJob {
     this.#runPass = runPass;
   }
 
-  /** Begins anew, with the next leader. */
+  /** Abandons the current pass. Called when leadership changes. */
   reset(): void {
     this.#steps = undefined;
     this.#dueMs = 0;
   }
 
-  /** A part of a round. True: there is more. Rejects as the round does, which begins anew then. */
+  /**
+   * Runs one step, and returns true if more remain. If the pass throws, this rejects and the next call starts a new
+   * pass.
+   */
   async step(): Promise<boolean> {
     if (this.#steps === undefined && this.#clock.monotonicMs() < this.#dueMs) return false;
     const steps = this.#steps ?? this.#runPass();

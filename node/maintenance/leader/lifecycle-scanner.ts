@@ -1,12 +1,12 @@
 /**
- * Does what the rules of folders ask for files that are there: another replica count, or the end, once they are old enough.
- * Each is an ordinary edit or removal, with the record's version as its condition, and so counts once whoever orders it.
+ * The leader's job that applies folder lifecycle rules to current files: it changes their replica count, or removes
+ * them once they are old enough. Each action is an ordinary conditional edit or removal, so it is idempotent.
  *
  *   clients with rules ──► their folders with such rules ──► pages of files ──► edit, remove
  *                      └─► their unfinished uploads (`upload-expiry.ts`)       ──► remove
  *
- * Nothing has to be remembered: the next leader finds the same in the catalog. A round that found nothing is followed by a long rest,
- * unless the rules were changed.
+ * The job persists no state: the next leader finds the same work in the catalog. After a scan, a client's files are not
+ * scanned again for an hour unless its rules change.
  */
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
@@ -37,7 +37,7 @@ export interface LifecycleScannerOptions extends DiskFillOptions {
   readonly clock: AgeClock;
 }
 
-/** Rules speak of days; but somebody may wait for what was just changed. */
+/** Rules are measured in days, so hourly scans suffice. Rule changes are checked often, since a user may be waiting. */
 const fileScanIntervalMs = 3_600_000;
 const ruleCheckIntervalMs = 10_000;
 
@@ -45,7 +45,7 @@ export class LifecycleScanner {
   readonly #options: LifecycleScannerOptions;
   readonly #job: IncrementalJob;
   readonly #rules = new RulesCache();
-  /** When all files of a client were looked at, and by which rules. */
+  /** When each client's files were last scanned, and the fingerprint of the rules used. */
   readonly #lastScans = new Map<ClientId, { readonly rules: Sha256; readonly atMs: number }>();
 
   constructor(options: LifecycleScannerOptions) {
@@ -53,14 +53,17 @@ export class LifecycleScanner {
     this.#job = new IncrementalJob(options.clock, ruleCheckIntervalMs, () => this.#runPass());
   }
 
-  /** Begins anew, with the next leader. */
+  /** Discards all progress. Called when leadership changes. */
   reset(): void {
     this.#job.reset();
     this.#rules.clear();
     this.#lastScans.clear();
   }
 
-  /** One page. True: there are more. @throws {DepositoError} what `propose` and the catalog throw; the round begins anew then */
+  /**
+   * Processes one page, and returns true if more remain.
+   * @throws {DepositoError} from `propose` or the catalog; the pass then restarts
+   */
   step(): Promise<boolean> {
     return this.#job.step();
   }
@@ -101,7 +104,7 @@ export class LifecycleScanner {
     }
   }
 
-  /** Undefined: it has to wait for free space, or for the end of a lock. */
+  /** Returns undefined if there is nothing to do, or the action must wait for free space or for a lock to expire. */
   #commandFor(file: FileRecord, work: RuleAction, at: WallMs): FileCommand | undefined {
     const { cluster } = this.#options;
     const { clientId, name, version, blob } = file;
@@ -116,17 +119,17 @@ export class LifecycleScanner {
     const { fit } = rankCandidates(file, placementMembers(cluster.members()), capacity);
     const { replicas } = work;
     if (replicas - file.replicas > fit.length) return undefined;
-    // Of the nodes that have one, those that are up keep theirs.
+    // When the count is lowered, prefer to keep the replicas on live nodes.
     const liveHolders = presentNodes(file.holders).filter((node) => this.#options.gossipOf(node)?.alive === true);
     const changes = { replicas, contentType: undefined, ranking: [...fit, ...liveHolders], isByRule: true } as const;
     return { type: "edit", clientId, name, preconditions: ifMatchTag(recordTag(version)), at, ...changes };
   }
 }
 
-/** Those with rules for the files that are in them, without those that lie in another one. */
+/** The outermost folders that have rules for current files. Scanning them covers the nested folders. */
 function foldersToScan(rules: readonly FolderRules[]): readonly string[] {
   const folders: string[] = [];
-  // They are sorted, so the folders in one follow it directly.
+  // The rules are sorted by folder, so subfolders directly follow their parent.
   for (const { folder, replicas, later, removeAfterMs } of rules) {
     const last = folders.at(-1);
     const isCovered = last !== undefined && folder.startsWith(last);

@@ -1,6 +1,7 @@
 /**
- * The end of a removal: once other nodes have all that a leaving node has, and its disk is empty, its membership ends.
- * What it was to delete is forgotten where its loss was accepted; else it goes once another holder has proved its own.
+ * The leader's last step in removing a node: it ends the membership once other nodes hold all of the node's replicas
+ * and its disk is empty. A lost node's pending deletions are simply dropped; any other node's need a proof from another
+ * holder first.
  */
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
@@ -19,7 +20,7 @@ export interface MemberRemovalOptions {
 }
 
 const logIntervalMs = 10_000;
-/** Rows in one command: to remove one costs a node some microseconds. */
+/** Rows in one command. Removing a row costs each node a few microseconds. */
 const pageRows = 256;
 
 export class MemberRemoval {
@@ -30,12 +31,12 @@ export class MemberRemoval {
     this.#options = options;
   }
 
-  /** Brings each removal nearer to its end. @throws {DepositoError} what `propose` and the catalog throw. */
+  /** Advances each removal by one step. @throws {DepositoError} from `propose` or the catalog. */
   async step(): Promise<void> {
     for (const member of this.#options.cluster.members()) if (!isStaying(member)) await this.#advance(member);
   }
 
-  /** Rows of a leaving node only ever go, so none seen is none left. */
+  /** A leaving node never gains rows, so once the totals show none, none can appear. */
   async #advance(member: MemberRecord): Promise<void> {
     const { cluster } = this.#options;
     const { id: node, life, state } = member;
@@ -59,8 +60,10 @@ export class MemberRemoval {
   }
 
   /**
-   * After a restore a leaving node may have the only copy of bytes that none of its rows names, so its disk must be empty, too. One that is
-   * starting, or that a new leader has not heard of, is waited for; one that is away says no more, so it is waited for while files are lost.
+   * Whether the node's disk can be treated as empty. After a restore, a leaving node may hold the only copy of a blob
+   * that none of its rows references, so having no rows is not enough. The leader waits for a node that is starting or
+   * has not reported yet. An away node cannot report, so the leader waits for it only after a restore, while files are
+   * lost.
    */
   #isEmpty(member: MemberRecord): boolean {
     const { id: node, state, away } = member;
@@ -71,7 +74,7 @@ export class MemberRemoval {
       if (lost === 0 || !isRestoredFounder(member, cluster.members())) return true;
       this.#logThrottled(
         { leaving: node, lost },
-        "a silent leaving node stays: since the restore it may be the only one that has lost files",
+        "an unreachable leaving node stays: after the restore it may hold the only copy of lost files",
       );
       return false;
     }
@@ -90,7 +93,7 @@ export class MemberRemoval {
   }
 }
 
-/** Whether the group was founded on a backup, and this member with it: such founders share the entry that the backup ends with. */
+/** Whether the member founded the cluster from a backup. Such founders share one epoch: the backup's last log index. */
 function isRestoredFounder({ id, life }: MemberRecord, members: readonly MemberRecord[]): boolean {
   return life > 1 && members.some((other) => other.id !== id && other.life === life);
 }

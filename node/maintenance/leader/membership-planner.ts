@@ -1,9 +1,11 @@
 /**
- * The next step by which consensus follows the members of the catalog; one thing at a time, in this order:
+ * Plans the next Raft configuration change that brings Raft in line with the catalog's member list. The supervisor
+ * applies one change at a time, in this order of priority:
  *
- *   no seat yet ──► learner        leaving voter ──► learner        learner ──► voter        no member ──► no seat
+ *   new member ──► learner      leaving voter ──► learner      learner ──► voter      removed member ──► out of Raft
  *
- * A node is a learner before it votes, and again after: one that catches up, or hands its replicas on, is counted nowhere.
+ * A node is a learner before and after it is a voter, so a node that is catching up or draining counts towards no
+ * quorum.
  */
 import type { NodeId } from "../../base/ids.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
@@ -12,7 +14,7 @@ import { isJoint, membersOf } from "../../raft/configuration.ts";
 import { isQuorum } from "../../raft/quorum.ts";
 import type { Configuration, DesiredMembers } from "../../raft/types.ts";
 
-/** What to ask consensus for now; undefined when it is as it shall be, or must not be changed at this moment. */
+/** The configuration to request next, or undefined if none is needed or a change is unsafe right now. */
 export function planMembershipChange(
   members: readonly MemberRecord[],
   current: Configuration,
@@ -41,7 +43,7 @@ export function planMembershipChange(
   return undefined;
 }
 
-/** A change that the nodes that answer could not decide would stop the group in the middle of it. */
+/** A configuration whose active voters are not a quorum would stall the cluster in the middle of the change. */
 function ifQuorumActive(wanted: DesiredMembers, isActive: (node: NodeId) => boolean): DesiredMembers | undefined {
   return isQuorum({ voters: wanted.voters, outgoing: [] }, isActive) ? wanted : undefined;
 }

@@ -1,9 +1,11 @@
 /**
- * Finds the rows that still have the form of level 3, and proposes their migration a page at a time (`catalog/apply/migrate.ts`).
+ * The leader's job that migrates the catalog from level 3 to level 4. It finds rows in the old format and proposes
+ * their migration one page at a time (`catalog/apply/migrate.ts`).
  *
  *   each client ──► its rules and publications ──► the marker files of its buckets ──► its noncurrent versions ──► finish
  *
- * Nothing is remembered: the next leader passes over what is migrated. Current files need no change, and are not read.
+ * The job persists no state: the next leader skips what is already migrated. Current files need no change and are not
+ * read.
  */
 import type { ClientId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
@@ -34,7 +36,7 @@ interface MigrationOptions {
   readonly logger: Logger;
 }
 
-/** Every node applies them, and clients wait for that. */
+/** Kept small: every node applies a page in one step, and clients wait meanwhile. */
 const pageRows = 64;
 const stepsPerReport = 1000;
 
@@ -46,12 +48,15 @@ export class Migration {
     this.#options = options;
   }
 
-  /** Begins again, with the next leader. */
+  /** Discards all progress. Called when leadership changes. */
   reset(): void {
     this.#walk = undefined;
   }
 
-  /** One page. True: there are more. @throws {DepositoError} what `propose` and the catalog throw; the walk begins again then */
+  /**
+   * Processes one page, and returns true if more remain.
+   * @throws {DepositoError} from `propose` or the catalog; the scan then restarts
+   */
   async step(): Promise<boolean> {
     if (this.#options.cluster.catalog.get(migrationKey) === undefined) return false;
     const walk = (this.#walk ??= this.#migrateAll());
@@ -73,7 +78,10 @@ export class Migration {
         for await (const migrated of migrateVersions(cluster, clientId, "")) {
           versions += migrated;
           if (++steps % stepsPerReport === 0)
-            logger.info({ versions, of: cluster.totals().noncurrent?.files }, "the migration to level 4 goes on");
+            logger.info(
+              { versions, of: cluster.totals().noncurrent?.files },
+              "the migration to level 4 is in progress",
+            );
           yield;
         }
       }
@@ -82,7 +90,7 @@ export class Migration {
   }
 }
 
-/** A marker file is the first of its bucket, so the rest of each bucket is passed over. */
+/** A marker file sorts first in its bucket, so the scan skips the rest of each bucket. */
 async function* migrateMarkers(cluster: ClusterView, clientId: ClientId): AsyncGenerator<void, void> {
   for (let range = fileRange(clientId, "", undefined); ; ) {
     const rows = await cluster.catalog.range({ ...range, limit: pageRows });
@@ -99,7 +107,10 @@ async function* migrateMarkers(cluster: ClusterView, clientId: ClientId): AsyncG
   }
 }
 
-/** The noncurrent versions of the names that begin with `prefix`; with a NUL at its end, of that name. Yields how many each step migrated. */
+/**
+ * Migrates the noncurrent versions of all names that start with `prefix`, or of exactly one name if `prefix` ends in
+ * NUL. Yields the number migrated in each step.
+ */
 export async function* migrateVersions(
   cluster: ClusterView,
   clientId: ClientId,

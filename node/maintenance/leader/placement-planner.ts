@@ -1,12 +1,13 @@
 /**
- * Whether other holders would be better for a file, and how urgent that is:
+ * Pure functions with which `PlacementScanner` decides whether a file needs different holders, and how urgently:
  *
- *   last      one replica at most is left on nodes that are there
- *   lacking   fewer are left than are wanted
- *   parting   one of its nodes is to be emptied, or it has other holders than it wants
- *   quiet     it is whole, and may lie in more zones, or on emptier disks
+ *   last      under-replicated, with at most one replica on available nodes
+ *   lacking   under-replicated, with several replicas on available nodes
+ *   parting   a holder is draining or unavailable, or the number of holders differs from the replica count
+ *   quiet     fully replicated; it may still benefit from more zones or emptier disks
  *
- * All but the last are settled anew (`reconcileHolders`); a whole file moves one replica (`moveHolder`).
+ * In the first three cases the holders are reassigned (`reconcileHolders`). A quiet file moves one replica
+ * (`moveHolder`).
  */
 
 import type { Reassignment, ReplicaMove } from "../../catalog/commands/command-types.ts";
@@ -33,7 +34,7 @@ export function urgencyOf(file: FileRecord, members: readonly MemberRecord[]): U
   return holders.length === replicas && holders.every(stays) ? "quiet" : "parting";
 }
 
-/** The replica that is being moved from one node to another, where that is all that the file waits for. */
+/** The file's rebalancing move, if one is in flight and the file waits for nothing else. */
 export function moveInFlight({ clientId, name, blob, holders, replicas }: FileRecord): ReplicaMove | undefined {
   const from = holders.find((holder) => holder.state === "present" && holder.yielding);
   const [to, ...others] = holders.filter(({ state }) => state === "missing");
@@ -43,7 +44,10 @@ export function moveInFlight({ clientId, name, blob, holders, replicas }: FileRe
     : undefined;
 }
 
-/** How to name other holders for a file that is not whole; undefined where nothing would change: others are at it already. */
+/**
+ * Plans new holders for a file that is not quiet. Returns undefined if nothing would change, as when repair is already
+ * assigned.
+ */
 export function planReassignment(
   record: FileRecord,
   membership: ClusterState,
@@ -55,22 +59,23 @@ export function planReassignment(
   const liveHolders = presentNodes(holders).filter((node) => capacity.gossipOf(node)?.alive === true);
   const ranking = [...candidates, ...liveHolders];
   const settled = reconcileHolders(record, ranking, membership);
-  // A group of the first level would leave the file without a row; see `decideReassign`.
+  // At level 1 this would leave the file without any holder row; see `decideReassign`.
   if (settled.length === 0) return undefined;
   const isExisting = (holder: Holder) => holders.some((previous) => isSameHolder(previous, holder));
   if (settled.length === holders.length && settled.every(isExisting)) return undefined;
   return { clientId, name, blobId: blob.blobId, ranking };
 }
 
-/** `improvesZoneSpread`: and not only for emptier disks. */
+/** `improvesZoneSpread` is false for a move that only balances disk usage. */
 export interface PlannedMove {
   readonly move: ReplicaMove;
   readonly improvesZoneSpread: boolean;
 }
 
 /**
- * The best move of one replica of a whole file: from the zone that has most of them to the one that has fewest, and else
- * from a disk to one that is emptier by more than `minFillGap`, into no fuller zone. So no move is ever undone by the next.
+ * The best single move for a fully replicated file. It prefers a move from the zone with the most replicas to the zone
+ * with the fewest. Otherwise it moves to a disk that is emptier by more than `minFillGap`, without worsening the zone
+ * spread. So no move undoes an earlier one.
  */
 export function planMove(
   { clientId, name, blob, holders }: FileRecord,
@@ -79,7 +84,7 @@ export function planMove(
 ): PlannedMove | undefined {
   const isHolder = ({ node }: DiskFill) => holders.some((holder) => holder.node === node);
   const holderDisks = disks.filter(isHolder);
-  // A node that no disk is known of may be in any zone.
+  // Without disk information for every holder, the zone spread is unknown.
   if (holderDisks.length < holders.length) return undefined;
   const inZone = (zone: string) => holderDisks.filter((disk) => disk.zone === zone).length;
   let best:

@@ -1,13 +1,13 @@
 /**
- * Goes over all files, and asks of each whether other holders would be better (`placement-planner.ts`). Each urgency has a
- * round of its own, so that the most urgent files come first, and goes on where it stood:
+ * The leader's repair and rebalancing job. It scans all files and proposes better holders (`placement-planner.ts`).
+ * Each urgency has its own pass and cursor, so the most urgent files are handled first:
  *
- *   last ─► lacking ─► parting      a page of the first round that is due, for half of the time
- *                  └─► quiet        a page for each look, when none of them is due
+ *   last ─► lacking ─► parting      pages of the first pass that is due, for up to half of the time
+ *                  └─► quiet        one page for each poll, when no other pass is due
  *
- * An urgent round comes again and again while there is a cause; the longer it took, and the less there was to do, the
- * later. So a file that no node has room for holds up nothing, least of all what makes room. Nothing has to be
- * remembered: the next leader finds the same in the catalog.
+ * An urgent pass repeats while its cause persists, with a longer pause if it was slow or found nothing to do. So a file
+ * that fits on no node blocks nothing, in particular not the work that frees space. The job persists no state: the next
+ * leader finds the same work in the catalog.
  */
 import type { Clock } from "../../base/clock.ts";
 import type { Reassignment, ReplicaMove } from "../../catalog/commands/command-types.ts";
@@ -25,42 +25,47 @@ export interface PlacementScannerOptions extends DiskFillOptions {
   readonly clock: Clock;
 }
 
-/** So many times as long as a round took until the next, when it found something, and when it did not. */
+/**
+ * The pause after a pass, as a multiple of its working time: after a pass that proposed changes, and after one that did
+ * not.
+ */
 const pauseFactorAfterWork = 4;
 const pauseFactorWhenIdle = 20;
 const minPauseMs = 1000;
-/** While all files are whole and in good places. */
+/** The pause after a rebalancing pass that found nothing to move. */
 const rebalancePauseMs = 10_000;
-/** A round that found nothing to move is not repeated within this time, unless the catalog or the nodes with room change. */
+/**
+ * A pass that found nothing to move is not repeated within this time, unless the catalog or the candidate nodes change.
+ */
 const noOpPauseMs = 600_000;
 /**
- * Files in one command. Each costs every node some reads and writes, and it does nothing else before all are done; but a command
- * takes a round trip, which on a slow link is longer than all of that.
+ * Files in one command. Each file costs every node a few reads and writes, and a node applies a command without
+ * interruption. But each command also takes a round trip, which dominates on a slow link.
  */
 const reassignBatchSize = 64;
-/** Whole files can wait, and how full the disks are is seen again after each command. */
+/** Small, because rebalancing is not urgent and disk usage is estimated again after each command. */
 const moveBatchSize = 16;
-/** Most of them are passed over, and cost some microseconds each. */
+/** Most rows are skipped, at a few microseconds each. */
 const pageRows = 256;
-/** Disks are evened out from the first difference on, until there is only the second. */
+/** Rebalancing starts when the disks' used ratios differ by more than the first gap, and stops at the second. */
 const rebalanceStartGap = 0.1;
 const rebalanceStopGap = 0.05;
 
 interface Pass {
-  /** Where it goes on; undefined: it has not begun. */
+  /** The key at which the pass resumes, or undefined if it has not started. */
   from: Uint8Array | undefined;
   changed: boolean;
   workMs: number;
   dueMs: number;
-  /** The members when it began, and when the last one began that has ended. */
+  /** Fingerprints of the members at the start of this pass and of the last completed pass. */
   members: string;
   previousMembers: string;
-  /** Likewise, how many replicas had no node, or were too many. */
+  /** The number of unplaced or surplus replicas at the same two moments. */
   misplaced: number;
   previousMisplaced: number;
 }
 
-/** What a quiet round began with. */
+/** The state at the start of a rebalancing (`quiet`) pass. */
 interface RebalancePass {
   readonly totals: CatalogTotals;
   readonly candidates: string;
@@ -68,9 +73,8 @@ interface RebalancePass {
   hasEnded: boolean;
 }
 
-/** What came of a page. */
 interface PageResult {
-  /** Where the next one begins; undefined: this was the last. */
+  /** The first key of the next page, or undefined after the last page. */
   readonly next: Uint8Array | undefined;
   /** Whether anything was proposed. */
   readonly changed: boolean;
@@ -81,7 +85,7 @@ export class PlacementScanner {
   readonly #moves: InFlightMoves;
   #passes = newPasses();
   #isRebalancing = false;
-  /** Undefined once it has found something. */
+  /** The latest rebalancing pass, as long as it has found nothing to move. */
   #noOpPass: RebalancePass | undefined;
 
   constructor(options: PlacementScannerOptions) {
@@ -89,12 +93,12 @@ export class PlacementScanner {
     this.#moves = new InFlightMoves(options);
   }
 
-  /** Whether a round has begun and not ended. */
+  /** Whether a pass is in progress. */
   get isScanning(): boolean {
     return urgencies.some((urgency) => this.#passes[urgency].from !== undefined);
   }
 
-  /** Begins anew, with the next leader. */
+  /** Discards all progress. Called when leadership changes. */
   reset(): void {
     this.#passes = newPasses();
     this.#moves.clear();
@@ -103,8 +107,8 @@ export class PlacementScanner {
   }
 
   /**
-   * One page of the most urgent round that is due. True: there may be more that is urgent.
-   * @throws {DepositoError} what `propose` and the catalog throw; the page is read again then.
+   * Processes one page of the most urgent pass that is due. Returns true if more urgent work may remain.
+   * @throws {DepositoError} from `propose` or the catalog; the next step retries the page.
    */
   async step(): Promise<boolean> {
     const { clock, cluster } = this.#options;
@@ -125,12 +129,12 @@ export class PlacementScanner {
     return urgency !== "quiet";
   }
 
-  /** Since the last round ended, other nodes may have come to take what none could: that waits for no rest. */
+  /** A change of members skips the pause, since a new node may take replicas that no node could take before. */
   #isDue(urgency: Urgency, members: string, nowMs: number): boolean {
     const pass = this.#passes[urgency];
     if (pass.from !== undefined) return true;
     const isChanged = pass.previousMembers !== members;
-    // A node may have gone away and come back between two looks, and a file have been changed meanwhile.
+    // A node may have gone away and returned between two polls, and a file may have changed in that time.
     const hasChanges = isChanged || pass.previousMisplaced !== this.#countMisplaced();
     if (this.#mayHaveWork(urgency, hasChanges)) return isChanged || pass.dueMs <= nowMs;
     pass.previousMembers = members;
@@ -143,7 +147,7 @@ export class PlacementScanner {
     return unplaced + surplus;
   }
 
-  /** The totals of the catalog tell where no file has to be looked at. */
+  /** Uses the catalog's totals to avoid a scan that cannot find anything. */
   #mayHaveWork(urgency: Urgency, hasChanges: boolean): boolean {
     const { cluster } = this.#options;
     const { nodes, unplaced, surplus, missing } = cluster.totals();
@@ -167,7 +171,7 @@ export class PlacementScanner {
     }
   }
 
-  /** Settles files that are at least so urgent, from the key `from` on. */
+  /** Reassigns the files of at least this urgency in the page that starts at `from`. */
   async #reassignPage(urgency: Urgency, from: Uint8Array | undefined): Promise<PageResult> {
     const { cluster: replicated } = this.#options;
     const { rows, next } = await this.#readPage(from);
@@ -181,7 +185,7 @@ export class PlacementScanner {
       if (!isUrgentEnough || this.#isMoving(file, membership.members)) continue;
       const reassignment = planReassignment(file, membership, capacity);
       if (reassignment !== undefined) files.push(reassignment);
-      // Each is ranked for anew, which takes longer than to read it.
+      // Ranking nodes for a file costs more than reading it, so limit the files ranked in one step.
       examined += 1;
       if (examined < reassignBatchSize) continue;
       return { next: keyAfter(row.key), changed: await this.#reassign(files) };
@@ -189,7 +193,9 @@ export class PlacementScanner {
     return { next, changed: await this.#reassign(files) };
   }
 
-  /** Whether it only waits for a replica that goes from one node to another: a former leader may have begun that. */
+  /**
+   * Whether the file only waits for a rebalancing move. Also tracks the move, which a previous leader may have started.
+   */
   #isMoving(file: FileRecord, members: readonly MemberRecord[]): boolean {
     const move = moveInFlight(file);
     const eligible = placementMembers(members);
@@ -199,7 +205,7 @@ export class PlacementScanner {
     return true;
   }
 
-  /** Moves replicas of whole files to better places, from the key `from` on. */
+  /** Moves replicas of the fully replicated files in the page that starts at `from` to better nodes. */
   async #rebalancePage(from: Uint8Array | undefined): Promise<PageResult> {
     const { cluster } = this.#options;
     await this.#reassign(this.#moves.prune());
@@ -210,7 +216,7 @@ export class PlacementScanner {
     if (!hasSeveralZones && minFillGap === undefined) return { next: undefined, changed: false };
     if (minFillGap !== undefined) this.#noOpPass = undefined;
     else if (from === undefined && this.#repeatsNoOpPass(disks)) return { next: undefined, changed: false };
-    // It stays where it is until some have ended.
+    // No free slots: keep the cursor in place until some moves have finished.
     if ((hasSeveralZones ? freeSlots.zones : freeSlots.balance) === 0)
       return { next: from ?? allFilesRange(undefined).from, changed: false };
     const { rows, next } = await this.#readPage(from);
@@ -221,7 +227,7 @@ export class PlacementScanner {
       const planned = planMove(file, disks, minFillGap ?? Number.POSITIVE_INFINITY);
       if (planned === undefined) continue;
       this.#noOpPass = undefined;
-      // Passed over, it would wait for the next round, and not for one of the others.
+      // Resume at this file when a slot is free. If skipped, it would have to wait for the next pass.
       if (files.length >= (planned.improvesZoneSpread ? freeSlots.zones : freeSlots.balance))
         return { next: row.key, changed: await this.#move(files) };
       this.#moves.add(planned.move, file.blob.sizeBytes);
@@ -232,20 +238,26 @@ export class PlacementScanner {
     return { next, changed: await this.#move(files) };
   }
 
-  /** Whether a round that begins now would see what the last one saw; otherwise notes what it begins with. */
+  /**
+   * Whether a new pass would see the same state as the last fruitless one. If not, records the new pass's starting
+   * state.
+   */
   #repeatsNoOpPass(disks: readonly DiskFill[]): boolean {
     const { cluster, clock } = this.#options;
     const candidates = disks.map((disk) => `${disk.node} ${disk.zone} ${disk.accepts(0)}`).join();
     const now = { totals: cluster.totals(), candidates, atMs: clock.monotonicMs(), hasEnded: false };
     const last = this.#noOpPass;
-    // Each change of a file or a replica makes new totals.
+    // Comparing by identity works: every change to a file or a replica creates a new totals object.
     const isSame = last?.hasEnded === true && last.totals === now.totals && last.candidates === candidates;
     if (isSame && now.atMs - last.atMs < noOpPauseMs) return true;
     this.#noOpPass = now;
     return false;
   }
 
-  /** By how much two disks must differ for a replica to move; undefined while all are alike enough, or one is not known. */
+  /**
+   * How much two disks' used ratios must differ to justify a move. Undefined if the disks are balanced or one is
+   * unknown.
+   */
   #minFillGap(disks: readonly DiskFill[]): number | undefined {
     if (disks.length < placementMembers(this.#options.cluster.members()).length) return undefined;
     const shares = disks.map((disk) => disk.usedRatio(0));

@@ -1,9 +1,14 @@
+/**
+ * Reads a key range of the catalog page by page, for the leader's scanning jobs. Unlike `throttledScan` it is not
+ * throttled, because the supervisor paces those jobs.
+ */
+
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { keyAfter } from "../../catalog/tables/keys.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 
-/** All rows of a range, a page at a time. */
+/** Yields all rows of the range. The last page may be empty. */
 export async function* rangePages(
   { catalog }: Pick<Replication, "catalog">,
   range: KeyRange,

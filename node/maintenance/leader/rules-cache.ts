@@ -1,17 +1,23 @@
+/**
+ * Caches each client's folder rules for the leader's lifecycle and version expiry scans. It reloads a client's rules
+ * only after one of the client's folders has changed.
+ */
+
 import type { ClientId, LogIndex, Sha256 } from "../../base/ids.ts";
 import { allFolders, rulesIn } from "../../catalog/folders/read-folders.ts";
 import type { CatalogReader, ClientRecord } from "../../catalog/model/types.ts";
 import { type FolderRules, readRules, rulesDigest } from "../../catalog/tables/rules.ts";
 
-/** All rules of a client. They tell a walk where to look; it reads the rules of each file when it gets there. */
+/**
+ * All rules of a client. A scan uses them only to choose where to look; it reads each file's rules again before acting.
+ */
 export interface ClientRules {
-  /** In the order of their folders. */
+  /** Sorted by folder. */
   readonly all: readonly FolderRules[];
-  /** Differs after any change of a rule, but not after that of another setting. */
+  /** Changes when any rule changes, but not when another folder setting does. */
   readonly fingerprint: Sha256;
 }
 
-/** Reads the folders of a client again only after one of them has changed. */
 export class RulesCache {
   readonly #cached = new Map<ClientId, ClientRules & { readonly changedBy: LogIndex }>();
 
@@ -19,7 +25,7 @@ export class RulesCache {
     this.#cached.clear();
   }
 
-  /** @throws {DepositoError} what the catalog throws */
+  /** @throws {DepositoError} if the catalog cannot be read */
   async of(catalog: CatalogReader, client: ClientRecord): Promise<ClientRules> {
     const { clientId, folders } = client;
     if (folders === undefined) return withFingerprint(readRules(catalog, client));

@@ -1,15 +1,16 @@
 /**
- * Makes what the members of the catalog want come about; only where this node leads, and again wherever the next one does.
+ * The control loop for cluster-wide maintenance. It runs on every node, but acts only while the node is the Raft
+ * leader:
  *
- *   members ──► nextMembers ──► consensus: learner, voter, learner, none
- *   a level that every node can follow, and has been up for a while ──► LevelWatch ──► raise-level
- *   silence ──► AwayWatch ──► note-away
- *   files that other holders would be better for ──► FileWalk ──► reassign-replicas, move-replicas
- *   rows in the form of level 3 ──► Migration ──► migrate
- *   rules of folders ──► RuleWalk, FormerEnds ──► edit, remove
- *   nothing is left on a leaving node ──► Removals ──► forget-member
+ *   the member list changes            ──► planMembershipChange            ──► Raft configuration change
+ *   all nodes support a higher level   ──► LevelWatch                      ──► raise-level
+ *   a node is silent for too long      ──► AwayDetector                    ──► note-away
+ *   files need different holders       ──► PlacementScanner                ──► reassign-replicas, move-replicas
+ *   rows have the format of level 3    ──► Migration                       ──► migrate
+ *   folder rules are due               ──► LifecycleScanner, VersionExpiry ──► edit, remove
+ *   a leaving node is empty            ──► MemberRemoval                   ──► forget-member
  *
- * Everything it does can be done twice or given up in the middle: the catalog says at any time what is still to be done.
+ * Every action is idempotent and can be interrupted, because the catalog always shows what remains to be done.
  */
 
 import { alignedDelay, type Clock } from "../../base/clock.ts";
@@ -33,7 +34,7 @@ import { Migration } from "./migration.ts";
 import { PlacementScanner } from "./placement-scanner.ts";
 import { VersionExpiry } from "./version-expiry.ts";
 
-/** The replicated catalog, as its supervisor uses it. */
+/** The part of the replicated catalog that the supervisor uses. */
 export interface SupervisedCluster
   extends Pick<
     Replication,
@@ -46,18 +47,18 @@ export interface SupervisorOptions {
   readonly self: NodeId;
   readonly cluster: SupervisedCluster;
   readonly gossipOf: Gossip["of"];
-  /** A node that is silent for so long is away. */
+  /** A node that is silent for this long is marked away. */
   readonly graceMs: number;
   readonly limits: Pick<Limits, "minFreeBytes">;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** A bug came to light: the process must end. */
+  /** Called on a bug; the process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
 
-/** How often it looks by itself: at silent nodes, at learners that catch up, and at replicas that are on their way. */
+/** The poll interval while the leader waits for silent nodes, catching-up learners or replica transfers. */
 const pollIntervalMs = 250;
-/** On a follower, and on a leader that has none of these to wait for. */
+/** The poll interval on a follower or an idle leader. */
 const idlePollIntervalMs = 1000;
 
 export class Supervisor {
@@ -66,16 +67,16 @@ export class Supervisor {
   readonly #levelWatch: LevelWatch;
   readonly #memberRemoval: MemberRemoval;
   readonly #placementScanner: PlacementScanner;
-  /** The more urgent first. */
+  /** In order of priority. */
   readonly #jobs: readonly (PlacementScanner | Migration | VersionExpiry | LifecycleScanner)[];
   readonly #stopping = new AbortController();
   #unsubscribe: (() => void) | undefined;
   #cancelPoll: (() => void) | undefined;
-  /** The applied index at the last look. */
+  /** The applied index at the last poll. */
   #applied = 0;
   #hasLed = false;
   #isAtCurrentLevel = false;
-  /** Notes are short, and do not wait for files that are looked over. */
+  /** Level and away updates are quick, and run separately so that they do not wait for a scan. */
   #statusUpdate: Promise<void> | undefined;
   #jobRun: Promise<void> | undefined;
 
@@ -99,7 +100,7 @@ export class Supervisor {
     this.#schedulePoll(pollIntervalMs);
   }
 
-  /** Resolves when nothing is proposed any more; `propose` must not keep it waiting. */
+  /** Resolves when no proposal is in flight. The caller must make sure that pending `propose` calls settle. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     this.#unsubscribe?.();
@@ -117,7 +118,7 @@ export class Supervisor {
     this.#cancelPoll = clock.after(alignedDelay(clock, delayMs), () => this.#poll());
   }
 
-  /** Whether the log has grown since the last look, or a node or a walk is waited for. */
+  /** Whether the log has grown since the last poll, a scan is in progress, or a node is down, joining or leaving. */
   #isBusy(applied: number): boolean {
     const { cluster, gossipOf } = this.#options;
     const members = cluster.members();
@@ -148,7 +149,7 @@ export class Supervisor {
 
   #resetLeaderState(): void {
     if (!this.#hasLed) return;
-    // A step that is still under way may leave something behind.
+    // A step that is still in flight may write job state after this reset, so reset again on the next poll.
     this.#hasLed = this.#jobRun !== undefined;
     this.#awayDetector.reset();
     for (const job of this.#jobs) job.reset();
@@ -158,15 +159,16 @@ export class Supervisor {
     try {
       await work;
     } catch (error) {
-      // No majority, or this node is ending: the leader of then goes on.
-      if (error instanceof DepositoError) this.#options.logger.debug({ err: error }, "it cannot be seen to yet");
+      // There is no majority, or this node is stopping. The next poll or the next leader continues the work.
+      if (error instanceof DepositoError)
+        this.#options.logger.debug({ err: error }, "leader maintenance was interrupted; retrying");
       else this.#options.onFatal(error);
     } finally {
       onSettled();
     }
   }
 
-  /** Consensus follows the members, one step at a time. */
+  /** Moves the Raft configuration one step towards the catalog's member list. */
   #syncRaftMembership(): void {
     const { self, cluster, logger } = this.#options;
     if (nodesInTransition(cluster.members(), cluster.configuration()).length === 0) return;
@@ -175,8 +177,8 @@ export class Supervisor {
     const wanted = planMembershipChange(cluster.members(), configuration, isActive);
     if (wanted === undefined) return;
     const refusal = cluster.changeMembership(wanted);
-    if (refusal === undefined) logger.info(wanted, "the members of consensus change");
-    else logger.debug({ ...wanted, refusal }, "the members of consensus do not change yet");
+    if (refusal === undefined) logger.info(wanted, "changing the Raft membership");
+    else logger.debug({ ...wanted, refusal }, "the Raft membership cannot be changed yet");
   }
 
   async #updateLevelAndAway(): Promise<void> {
@@ -186,20 +188,23 @@ export class Supervisor {
     const level = activeLevel < currentLevel ? this.#levelWatch.check(cluster.members()) : undefined;
     if (!this.#isLeader) return;
     if (level !== undefined && activeLevel < level) {
-      logger.info({ level }, "every node is well and can follow further rules: the group's level is raised");
+      logger.info({ level }, "all nodes are up and support a higher level: raising the cluster's level");
       await cluster.propose({ type: "raise-level", level });
     }
     const at = { nowMs: clock.monotonicMs(), term: cluster.raft().term };
     const changes = this.#awayDetector.check(at, cluster.members(), (node) => gossipOf(node)?.alive === true);
     for (const { id: node, life, away } of changes) {
       if (away)
-        logger.warn({ silent: node, graceMs }, "a node is silent for too long: its replicas are made elsewhere");
+        logger.warn(
+          { silent: node, graceMs },
+          "a node has been unreachable for too long: rebuilding its replicas on other nodes",
+        );
       else logger.info({ returned: node }, "a node is back: its replicas count again");
       await cluster.propose({ type: "note-away", node, life, away });
     }
   }
 
-  /** A page of the most urgent walk that is due. */
+  /** Runs one step of the most urgent job that has work. */
   async #stepJobs(): Promise<boolean> {
     for (const job of this.#jobs) if (await job.step()) return true;
     return false;
@@ -211,7 +216,7 @@ export class Supervisor {
     while (this.#isLeader) {
       const startedMs = clock.monotonicMs();
       if (!(await this.#stepJobs())) break;
-      // Every node applies what was ordered, and clients wait for that: half of the time is theirs.
+      // Clients wait while the nodes apply a job's commands, so leave half of the time to clients.
       await sleep(clock, Math.min(clock.monotonicMs() - startedMs, pollIntervalMs), this.#stopping.signal);
     }
   }

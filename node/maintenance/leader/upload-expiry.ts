@@ -1,3 +1,8 @@
+/**
+ * Aborts multipart uploads that have stayed unfinished for longer than their folder's rules allow, and removes their
+ * parts. The leader's `LifecycleScanner` calls it for each client with such a rule.
+ */
+
 import type { ClientId } from "../../base/ids.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
@@ -12,8 +17,8 @@ import { proposeInBatches } from "../propose-batch.ts";
 import { rangePages } from "./range-pages.ts";
 
 /**
- * Gives up a client's uploads in parts that are unfinished for too long by the rules of their folders. The upload itself goes
- * first: then no part comes any more, and those that are left tell that they belong to nothing, to the next leader, too.
+ * Removes the upload before its parts. After that no new part is accepted, and the remaining parts are recognizable as
+ * orphans, even to the next leader.
  */
 export async function* expireUploads(
   cluster: Pick<Replication, "catalog" | "propose">,

@@ -1,10 +1,11 @@
 /**
- * Removes noncurrent entries of histories: those that have expired by the present rules of their folder, and before that the oldest
- * of the undo history where space is short (`eviction.ts`).
+ * The leader's job that removes noncurrent entries from version histories. It removes entries that have expired under
+ * their folder's current rules, and evicts the oldest undo history early when space is short (`eviction.ts`).
  *
- *   the clients that have any ──► the oldest of each, as far as one may be due ──► remove, remove-entry
+ *   clients with noncurrent entries ──► their entries, oldest first, while any may be due ──► remove, remove-entry
  *
- * Nothing has to be remembered. It rests during the migration to level 4, until which the counters and the markers are incomplete.
+ * The job persists no state. It pauses during the migration to level 4, because the counters and delete markers are
+ * incomplete until that finishes.
  */
 import type { BlobId, ClientId, Sha256 } from "../../base/ids.ts";
 import { isEvictable } from "../../catalog/apply/destruction-guards.ts";
@@ -43,19 +44,19 @@ export interface VersionExpiryOptions extends DiskFillOptions {
 
 const pageRows = 64;
 const passIntervalMs = 10_000;
-/** A client's entries are scanned again after so long at the latest. */
+/** The maximum time between two scans of a client's entries. */
 const maxScanIntervalMs = 3_600_000;
-/** Entries that stay for ever are passed by every scan, so a long scan is followed by a long rest. */
+/** Every scan has to step over the entries that are kept for ever, so the pause grows with their number. */
 const pauseMsPerRow = 10;
 
-/** What the last scan of a client has left. */
+/** The result of a client's last scan, which determines when the next one is needed. */
 interface ScanSummary {
   readonly rules: Sha256;
-  /** Until when nothing expires by these rules. */
+  /** No entry expires before this time under these rules. */
   readonly untilMs: WallMs;
-  /** When the oldest version ended that could be evicted. */
+  /** When the oldest evictable version became noncurrent. */
   readonly oldestMs: WallMs;
-  /** What the client has above its quota and cannot be evicted. */
+  /** Bytes over the client's quota that eviction could not free. */
   readonly excessBytes: number;
 }
 
@@ -70,14 +71,17 @@ export class VersionExpiry {
     this.#job = new IncrementalJob(options.clock, passIntervalMs, () => this.#runPass());
   }
 
-  /** Begins anew, with the next leader. */
+  /** Discards all progress. Called when leadership changes. */
   reset(): void {
     this.#job.reset();
     this.#rules.clear();
     this.#lastScans.clear();
   }
 
-  /** A part of a round. True: there is more. @throws {DepositoError} what `propose` and the catalog throw; the round begins anew then */
+  /**
+   * Runs one step, and returns true if more remain.
+   * @throws {DepositoError} from `propose` or the catalog; the pass then restarts
+   */
   async step(): Promise<boolean> {
     if (this.#options.cluster.catalog.get(migrationKey) === undefined) return await this.#job.step();
     this.reset();
@@ -123,19 +127,19 @@ interface ClientScanOptions {
   readonly clientId: ClientId;
   readonly shortage: DiskShortage;
   readonly nowMs: WallMs;
-  /** Nothing that is younger expires. */
+  /** No entry younger than this can expire. */
   readonly minRetentionMs: number;
   readonly hasUndo: boolean;
 }
 
-/** Goes through the noncurrent entries of one client, from the oldest up to the first after which none is due. */
+/** Scans one client's noncurrent entries, oldest first, until no later entry can be due. */
 class ClientScan {
   readonly #options: ClientScanOptions;
   #excessBytes: number;
   #untilMs: WallMs;
   #oldestMs: WallMs | undefined;
   #keptRows = 0;
-  /** A marker has expired, but an older entry of its name is left. */
+  /** Set when a marker is due but must wait for another entry of its name to be removed. */
   #isMarkerWaiting = false;
 
   constructor(options: ClientScanOptions, excessBytes: number) {
@@ -150,7 +154,7 @@ class ClientScan {
     return { untilMs, oldestMs: this.#oldestMs ?? this.#options.nowMs, excessBytes: Math.max(0, this.#excessBytes) };
   }
 
-  /** False: no later entry is due. */
+  /** Returns false if no later entry can be due. */
   async processPage(rows: readonly Row[]): Promise<boolean> {
     const { cluster, clientId } = this.#options;
     const removals: FileCommand[] = [];
@@ -168,7 +172,7 @@ class ClientScan {
       if (event !== undefined) events.push(event);
     }
     this.#keptRows += rows.length;
-    // The versions first: a marker stays if the removal of the version below it is refused.
+    // Remove versions first, so that a marker stays if the removal of the version below it is refused.
     await this.#propose(removals);
     await this.#propose(await this.#eventRemovals(events));
     return hasMore;
@@ -176,7 +180,7 @@ class ClientScan {
 
   #mayBeDue(endedAt: WallMs): boolean {
     const { clientId, shortage, nowMs, minRetentionMs, hasUndo } = this.#options;
-    // The row of an event is a millisecond later than the event.
+    // An event's expiry row is dated one millisecond after the event.
     const earliestExpiryMs = endedAt - 1 + minRetentionMs;
     if (minRetentionMs === 0 || earliestExpiryMs <= nowMs) return true;
     const mayEvict = this.#oldestMs === undefined || this.#excessBytes > 0 || shortage.mayEvict(clientId, endedAt);
@@ -231,12 +235,12 @@ class ClientScan {
     return isDue;
   }
 
-  /** As at Amazon, a rule that expires files by their age does the same to lone markers. */
+  /** As in Amazon S3, a rule that expires files by age also expires lone delete markers. */
   #expiresIfLone({ at }: HistoryEvent, { expiresLoneMarkers, removeAfterMs = 0 }: Rules): boolean {
     return expiresLoneMarkers === true || (removeAfterMs > 0 && this.#isExpired(at, dueAt(at, removeAfterMs) - at));
   }
 
-  /** What no rule keeps has expired, also where the clock was ahead by which it ended. */
+  /** An entry with no retention has always expired, even if a fast clock put `endedAt` in the future. */
   #isExpired(endedAt: WallMs, retentionMs: number): boolean {
     if (retentionMs === 0 || endedAt + retentionMs <= this.#options.nowMs) return true;
     this.#untilMs = Math.min(this.#untilMs, endedAt + retentionMs);
@@ -246,7 +250,7 @@ class ClientScan {
   async #propose(removals: readonly FileCommand[]): Promise<void> {
     await proposeBatch(this.#options.cluster, removals);
     this.#keptRows -= removals.length;
-    // One of them may be the entry that the marker waits for.
+    // A waiting marker may have depended on one of these entries, so scan again soon.
     if (removals.length > 0 && this.#isMarkerWaiting) this.#untilMs = this.#options.nowMs;
   }
 }
