@@ -1,3 +1,8 @@
+/**
+ * Counts, in the background, the blobs that were on disk when the blob store was opened. The store's `usage` is exact
+ * only after this count, but a node does not wait for it to start.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
@@ -9,13 +14,13 @@ export interface BlobCounterOptions {
   readonly shards: Pick<ShardStore, "count" | "hasUnknownBlobs">;
   readonly logger: Logger;
   readonly throttle: Throttle;
-  /** Left out: what the disk did not show is not counted later. */
+  /** Schedules a retry for blobs that could not be read. Without a clock, there is no retry. */
   readonly clock: Clock | undefined;
 }
 
 const recountMs = 60_000;
 
-/** Counts what lay in a blob store when it was opened, behind everything else, from its making to `close`. */
+/** Starts counting when it is constructed, and runs until the count is complete or `close` is called. */
 export class BlobCounter {
   readonly #options: BlobCounterOptions;
   #isComplete = false;
@@ -28,7 +33,7 @@ export class BlobCounter {
     this.#running = this.#countAll();
   }
 
-  /** Resolves when all is counted that the disk shows now. */
+  /** Resolves when the current pass has counted every blob that is readable. */
   get finished(): Promise<void> {
     return this.#running;
   }
@@ -47,7 +52,7 @@ export class BlobCounter {
     await this.#running;
   }
 
-  /** Again after a while, as long as the disk does not show all of them. */
+  /** Runs one pass, and schedules another if some blobs could not be counted. */
   async #countAll(): Promise<void> {
     const { segments, shards, throttle, clock } = this.#options;
     await this.#attempt(async () => {

@@ -1,3 +1,8 @@
+/**
+ * Low-level helpers that open and read the file of one blob and translate system errors into `DepositoError`s. The blob
+ * readers are built on them.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
 import { readFailure } from "../disk/disk-errors.ts";
@@ -8,7 +13,7 @@ export interface BlobFile {
   readonly blobId: BlobId;
   readonly path: string;
   readonly disk: StorageDisk;
-  /** Told once of each read that failed: `blob-damaged` or `storage-unreadable`. */
+  /** Called once for each failed read, with `blob-damaged` or `storage-unreadable`. */
   readonly onFailure: (error: DepositoError) => void;
 }
 
@@ -17,7 +22,8 @@ export async function openBlobFile({ blobId, path, disk }: BlobFile): Promise<nu
   try {
     return await disk.open(path, "read");
   } catch (error) {
-    if (systemErrorCode(error) === "ENOENT") throw new DepositoError("blob-not-found", `no blob ${blobId} here`);
+    if (systemErrorCode(error) === "ENOENT")
+      throw new DepositoError("blob-not-found", `blob ${blobId} is not on this node`);
     throw readFailure(`blob ${blobId}`, error, "blob-damaged");
   }
 }

@@ -1,3 +1,8 @@
+/**
+ * The on-disk format of a blob: header, payload and one CRC-32 for each block. Encodes, decodes and checksums these
+ * parts for all blob readers and writers.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { crc32 } from "../../base/hash/crc32.ts";
 import { type BlobId, type Sha256, type Staged, staged } from "../../base/ids.ts";
@@ -6,71 +11,75 @@ import { uuidSizeBytes, uuidText, writeUuid } from "../../catalog/codec/uuid-byt
 import type { BlobInfo } from "../../catalog/model/types.ts";
 
 /**
- * One blob, in a file of its own or as one record of a segment (`segment-format.ts`). Numbers are big-endian.
+ * A blob has the same layout in a file of its own and as a record of a segment (`segment-format.ts`). Numbers are
+ * big-endian.
  *
  *   0        128                         128 + size            128 + size + 4 × blocks
- *   ├ header ─┼ the plain bytes, contiguous ─┼ CRC-32 per block ─┤
+ *   ├ header ─┼ the payload, contiguous ─────┼ CRC-32 per block ─┤
  *
- *   header:  0  magic "deposito"           32  sha256 of the plain bytes, 32 bytes
- *            8  format version, u32        64  size of the plain bytes, u64
- *           12  block size (65,536), u32   72  staged, u64
+ *   header:  0  magic "deposito"           32  sha256 of the payload, 32 bytes
+ *            8  format version, u32        64  size of the payload, u64
+ *           12  block size (65,536), u32   72  staging sequence number, u64
  *           16  blob id, 16 bytes          80  CRC-32 of the CRC table, u32
- *                                          84  spot: zeros in a file of its own; in a segment its
- *                                              salt, 8 bytes, and where the record begins, u64
+ *                                          84  location: zeros in a file of its own; in a segment, the
+ *                                              segment's salt, 8 bytes, and the record's offset, u64
  *                                         100  zeros
- *                                         124  CRC-32 of the 124 bytes before, u32
+ *                                         124  CRC-32 of the preceding 124 bytes, u32
  *
- * The CRC of block i starts from the CRC of (blob id, i): right bytes in the wrong place, of this blob or another, do not
- * match. The header stands first so that a small blob is one read, and is written last, when size and digest are known. The
- * spot does for whole records what the CRCs do for blocks: one that lies elsewhere than it was written to is none.
+ * The CRC of block i is seeded with the CRC of (blob id, i), so a misplaced block, of this blob or another, fails its
+ * check. The location field does the same for whole records: a record is valid only at the position it was written for.
+ * The header comes first so that a small blob takes one read. It is written last, when size and digest are known.
  *
- * The format version is 1. A file of version 2 has no plain bytes, and says where they lie instead (`linked-format.ts`).
+ * The format version is 1. Version 2 is a linked blob, whose file has a list of extents instead of the payload
+ * (`linked-format.ts`).
  */
 export const headerBytes = 128;
-/** What one CRC covers; the last block of a blob may be shorter. */
+/** The size of the block that one CRC covers. The last block of a blob may be shorter. */
 export const blockBytes = 65_536;
 
 const magic = Buffer.from("deposito", "latin1");
 const magicStart = magic.readUInt32BE();
 const formatVersion = 1;
 const linkedVersion = 2;
-/** What one extent takes in the file of a linked blob. */
+/** The size of one extent entry in the file of a linked blob. */
 export const extentBytes = 12;
-/** What one entry of the CRC table takes. */
+/** The size of one entry of the CRC table. */
 export const crcBytes = 4;
 
-/** How many CRCs a blob of `sizeBytes` has. */
+/** The number of blocks, and therefore of CRCs, in a blob of `sizeBytes`. */
 export function blockCount(sizeBytes: number): number {
   return Math.ceil(sizeBytes / blockBytes);
 }
 
-/** Where the CRC of `block` stands in the file of a blob of `sizeBytes`. */
+/** The offset of the CRC of `block` in the file of a blob of `sizeBytes`. */
 export function crcOffset(sizeBytes: number, block: number): number {
   return headerBytes + sizeBytes + crcBytes * block;
 }
 
-/** How long the file of a blob of `sizeBytes` is. */
+/** The file length of a blob of `sizeBytes`. */
 export function fileBytes(sizeBytes: number): number {
   return crcOffset(sizeBytes, blockCount(sizeBytes));
 }
 
-/** The inverse of `fileBytes`; 0 for a length no blob has. */
+/** The inverse of `fileBytes`. Returns 0 for a file that is too short to hold a payload. */
 export function payloadBytes(fileLength: number): number {
   const afterHeader = fileLength - headerBytes;
   return Math.max(0, afterHeader - crcBytes * Math.ceil(afterHeader / (blockBytes + crcBytes)));
 }
 
-/** Where a header stands: the first bytes of its segment's salt, and its offset there. */
+/**
+ * The position that a record was written for: the first bytes of its segment's salt, and its offset in that segment.
+ */
 export interface RecordLocation {
   /** 8 bytes. */
   readonly salt: Uint8Array;
   readonly offset: number;
 }
 
-/** The spot of a blob in a file of its own. */
+/** The location of a blob that has a file of its own. */
 export const standaloneLocation: RecordLocation = { salt: Buffer.alloc(8), offset: 0 };
 
-/** What a header says. */
+/** The decoded fields of a header. */
 export interface BlobHeader {
   readonly blob: StoredBlob;
   readonly tableCrc: number;
@@ -89,19 +98,19 @@ export function encodeLinkedHeader(header: BlobHeader): Buffer {
   return into;
 }
 
-/** Whether a file that begins so claims to be that of a linked blob. */
+/** Whether the header at the start of `head` has the format version of a linked blob. Does not verify the header. */
 export function isLinked(head: Buffer): boolean {
   return head.length >= headerBytes && head.readUInt32BE(8) === linkedVersion;
 }
 
-/** Where the extents begin in the file of a linked blob of `sizeBytes`. */
+/** The offset of the extent list in the file of a linked blob of `sizeBytes`. */
 export function extentsOffset(sizeBytes: number): number {
   return fileBytes(sizeBytes) - sizeBytes;
 }
 
 /** Writes a header over the first bytes of `into`. */
 export function writeHeader(into: Buffer, { blob, tableCrc }: BlobHeader, { salt, offset }: RecordLocation): void {
-  invariant(Number.isSafeInteger(blob.sizeBytes) && blob.sizeBytes >= 0, () => `blob size ${blob.sizeBytes}`);
+  invariant(Number.isSafeInteger(blob.sizeBytes) && blob.sizeBytes >= 0, () => `invalid blob size ${blob.sizeBytes}`);
   magic.copy(into, 0);
   into.writeUInt32BE(formatVersion, 8);
   into.writeUInt32BE(blockBytes, 12);
@@ -117,7 +126,7 @@ export function writeHeader(into: Buffer, { blob, tableCrc }: BlobHeader, { salt
 }
 
 /**
- * Reads the header of `blobId` out of a file, or record, of `length` bytes.
+ * Decodes and validates the header of `blobId`. `length` is the length of the whole file or record.
  * @throws {DepositoError} `blob-damaged`
  */
 export function decodeHeader(
@@ -131,21 +140,24 @@ export function decodeHeader(
   if (header.readUInt32BE(124) !== crc32(header.subarray(0, 124))) throw damaged("the header's checksum is wrong");
   if (!header.subarray(0, 8).equals(magic)) throw damaged("its file is not a blob");
   if ((header.readUInt32BE(8) !== formatVersion && !isLinked(header)) || header.readUInt32BE(12) !== blockBytes)
-    throw damaged(`unknown format version ${header.readUInt32BE(8)}, blocks of ${header.readUInt32BE(12)}`);
-  if (!matchesLocation(header, location)) throw damaged("it was written for another place");
+    throw damaged(`unknown format version ${header.readUInt32BE(8)}, block size ${header.readUInt32BE(12)}`);
+  if (!matchesLocation(header, location)) throw damaged("its header was written for a different location");
   const found = parseHeader(header);
   if (found.blob.blobId !== blobId) throw damaged("its file holds another blob");
   const { sizeBytes } = found.blob;
   if (isLinked(header)) {
     const listBytes = length - extentsOffset(sizeBytes);
-    if (listBytes <= 0 || listBytes % extentBytes !== 0) throw damaged("its list of extents is cut off");
+    if (listBytes <= 0 || listBytes % extentBytes !== 0) throw damaged("its list of extents is truncated");
   } else if (length !== fileBytes(sizeBytes)) {
     throw damaged(`its file has ${length} bytes instead of ${fileBytes(sizeBytes)}`);
   }
   return found;
 }
 
-/** The header that stands at `location` over the first bytes of `bytes`; undefined when none does. */
+/**
+ * Decodes the header at the start of `bytes`. Returns undefined unless it is a valid version 1 header written for
+ * `location`.
+ */
 export function findHeader(bytes: Buffer, location: RecordLocation): BlobHeader | undefined {
   if (bytes.length < headerBytes || bytes.readUInt32BE(0) !== magicStart || !magic.equals(bytes.subarray(0, 8))) return;
   if (bytes.readUInt32BE(124) !== crc32(bytes.subarray(0, 124)) || !matchesLocation(bytes, location)) return;
@@ -163,7 +175,7 @@ function parseHeader(header: Buffer): BlobHeader {
   return { blob: { blobId: readId(header, 16), sha256, ...numbers }, tableCrc: header.readUInt32BE(80) };
 }
 
-/** Computes what each block's CRC must be. */
+/** Computes the CRC seeds and the table CRC of one blob, which both depend on its id. */
 export class BlockChecksums {
   readonly #idCrc: number;
 
@@ -172,7 +184,7 @@ export class BlockChecksums {
     this.#idCrc = crc32(scratchId);
   }
 
-  /** The CRC that `block` starts from. */
+  /** The initial CRC value for `block`. */
   seed(block: number): number {
     scratchNumber.writeUInt32BE(block);
     return crc32(scratchNumber, this.#idCrc);
@@ -184,13 +196,13 @@ export class BlockChecksums {
   }
 }
 
-/** The CRC table of a blob, and its own CRC. */
+/** The CRC table of a blob, and the CRC of that table. */
 export interface Checksums {
   readonly table: Buffer;
   readonly tableCrc: number;
 }
 
-/** Those of a blob that is in memory; `BlockTable` makes the same of one that passes. */
+/** Computes the checksums of a blob in memory. `BlockTable` computes the same checksums for a streamed blob. */
 export function checksumsOf(blobId: BlobId, bytes: Uint8Array): Checksums {
   const checksums = new BlockChecksums(blobId);
   const table = Buffer.allocUnsafe(crcBytes * blockCount(bytes.length));
@@ -202,9 +214,7 @@ export function checksumsOf(blobId: BlobId, bytes: Uint8Array): Checksums {
   return { table, tableCrc: checksums.table(table) };
 }
 
-/**
- * Writes the whole record of a blob over the first bytes of `into`: header, bytes, table. `fileBytes` says how many they are.
- */
+/** Writes a blob's whole record (header, payload, CRC table) at the start of `into`. Its length is `fileBytes`. */
 export function writeRecord(
   into: Buffer,
   blob: StoredBlob,
@@ -217,7 +227,7 @@ export function writeRecord(
   writeHeader(into, { blob, tableCrc }, location);
 }
 
-/** Whether table and blocks of a whole record match its header. */
+/** Whether the CRC table of a whole record matches its header, and every block matches its CRC. */
 export function isIntact(record: Buffer, { blob, tableCrc }: BlobHeader): boolean {
   const checksums = new BlockChecksums(blob.blobId);
   const { sizeBytes } = blob;
@@ -231,15 +241,15 @@ export function isIntact(record: Buffer, { blob, tableCrc }: BlobHeader): boolea
   return true;
 }
 
-/** The CRC table of a blob that is being written: 4 bytes for each 64 KiB, so 640 KiB for a blob of 10 GiB. */
+/** Builds the CRC table of a streamed blob. It takes 4 bytes per 64 KiB, so 640 KiB for a blob of 10 GiB. */
 export class BlockTable {
   readonly #checksums: BlockChecksums;
   readonly #pages: Buffer[] = [];
-  /** CRCs that fill no page yet. */
+  /** CRCs that have not been packed into a page yet. */
   #crcs: number[] = [];
   #block = 0;
   #crc: number;
-  /** Bytes of the block being filled. */
+  /** The number of bytes in the current block. */
   #filled = 0;
 
   constructor(blobId: BlobId) {
@@ -247,7 +257,7 @@ export class BlockTable {
     this.#crc = this.#checksums.seed(0);
   }
 
-  /** Takes the next plain bytes. */
+  /** Adds the next bytes of the payload. */
   add(bytes: Uint8Array): void {
     for (let from = 0; from < bytes.length; ) {
       const part = bytes.subarray(from, from + blockBytes - this.#filled);
@@ -258,14 +268,17 @@ export class BlockTable {
     }
   }
 
-  /** Like `add`, for a block of another blob. Where it is a whole block here too, its CRC is derived without reading it. */
+  /**
+   * Like `add`, for a verified block of another blob. If the block is full and aligned in this blob too, its new CRC is
+   * derived from the old one without reading the bytes.
+   */
   addBlock({ bytes, seed, crc }: VerifiedBlock): void {
     if (this.#filled > 0 || bytes.length !== blockBytes) return this.add(bytes);
     this.#crc = (crc ^ effectOfSeed(seed ^ this.#crc)) >>> 0;
     this.#endBlock();
   }
 
-  /** The table and its CRC; nothing may be added afterwards. */
+  /** Returns the table and its CRC. Nothing may be added afterwards. */
   finish(): Checksums {
     if (this.#filled > 0) this.#endBlock();
     this.#endPage();
@@ -291,7 +304,7 @@ export class BlockTable {
 
 const crcsPerPage = 4096;
 
-/** Bytes whose CRC, started from `seed`, was found to be `crc`. */
+/** A block that passed verification: its CRC, seeded with `seed`, is `crc`. */
 export interface VerifiedBlock {
   readonly bytes: Uint8Array;
   readonly seed: number;
@@ -300,7 +313,10 @@ export interface VerifiedBlock {
 
 let effectsOfSeedBits: readonly number[] | undefined;
 
-/** A CRC is linear: flipping these bits of the seed flips the same bits in the CRC of a whole block, whatever its bytes are. */
+/**
+ * Returns the bits that flip in the CRC of a full block when the bits `flipped` flip in its seed. A CRC is linear, so
+ * the result does not depend on the block's content.
+ */
 function effectOfSeed(flipped: number): number {
   if (effectsOfSeedBits === undefined) {
     const zeros = Buffer.alloc(blockBytes);
@@ -309,14 +325,14 @@ function effectOfSeed(flipped: number): number {
   return effectsOfSeedBits.reduce((sum, effect, bit) => ((flipped >>> bit) & 1 ? sum ^ effect : sum), 0);
 }
 
-/** What an id takes as bytes. */
+/** The size of a blob id in binary form. */
 export const idBytes = uuidSizeBytes;
 
-/** For what is gone when the call that wrote it ends. */
+/** Scratch buffers. Their content is valid only within the call that writes it. */
 const scratchId = Buffer.alloc(idBytes);
 const scratchNumber = Buffer.alloc(4);
 
-/** Writes an id over 16 bytes. */
+/** Writes a blob id as 16 bytes. */
 export function writeId(into: Buffer, blobId: BlobId, at: number): void {
   writeUuid(into, at, blobId);
 }
@@ -326,7 +342,7 @@ export function readId(from: Buffer, at: number): BlobId {
   return uuidText(from, at) as BlobId;
 }
 
-/** Numbers up to 2^53; `BigInt` costs ten times as much. */
+/** Writes a number of up to 2^53 as a u64. Avoids `BigInt`, which is ten times slower. */
 export function writeUInt64(into: Buffer, value: number, at: number): void {
   into.writeUInt32BE(Math.floor(value / 2 ** 32), at);
   into.writeUInt32BE(value % 2 ** 32, at + 4);
@@ -342,13 +358,16 @@ export interface StoredBlob extends BlobInfo {
   readonly staged: Staged;
 }
 
-/** What a reader reads: a file, or a record of a segment that is in memory. */
+/** The unverified source that a `VerifyingReader` reads from: an open file, or a record in memory. */
 export interface BlobContent {
   readonly header: BlobHeader;
-  /** Bytes of the file or record, all of them or `blob-damaged`; read `into` that buffer, if they are not in memory. */
+  /**
+   * Returns exactly `length` bytes of the file or record, or fails with `blob-damaged`. Reads from disk use the buffer
+   * `into`.
+   */
   readonly bytes: (position: number, length: number, into?: Buffer) => Promise<Buffer> | Buffer;
-  /** Called once; no bytes are asked for afterwards. */
+  /** Called once. `bytes` is not called afterwards. */
   readonly close: () => void;
-  /** Told once of a read that failed. */
+  /** Called once when a read fails. */
   readonly onFailure: (error: DepositoError) => void;
 }

@@ -1,28 +1,25 @@
+/** Defines the counters and gauges that the blob store exports at `/metrics`, and logs failed blob reads. */
+
 import type { DepositoError } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 
-/** What the blob store tells of itself at `/metrics`. */
 export type BlobMetrics = ReturnType<typeof createBlobMetrics>;
 
 export function createBlobMetrics(metrics: Metrics | undefined) {
   const { counter } = meterOf(metrics);
-  const syncs = counter(
-    "deposito_blob_syncs_total",
-    "Syncs of blob files, of the directories they lie in, and of segments",
-    ["of"],
-  );
+  const syncs = counter("deposito_blob_syncs_total", "Syncs of blob files, shard directories and segments", ["of"]);
   return {
     commits: counter("deposito_blob_commits_total", "Blobs made durable"),
-    damaged: counter("deposito_blob_damaged_total", "Reads that met a blob with a wrong checksum, length or header"),
+    damaged: counter("deposito_blob_damaged_total", "Reads that found a blob with a wrong checksum, length or header"),
     unreadable: counter(
       "deposito_blob_unreadable_total",
-      "Reads of blobs that the disk refused; the blobs stay where they are and are looked at again",
+      "Blob reads that failed with a disk error; the blobs are kept and read again later",
     ),
     rewrittenBytes: counter(
       "deposito_segment_rewritten_bytes_total",
-      "Bytes that were moved to another segment, so that the room of removed blobs came back",
+      "Bytes that compaction copied to another segment to reclaim the space of removed blobs",
     ),
     fileSyncs: syncs.labels("file"),
     directorySyncs: syncs.labels("directory"),
@@ -30,17 +27,17 @@ export function createBlobMetrics(metrics: Metrics | undefined) {
   };
 }
 
-/** Shows what the store holds. */
+/** Registers the gauges for the number and total size of the stored blobs. */
 export function registerUsageGauges(
   metrics: Metrics | undefined,
   usage: () => { readonly files: number; readonly bytes: number },
 ): void {
   const { gauge } = meterOf(metrics);
   gauge("deposito_blobs", "Blobs on this node's disk", () => usage().files);
-  gauge("deposito_blob_bytes", "Plain bytes of the blobs on this node's disk", () => usage().bytes);
+  gauge("deposito_blob_bytes", "Payload bytes of the blobs on this node's disk", () => usage().bytes);
 }
 
-/** Counts and logs a read that gave wrong bytes, or none. */
+/** Counts and logs a read that found damage or failed with a disk error. */
 export function recordFailedRead(
   { metrics, logger }: { readonly metrics: BlobMetrics; readonly logger: Logger },
   blobId: BlobId,
@@ -51,6 +48,6 @@ export function recordFailedRead(
     logger.error({ blobId, error: error.message }, "a blob is damaged");
   } else {
     metrics.unreadable.inc();
-    logger.warn({ blobId, error: error.message }, "a blob cannot be read now; it stays where it is");
+    logger.warn({ blobId, error: error.message }, "a blob is currently unreadable; keeping it");
   }
 }

@@ -1,3 +1,8 @@
+/**
+ * The read path of the blob store. Opens a blob's file or in-memory record and streams a range of it, verifying every
+ * block against its CRC before returning any of its bytes.
+ */
+
 import { totalLength } from "../../base/chunks.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { crc32 } from "../../base/hash/crc32.ts";
@@ -32,19 +37,19 @@ interface Span {
 }
 
 const chunkBytes = blocksPerChunk * blockBytes;
-/** CRCs read at once: those of 64 MiB. */
+/** The number of CRCs loaded in one read. They cover 64 MiB. */
 const crcsPerRead = 1024;
 
-/** Reads one visible blob; every block is compared with its CRC before any byte of it leaves. */
+/** Reads one range of a published blob, and verifies each block before returning it. */
 export class VerifyingReader implements BlobReader {
   readonly blob: StoredBlob;
   readonly #content: BlobContent;
-  /** Called once, when it is closed. */
+  /** Called once, when the reader is closed. */
   readonly #onClose: (reader: VerifyingReader) => void;
-  /** Called for each block that matches, before its chunk is handed out. */
+  /** Called for each verified block, before its chunk is returned. */
   readonly #onBlock: ((block: VerifiedBlock) => void) | undefined;
   readonly #checksums: BlockChecksums;
-  /** The part of the CRC table at hand: from block `#crcsFrom` on. */
+  /** The cached part of the CRC table, starting at block `#crcsFrom`. */
   #crcs: Buffer = noCrcs;
   #crcsFrom = 0;
   #reading: Promise<unknown> | undefined;
@@ -68,15 +73,15 @@ export class VerifyingReader implements BlobReader {
   read(range: { readonly start: number; readonly end: number }, buffers?: ReadBufferPool): AsyncIterable<Uint8Array> {
     const { start, end } = range;
     if (!(Number.isSafeInteger(start) && Number.isSafeInteger(end) && 0 <= start && start <= end))
-      throw new DepositoError("range-not-satisfiable", `no such range: [${start}, ${end})`);
+      throw new DepositoError("range-not-satisfiable", `invalid range: [${start}, ${end})`);
     if (end > this.blob.sizeBytes)
-      throw new DepositoError("range-not-satisfiable", `[${start}, ${end}) of ${this.blob.sizeBytes} bytes`);
-    invariant(!this.#started, () => `blob ${this.blob.blobId}: one reader reads one range`);
+      throw new DepositoError("range-not-satisfiable", `range [${start}, ${end}) exceeds ${this.blob.sizeBytes} bytes`);
+    invariant(!this.#started, () => `blob ${this.blob.blobId}: a reader can read only one range`);
     this.#started = true;
     const isLarge = this.blob.sizeBytes > chunkBytes;
     const chunks =
       buffers !== undefined && isLarge ? this.#pooledChunks(buffers, start, end) : this.#chunks(start, end);
-    // A generator that was never started skips its `finally` when it is returned or thrown into.
+    // `return()` and `throw()` skip the `finally` block of a generator that never started, so close explicitly.
     const thenClose = async <Result>(result: Promise<Result>): Promise<Result> => {
       try {
         return await result;
@@ -95,7 +100,7 @@ export class VerifyingReader implements BlobReader {
   async close(): Promise<void> {
     if (this.#closed) return await this.#reading?.then(() => undefined);
     this.#closed = true;
-    await this.#reading; // the descriptor is in use, and its number could name another file a moment later
+    await this.#reading; // a read still uses the descriptor, and its number could be reused for another file
     this.#content.close();
     this.#onClose(this);
   }
@@ -103,7 +108,7 @@ export class VerifyingReader implements BlobReader {
   async *#pooledChunks(buffers: ReadBufferPool, start: number, end: number): AsyncGenerator<Uint8Array, void, void> {
     const acquired = buffers.acquire();
     this.#blocksPerRead = totalLength(acquired) / acquired.length / blockBytes;
-    // A reader that breaks off may leave a chunk to others that have not sent it yet.
+    // If the consumer stops early, the last chunk may still be waiting to be sent, so its buffer cannot be reused.
     let areReusable = false;
     try {
       yield* this.#chunks(start, end, acquired);
@@ -113,7 +118,9 @@ export class VerifyingReader implements BlobReader {
     }
   }
 
-  /** With two buffers, the next chunk is read into the one while the caller has the other. */
+  /**
+   * Yields verified chunks. Given two buffers, it prefetches the next chunk into one while the caller uses the other.
+   */
   async *#chunks(start: number, end: number, into: readonly Buffer[] = []): AsyncGenerator<Uint8Array, void, void> {
     try {
       let prefetch: Promise<Buffer> | undefined;
@@ -126,7 +133,7 @@ export class VerifyingReader implements BlobReader {
           into.length === 2 && until < end
             ? this.#load(this.#spanAt(until, end), into[(chunkIndex + 1) % 2])
             : undefined;
-        prefetch?.catch(() => undefined); // told when it is asked for
+        prefetch?.catch(() => undefined); // the error is thrown when the next iteration awaits the prefetch
         yield chunk.subarray(at - span.start, until - span.start);
         at = until;
       }
@@ -138,7 +145,7 @@ export class VerifyingReader implements BlobReader {
     }
   }
 
-  /** The whole blocks of the chunk in which `at` lies. */
+  /** The block-aligned span of the chunk that starts with the block containing `at`. */
   #spanAt(at: number, end: number): Span {
     const firstBlock = Math.floor(at / blockBytes);
     const blocks = Math.min(this.#blocksPerRead, blockCount(end) - firstBlock);
@@ -173,8 +180,7 @@ export class VerifyingReader implements BlobReader {
   }
 
   async #bytes(position: number, length: number, into?: Buffer): Promise<Buffer> {
-    if (this.#closed)
-      throw new DepositoError("internal-error", `blob ${this.blob.blobId} was closed while it was read`);
+    if (this.#closed) throw new DepositoError("internal-error", `blob ${this.blob.blobId} was closed during a read`);
     const bytes = this.#content.bytes(position, length, into);
     if (!("then" in bytes)) return bytes;
     this.#reading = bytes.catch(() => undefined);
@@ -183,8 +189,9 @@ export class VerifyingReader implements BlobReader {
 }
 
 /**
- * Opens a file.
- * @throws {DepositoError} `blob-not-found`, `blob-damaged` (header, length, or table of a small blob), `storage-unreadable`
+ * Opens a blob's file. A small file is read into memory at once.
+ * @throws {DepositoError} `blob-not-found`, `blob-damaged` (header, length, or CRC table of a small blob),
+ * `storage-unreadable`
  */
 export function openBlobContent(file: BlobFile): Promise<BlobContent> {
   return withFile(file, async (fd, length) => {
@@ -200,8 +207,8 @@ export function openBlobContent(file: BlobFile): Promise<BlobContent> {
 }
 
 /**
- * The content of a file or record that is in memory, whole.
- * @throws {DepositoError} `blob-damaged` (header, length or table)
+ * Wraps a file or record that is completely in memory.
+ * @throws {DepositoError} `blob-damaged` (header, length or CRC table)
  */
 export function inMemoryContent(
   { blobId, onFailure }: Pick<BlobFile, "blobId" | "onFailure">,
@@ -214,11 +221,11 @@ export function inMemoryContent(
   const header = decodeHeader(record, blobId, record.length, location);
   const table = record.subarray(crcOffset(header.blob.sizeBytes, 0));
   if (new BlockChecksums(blobId).table(table) !== header.tableCrc)
-    throw damagedError(blobId, "the checksum of its checksums is wrong");
+    throw damagedError(blobId, "its CRC table does not match its checksum");
   return { header, close, onFailure, bytes: (position, length) => record.subarray(position, position + length) };
 }
 
-/** Reads the header alone. @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable` */
+/** Reads only the header. @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable` */
 export function readHeader(options: BlobFile): Promise<StoredBlob> {
   return withFile(options, async (fd, length) => {
     const head = await readExactly(options, fd, 0, Math.min(length, headerBytes));
@@ -228,7 +235,10 @@ export function readHeader(options: BlobFile): Promise<StoredBlob> {
   });
 }
 
-/** Whether the file is known to hold its blob's bytes itself. @throws {DepositoError} `blob-not-found`, `storage-unreadable` */
+/**
+ * Whether the file has a valid header of a blob that is not linked, and so holds the payload itself.
+ * @throws {DepositoError} `blob-not-found`, `storage-unreadable`
+ */
 export function isPlainFile(file: BlobFile): Promise<boolean> {
   return withFile(file, async (fd, length) => {
     const head = await readExactly(file, fd, 0, Math.min(length, headerBytes));
@@ -237,7 +247,10 @@ export function isPlainFile(file: BlobFile): Promise<boolean> {
   });
 }
 
-/** Plain bytes, compared with nothing. @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable` */
+/**
+ * Reads part of the payload without verifying it.
+ * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `storage-unreadable`
+ */
 export function readUnverified(file: BlobFile, start: number, length: number): Promise<Buffer> {
   return withFile(file, async (fd) => {
     const bytes = await readExactly(file, fd, headerBytes + start, length);
@@ -246,7 +259,9 @@ export function readUnverified(file: BlobFile, start: number, length: number): P
   });
 }
 
-/** Opens the file for `use`, which keeps the descriptor if it succeeds. */
+/**
+ * Opens the file and calls `use`. If `use` succeeds, it owns the descriptor; otherwise the descriptor is closed here.
+ */
 async function withFile<Result>(
   options: BlobFile,
   use: (fd: number, length: number) => Promise<Result>,
@@ -263,7 +278,7 @@ async function withFile<Result>(
   }
 }
 
-/** Whether the disk gave wrong bytes, or none. */
+/** Whether the error means that the blob is damaged or that the disk could not read it. */
 export function isFailedRead(error: unknown): error is DepositoError {
   return hasCode(error, "blob-damaged") || hasCode(error, "storage-unreadable");
 }

@@ -1,3 +1,8 @@
+/**
+ * The on-disk `BlobStore`, which holds a node's replicas, and the entry point to this folder. It packs small blobs into
+ * shared segment files (`segments/`) and gives each large blob a file of its own (`shards/`).
+ */
+
 import { join } from "node:path";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
@@ -43,22 +48,28 @@ import { WriteBufferPool } from "./write-buffer-pool.ts";
 
 export interface BlobStoreOptions {
   readonly dataDir: string;
-  /** How often the data directory was opened. */
+  /** The number of times the data directory has been opened. */
   readonly boots: number;
-  /** Whether a folder that is away is made anew, instead of refusing to open: for tests of what becomes of the blobs then. */
+  /** Recreates a missing folder instead of refusing to open. For tests of what happens to the blobs in that case. */
   readonly createsMissingFolders?: boolean;
   readonly disk: StorageDisk;
   readonly logger: Logger;
   readonly metrics: Metrics | undefined;
-  /** Told once, at the first failed write or sync: the process must end. Until the store is open, opening it rejects instead. */
+  /**
+   * Called once, on the first failed write or sync; the process must then exit. A failure during opening rejects
+   * `openBlobStore` instead.
+   */
   readonly onFatal: (error: unknown) => void;
   readonly random?: RandomSource | undefined;
   readonly segments?: Partial<SegmentTuning> | undefined;
-  /** By which small blobs gather, so that more share a sync, and by which is counted anew what the disk did not show; neither, if left out. */
+  /**
+   * Times the coalescing of small writes, so that more of them share a sync, and the recount of unreadable blobs.
+   * Without a clock, neither happens.
+   */
   readonly clock?: Clock | undefined;
-  /** When what is there may be counted, and the room of removed blobs given back; at once, if left out. */
+  /** Throttles the initial count and compaction. By default they run at full speed. */
   readonly throttle?: Throttle | undefined;
-  /** Of which writers keep some, to write more at a time. */
+  /** The memory budget for read and write buffers. */
   readonly memory?: FairSharePool | undefined;
 }
 
@@ -67,14 +78,14 @@ const parallelHeaderReads = 8;
 const saltBytes = 16;
 
 /**
- * Opens the store of a node's blobs, below a directory locked for this process. The size of a blob decides where it lies:
+ * Opens a node's blob store in a data directory that this process has locked. A blob's size decides where it is stored:
  *
- *   small ──► segment-store.ts: many to a file, one write and one sync for all that wait
- *   large ──► shard-store.ts: a file each; stage ──► bytes, table, header ──► fdatasync ──► rename ──► fsync of the shelf
- *             linked-writer.ts: or hard links to files that have the bytes already, and a file that lists them
+ *   small ──► segment-store.ts: many per file; one write and one sync for all queued blobs
+ *   large ──► shard-store.ts: one file each; stage ──► payload, table, header ──► fdatasync ──► rename ──► fsync of the shard
+ *             linked-writer.ts: or hard links to files that already hold the bytes, and a file that lists them
  *
- * Reading looks into the segments first. A blob that was stored when other sizes were small is found where it lies, and
- * whatever takes its place there stands for it from then on.
+ * Reads check the segments first. A blob that was stored under a different size threshold is still found, and a new
+ * copy of it supersedes the old one.
  *
  * @throws {DepositoError} `storage-failed`
  */
@@ -127,7 +138,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
 interface BlobStoreParts {
   readonly segments: SegmentStore;
   readonly shards: ShardStore;
-  /** Blobs of more bytes are a file each. */
+  /** A blob larger than this gets a file of its own. */
   readonly smallBytes: number;
   readonly stage: string;
   readonly disk: StorageDisk;
@@ -146,7 +157,7 @@ export class BlobStoreOnDisk implements BlobStore {
   readonly #writers = new Set<BlobWriter>();
   readonly #readers = new Set<VerifyingReader>();
   #stageSequence = 0;
-  /** Calls that have not ended: files may be closed only behind them. */
+  /** Calls in flight. `close` waits for them before it closes any file. */
   readonly #inFlight = new Set<Promise<unknown>>();
   readonly #closing = new AbortController();
 
@@ -235,7 +246,7 @@ export class BlobStoreOnDisk implements BlobStore {
     });
   }
 
-  /** Files whose header is damaged are left out: there is nothing to say of them but what the log says. */
+  /** Omits files with a damaged header, because their metadata is unknown. The damage is logged. */
   list(after: BlobId | undefined, limit: number): Promise<readonly StoredBlob[]> {
     return this.#track(() => this.#list(after, limit));
   }
@@ -271,7 +282,7 @@ export class BlobStoreOnDisk implements BlobStore {
     if (!this.#isClosed) this.#parts.segments.reclaimSpace(freeBytes);
   }
 
-  /** Resolves when `usage` has all that the disk shows now; the count runs behind everything else. */
+  /** Resolves when the background count has added every readable blob to `usage`. */
   get counted(): Promise<void> {
     return this.#counter.finished;
   }
@@ -291,7 +302,7 @@ export class BlobStoreOnDisk implements BlobStore {
     return { files: small.files + large.files, bytes: small.bytes + large.bytes };
   }
 
-  /** Removes the stages of uploads under way, waits for commits and removals, and closes every file. */
+  /** Removes the staging files of uploads in flight, waits for commits and removals, and closes every file. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#closing.abort(closed());
@@ -323,7 +334,7 @@ export class BlobStoreOnDisk implements BlobStore {
     };
   }
 
-  /** What was stored in a segment when its size was small must not stand before the file that takes its place. */
+  /** Reads check the segments first, so a copy stored there under a higher size threshold would shadow the new file. */
   async #removeFromSegments(blobId: BlobId): Promise<void> {
     const { segments } = this.#parts;
     if (segments.mayHold(blobId)) await segments.remove([blobId]);
@@ -332,7 +343,7 @@ export class BlobStoreOnDisk implements BlobStore {
   async #storeOne(blob: SmallBlob): Promise<StoredBlob> {
     const stored = single(await this.#parts.segments.store([blob]));
     if ("failed" in stored)
-      throw new DepositoError("digest-mismatch", `the bytes do not have sha256 ${blob.info.sha256}`);
+      throw new DepositoError("digest-mismatch", `the bytes do not match sha256 ${blob.info.sha256}`);
     return stored;
   }
 
@@ -367,7 +378,7 @@ export class BlobStoreOnDisk implements BlobStore {
     return listed;
   }
 
-  /** What the header of a visible blob says; undefined when it was removed meanwhile or is damaged. */
+  /** Returns the metadata of a published blob, or undefined if the blob was removed concurrently or is damaged. */
   async #readHeader(blobId: BlobId): Promise<StoredBlob | undefined> {
     try {
       return this.#parts.segments.find(blobId) ?? (await readHeader(this.#file(blobId)));
@@ -405,13 +416,13 @@ function closed(): DepositoError {
 }
 
 function single<T>(items: readonly T[]): T {
-  invariant(items.length === 1, () => `${items.length} items instead of one`);
+  invariant(items.length === 1, () => `expected one item, found ${items.length}`);
   return items[0] as T;
 }
 
 interface MixedSizeOptions {
   readonly segments: Pick<SegmentStore, "store">;
-  /** Blobs of more bytes are a file each. */
+  /** A blob larger than this gets a file of its own. */
   readonly smallBytes: number;
   readonly stage: (blobId: BlobId) => Promise<FileBlobWriter>;
 }
@@ -421,12 +432,12 @@ interface Sealed {
   readonly result: StoreResult;
 }
 
-/** Written and synced at the same time; libuv's thread pool may allow fewer. */
+/** The number of staging files written and synced concurrently. libuv's thread pool may allow fewer. */
 const parallelStages = 32;
 
 /**
- * Stores blobs from memory of which some are too large for a segment. Those are staged and synced first, and published last:
- * until then none of all need be kept.
+ * Stores in-memory blobs, some of which are too large for a segment. The large ones are staged and synced first but
+ * published last, so that running out of space leaves none of the blobs stored.
  */
 async function storeMixedSizes(store: MixedSizeOptions, blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
   const { segments, smallBytes } = store;

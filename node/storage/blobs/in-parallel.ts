@@ -1,6 +1,8 @@
+/** A `map` with bounded concurrency, which the blob store uses for file operations on many blobs. */
+
 /**
- * Runs `task` on every item, at most `limit` at a time; the results in the order of the items. When tasks fail, the rest
- * is not begun, those under way are awaited, and the first failure is thrown: nothing runs on behind the caller's back.
+ * Runs `task` on every item, at most `limit` at a time, and returns the results in item order. After a failure it
+ * starts no more tasks, waits for those in flight, and throws the first error, so no task outlives the call.
  */
 export async function inParallel<Item, Result>(
   items: readonly Item[],

@@ -1,25 +1,31 @@
+/**
+ * The on-disk format of a linked blob: a blob whose payload consists of hard links to existing files, such as the parts
+ * of an upload. `shards/linked-writer.ts` writes this format and `linked-reader.ts` reads it.
+ */
+
 import { extentBytes, readUInt64, writeUInt64 } from "./blob-format.ts";
 
 /**
- * A linked blob: its bytes lie in files that were written before it existed, such as the parts of an upload.
+ * A linked blob is one file plus a folder of extents:
  *
  *   blobs/<xx>/<id>                            ├ header, version 2 ┼ CRC-32 per block ┼ extents ┤
  *   blobs/<xx>/<id>.links/<start>.<offset>     holds the blob's bytes from <start> on, at <offset> of that file
  *   blobs/<xx>/<id>.links/<size>.end           empty
  *
- *   extent:  0  start, u64      8  offset, u32      in the order of their starts; each ends where the next begins
+ *   extent:  0  start, u64      8  offset, u32      sorted by start; each ends where the next begins
  *
- * Header and CRCs are those of any blob (`blob-format.ts`): blocks are counted over the whole, whatever files they span. So the
- * extents need no checksum, since a wrong one leads to no file, or to bytes that do not match. The names repeat the list, so
- * that size and bytes can still be found when the blob's own file is damaged. Readers use the list, which they need not parse.
+ * The header and CRCs are the same as for any blob (`blob-format.ts`): blocks are numbered across the whole payload,
+ * regardless of file boundaries. The extent list therefore needs no checksum, since a wrong entry leads to a missing
+ * file or a CRC mismatch. The file names duplicate the list, so that size and payload can be recovered if the blob's
+ * own file is damaged. Readers normally use the list, which needs no parsing.
  */
 export const folderSuffix = ".links";
 
-/** Where some bytes of a linked blob lie. */
+/** Maps a run of a linked blob's payload to a position in one of its files. */
 export interface Extent {
-  /** The first of them, in the blob. */
+  /** The position of the first byte in the blob. */
   readonly start: number;
-  /** The same, in the file. */
+  /** The position of the first byte in the file. */
   readonly offset: number;
 }
 
@@ -40,7 +46,7 @@ export function encodeExtents(extents: readonly Extent[]): Buffer {
   return list;
 }
 
-/** The extent with the byte at `position`, and where the next one starts. `list` is not empty. */
+/** Returns the extent that contains `position`; `end` is the start of the next extent. `list` must not be empty. */
 export function findExtent(list: Buffer, position: number): Extent & { readonly end: number } {
   const count = list.length / extentBytes;
   const startOf = (index: number) => (index < count ? readUInt64(list, index * extentBytes) : Number.POSITIVE_INFINITY);
@@ -53,7 +59,7 @@ export function findExtent(list: Buffer, position: number): Extent & { readonly 
   return { start: startOf(low), offset: list.readUInt32BE(low * extentBytes + 8), end: startOf(low + 1) };
 }
 
-/** The extents that the names in a blob's folder describe, in order. */
+/** Rebuilds the sorted extent list from the file names in a blob's folder. */
 export function extentsOfNames(names: readonly string[]): readonly Extent[] {
   return names
     .flatMap((name) => {
@@ -63,7 +69,7 @@ export function extentsOfNames(names: readonly string[]): readonly Extent[] {
     .sort((one, other) => one.start - other.start);
 }
 
-/** The blob's size by those names; undefined where the folder is incomplete. */
+/** Reads the blob's size from the name of the end marker. Returns undefined if the folder is incomplete. */
 export function sizeOfNames(names: readonly string[]): number | undefined {
   const name = names.find((candidate) => /^\d{1,15}\.end$/.test(candidate));
   return name === undefined ? undefined : Number.parseInt(name, 10);

@@ -1,3 +1,8 @@
+/**
+ * Reads linked blobs, whose payload is spread over several hard-linked files (`linked-format.ts`). It presents them to
+ * `blob-reader.ts` as if they were one ordinary blob file.
+ */
+
 import { join } from "node:path";
 import { hasCode } from "../../base/errors.ts";
 import { listDirectory } from "../disk/directories.ts";
@@ -6,7 +11,9 @@ import { type BlobFile, damagedError, openBlobFile, readExactly } from "./blob-f
 import { type BlobContent, type BlobHeader, extentsOffset, headerBytes } from "./blob-format.ts";
 import { encodeExtents, extentName, extentsOfNames, findExtent, folderSuffix } from "./linked-format.ts";
 
-/** Presents a linked blob, whose own file is open as `fd`, as if header, bytes and CRCs lay in one file. */
+/**
+ * Returns the content of a linked blob whose own file is open as `fd`. Positions are those of an ordinary blob file.
+ */
 export async function openLinkedContent(
   file: BlobFile,
   fd: number,
@@ -31,7 +38,8 @@ export async function openLinkedContent(
 }
 
 /**
- * Plain bytes by the names in the blob's folder alone, compared with nothing. Undefined where it has no folder.
+ * Reads part of the payload without verifying it, using only the file names in the blob's folder. Returns undefined if
+ * the blob has no folder.
  * @throws {DepositoError} `blob-damaged`, `storage-unreadable`
  */
 export async function readUnverifiedExtents(
@@ -52,7 +60,7 @@ export async function readUnverifiedExtents(
   }
 }
 
-/** Reads across the files of a linked blob, with one of them open at a time. Calls are sequential. */
+/** Reads across the files of a linked blob, keeping one open at a time. Calls must not overlap. */
 class ExtentFiles {
   readonly #file: BlobFile;
   readonly #list: Buffer;
@@ -67,7 +75,7 @@ class ExtentFiles {
     for (let filled = 0; filled < length; ) {
       const at = position + filled;
       const extent = findExtent(this.#list, at);
-      if (at < extent.start) throw damagedError(this.#file.blobId, `no extent has byte ${at}`);
+      if (at < extent.start) throw damagedError(this.#file.blobId, `no extent contains byte ${at}`);
       const count = Math.min(length - filled, extent.end - at);
       const fd = await this.#descriptorOf(extentName(extent));
       await readExactly(this.#file, fd, extent.offset + at - extent.start, count, into.subarray(filled));

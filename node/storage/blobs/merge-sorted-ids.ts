@@ -1,8 +1,13 @@
+/**
+ * Merges two sorted, paged streams of blob ids. The blob store uses it to list the blobs in segments and in shards as
+ * one sequence.
+ */
+
 import type { BlobId } from "../../base/ids.ts";
 
 type IdPages = AsyncGenerator<readonly BlobId[], void, void>;
 
-/** Two walks in id order as one; an id that both have comes once. Neither is asked for more before it is needed. */
+/** Yields the ids of both streams in order, without duplicates. Fetches a page only when it is needed. */
 export async function* mergeSortedIds(left: IdPages, right: IdPages): IdPages {
   const cursors = [new IdCursor(left), new IdCursor(right)] as const;
   try {
@@ -19,7 +24,7 @@ export async function* mergeSortedIds(left: IdPages, right: IdPages): IdPages {
   }
 }
 
-/** One of them, and what of it has come and was not yet passed on. */
+/** One stream, with the ids that were fetched from it but not yet yielded. */
 class IdCursor {
   ids: readonly BlobId[] = [];
   readonly #source: IdPages;
@@ -28,7 +33,7 @@ class IdCursor {
     this.#source = source;
   }
 
-  /** Asks for more, until there is something or nothing more comes. */
+  /** Fetches pages until some ids are buffered or the stream ends. */
   async fill(): Promise<void> {
     while (this.ids.length === 0) {
       const next = await this.#source.next();
@@ -37,7 +42,7 @@ class IdCursor {
     }
   }
 
-  /** Up to `last`, this one included. */
+  /** Removes and returns the buffered ids up to and including `last`. */
   takeThrough(last: BlobId): readonly BlobId[] {
     const count = this.ids.findLastIndex((blobId) => blobId <= last) + 1;
     const taken = this.ids.slice(0, count);

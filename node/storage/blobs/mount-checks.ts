@@ -1,3 +1,8 @@
+/**
+ * Detects that a blob folder is missing, for example because its volume is not mounted. The blob store runs these
+ * checks at startup and when a blob is not found, so that it does not report intact replicas as lost.
+ */
+
 import { basename } from "node:path";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { listDirectory } from "../disk/directories.ts";
@@ -8,8 +13,9 @@ import type { SegmentStore } from "./segments/segment-store.ts";
 import type { ShardStore } from "./shards/shard-store.ts";
 
 /**
- * Refuses a store one of whose folders is away: a volume that is not mounted, a copy that is not complete. Its blobs would be called gone, and new
- * ones lie below the mount point. The index of the segments is made behind all folders, so it proves that they were there.
+ * Refuses to open a store with a missing folder, such as an unmounted volume or an incomplete copy. Otherwise the
+ * folder's blobs would be reported as lost, and new blobs would be written beneath the mount point. The segment index
+ * is created after all folders, so its presence proves that they once existed.
  * @throws {DepositoError} `storage-failed`
  */
 export async function requireBlobFolders(disk: StorageDisk, layout: Layout): Promise<void> {
@@ -26,12 +32,15 @@ export async function requireBlobFolders(disk: StorageDisk, layout: Layout): Pro
 export function missingFolderError(folder: string, { segmentIndex }: Layout): DepositoError {
   return new DepositoError(
     "storage-failed",
-    `${folder} is missing or empty, though this node has kept blobs there. Mount it, or put it back, and start the node again. If it ` +
-      `is lost for good, remove ${segmentIndex} as well: then the node starts, and other nodes give it its replicas anew`,
+    `${folder} is missing or empty, but this node has stored blobs there. Mount or restore it, and start the node again. If it ` +
+      `is permanently lost, remove ${segmentIndex} as well: the node will then start and copy its replicas from other nodes`,
   );
 }
 
-/** For a blob that was not found: it is gone for certain only where every segment could be read, and the folder of the files is there. */
+/**
+ * Rethrows a read error. `blob-not-found` becomes `storage-unreadable` unless the blob is certainly absent, which
+ * requires that every segment was readable and that the shard folder is mounted.
+ */
 export async function rethrowNotFound(
   error: unknown,
   {
@@ -40,7 +49,9 @@ export async function rethrowNotFound(
   }: { readonly segments: Pick<SegmentStore, "hasUnknownBlobs">; readonly shards: Pick<ShardStore, "isMounted"> },
 ): Promise<never> {
   if (!hasCode(error, "blob-not-found") || (!segments.hasUnknownBlobs && (await shards.isMounted()))) throw error;
-  throw new DepositoError("storage-unreadable", "the blob may lie where the disk shows nothing now", { cause: error });
+  throw new DepositoError("storage-unreadable", "the blob may be in an unreadable segment or an unmounted folder", {
+    cause: error,
+  });
 }
 
 async function listNames(disk: StorageDisk, path: string): Promise<readonly string[]> {

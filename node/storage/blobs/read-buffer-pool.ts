@@ -1,34 +1,40 @@
+/**
+ * A pool of reusable buffers for reading large blobs. Allocating a buffer for each chunk would make V8 assume memory
+ * pressure and run a full garbage collection for every 64 MiB read.
+ */
+
 import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
 import { blockBytes } from "./blob-format.ts";
 
 export const blocksPerChunk = 16;
-/** All readers together: who finds nothing free reads on with less. */
+/** All readers share one account in the memory pool. A reader that gets no memory continues with a smaller buffer. */
 const owner = "readers";
-/** So many wait to be used again; more than that are read into at once by few nodes, and seldom. */
+/** The number of idle buffers kept for reuse. Nodes rarely need more at once. */
 const maxFree = 8;
 const chunkBytes = blocksPerChunk * blockBytes;
 
-/**
- * Buffers that the chunks of large blobs are read into. With a new buffer for each chunk the engine takes the process for one that runs out
- * of memory, and looks through its whole heap for every 64 MiB that pass.
- */
 export class ReadBufferPool {
   readonly #free: Buffer[] = [];
   readonly #memory: FairSharePool;
 
-  /** Clients that read slowly keep theirs for long, and there may be thousands of them: `memory` is for whole chunks. */
+  /**
+   * `memory` limits the chunk-sized buffers, because thousands of slow clients may each hold theirs for a long time.
+   */
   constructor(memory = new FairSharePool(Number.POSITIVE_INFINITY)) {
     this.#memory = memory;
   }
 
-  /** For one reader, whatever is in them: two of a chunk each, to be used in turn, or one of a block where many readers have some. */
+  /**
+   * Returns uninitialized buffers for one reader: two chunk-sized buffers to use alternately, or a single block-sized
+   * buffer if memory is short.
+   */
   acquire(): readonly Buffer[] {
     if (!this.#memory.tryAcquire(owner, 2 * chunkBytes)) return [Buffer.allocUnsafeSlow(blockBytes)];
     const nextBuffer = () => this.#free.pop() ?? Buffer.allocUnsafeSlow(chunkBytes);
     return [nextBuffer(), nextBuffer()];
   }
 
-  /** Takes back what `take` gave. `areReusable`: their bytes are not looked at any more. */
+  /** Takes back the buffers from `acquire`. `areReusable` means that nothing refers to their bytes any more. */
   release(buffers: readonly Buffer[], areReusable: boolean): void {
     if (buffers.length === 1) return;
     this.#memory.release(owner, 2 * chunkBytes);

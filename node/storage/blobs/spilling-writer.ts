@@ -1,3 +1,8 @@
+/**
+ * A `BlobWriter` for a blob that may turn out small or large. It buffers the bytes in memory, so that a small blob can
+ * go into a segment, and spills to a staging file once the blob or the memory of all writers exceeds its limit.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -9,27 +14,26 @@ import type { WriteBufferPool } from "./write-buffer-pool.ts";
 export interface SpillingWriterOptions {
   readonly blobId: BlobId;
   readonly expectedBytes: number | undefined;
-  /** A blob of more bytes is not kept in memory. */
+  /** A blob larger than this spills to disk. */
   readonly limitBytes: number;
   readonly writeBuffers: WriteBufferPool;
   readonly failStop: FailStop;
-  /** Stages it on the disk. */
+  /** Creates the staging file to spill to. */
   readonly stage: () => Promise<BlobWriter>;
-  /** Makes it durable and visible from memory. */
+  /** Stores and publishes an in-memory blob durably. */
   readonly store: (blob: SmallBlob) => Promise<StoredBlob>;
-  /** Called once: committed, or given up. */
+  /** Called once, when the blob is committed, spilled or aborted. */
   readonly onEnd: (writer: SpillingWriter) => void;
 }
 
 const initialBufferBytes = 4096;
 
 /**
- * A blob whose place its size decides, which is known at the end only: gathered in memory, and moved into a stage with the
- * first byte that is too many, for itself or for all writers together.
+ * The states of the writer:
  *
- *   gathering ──write() beyond a limit──► staged: everything is passed on
- *       ├──commit()──► ended, stored
- *       └──cancel(), or a failure──► ended, given up
+ *   gathering ──write() beyond a limit──► staged: all calls go to the staging file's writer
+ *       ├──commit()──► committed
+ *       └──cancel(), or a failure──► removed
  */
 export class SpillingWriter implements BlobWriter {
   readonly blobId: BlobId;
@@ -39,7 +43,7 @@ export class SpillingWriter implements BlobWriter {
   #staged: BlobWriter | undefined;
   #state: "gathering" | "staged" | "committing" | "committed" | "removed" = "gathering";
   #failure: { readonly error: unknown } | undefined;
-  /** The call under way, never rejecting. */
+  /** The call in flight. Never rejects. */
   #inFlight: Promise<unknown> = Promise.resolve();
 
   constructor(options: SpillingWriterOptions) {
@@ -71,8 +75,8 @@ export class SpillingWriter implements BlobWriter {
   }
 
   async cancel(): Promise<void> {
-    // Nothing more may begin meanwhile.
-    this.#failure ??= { error: new DepositoError("upload-aborted", `blob ${this.blobId} was given up`) };
+    // Reject new calls while waiting for the one in flight.
+    this.#failure ??= { error: new DepositoError("upload-aborted", `blob ${this.blobId} was aborted`) };
     await this.#inFlight;
     if (this.#staged !== undefined) return await this.#staged.cancel();
     if (this.#state === "gathering") this.#end("removed");
@@ -115,7 +119,7 @@ export class SpillingWriter implements BlobWriter {
     try {
       const bytes = this.#bytes.subarray(0, this.#sizeBytes);
       if (bytes.length !== sizeBytes)
-        throw new DepositoError("size-mismatch", `${bytes.length} bytes came instead of ${sizeBytes}`);
+        throw new DepositoError("size-mismatch", `expected ${sizeBytes} bytes, received ${bytes.length}`);
       const stored = await this.#options.store({ info: { blobId: this.blobId, sizeBytes, sha256 }, bytes, checksum });
       this.#end("committed");
       return stored;
@@ -126,7 +130,7 @@ export class SpillingWriter implements BlobWriter {
     }
   }
 
-  /** In the place of `#bytes`. */
+  /** Allocates a replacement for `#bytes`, and charges the difference in size to the pool. */
   #allocate(sizeBytes: number): Buffer {
     this.#options.writeBuffers.add(sizeBytes - this.#bytes.length);
     return Buffer.allocUnsafe(sizeBytes);

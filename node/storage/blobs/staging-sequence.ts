@@ -1,3 +1,8 @@
+/**
+ * Issues staging sequence numbers: every stored blob gets a higher number than the one before, also across restarts.
+ * Garbage collection uses the numbers to spare blobs that were stored after its fence.
+ */
+
 import { crc32 } from "node:zlib";
 import { type Staged, staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -13,20 +18,20 @@ export interface StagingSequenceOptions {
   readonly layout: Layout;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
-  /** How often the data directory was opened. */
+  /** The number of times the data directory has been opened. */
   readonly boots: number;
 }
 
-/** What a killed process has not given of these is left out. */
+/** The count of numbers reserved at a time. After a crash, the unused ones are skipped. */
 const reservationSize = 2 ** 18;
-/** Without a file, and in releases that had none, each start begins so far behind the one before. */
+/** The distance between the first numbers of two boots if there is no `staged` file, as in releases that had none. */
 const numbersPerBoot = 2 ** 35;
 const maxBoots = 2 ** 18 - 1;
 const fileBytes = 12;
 
 /**
- * Grow with every blob, across restarts. `<dir>/staged` has a number that none was given behind, u64, and its CRC-32: it is durable before any of
- * those up to there is given.
+ * `<dir>/staged` holds the highest reserved number (u64) and its CRC-32. A reservation is durable before any of its
+ * numbers is issued.
  */
 export class StagingSequence {
   readonly #options: StagingSequenceOptions;
@@ -40,7 +45,7 @@ export class StagingSequence {
     this.#reserved = last;
   }
 
-  /** @throws {DepositoError} `storage-failed` when the disk does not show which were given */
+  /** @throws {DepositoError} `storage-failed` if the `staged` file cannot be read */
   static async open(options: StagingSequenceOptions): Promise<StagingSequence> {
     const { disk, layout, failStop, boots } = options;
     const found = await failStop.guard(unreadableAtStartMessage(layout.staged), () => read(disk, layout.staged));
@@ -51,7 +56,10 @@ export class StagingSequence {
     return staged(this.#last);
   }
 
-  /** Resolves when there are enough for whatever is under way. @throws {DepositoError} `not-enough-space`, `storage-failed` */
+  /**
+   * Resolves when enough numbers are reserved for all writes in flight.
+   * @throws {DepositoError} `not-enough-space`, `storage-failed`
+   */
   async reserve(): Promise<void> {
     if (this.#reserved - this.#last >= reservationSize / 2) return;
     this.#reserving ??= this.#write(this.#last + reservationSize).finally(() => {
@@ -66,10 +74,10 @@ export class StagingSequence {
     return staged(this.#last);
   }
 
-  /** The next start goes on right behind the last. Nothing may be given afterwards. */
+  /** Saves the last issued number, so that the next start continues right after it. Do not call `next` afterwards. */
   async close(): Promise<void> {
     await this.#reserving?.catch(() => undefined);
-    // Else the reserved ones are left out.
+    // If this write fails, the next start merely skips the reserved numbers.
     if (this.#reserved > this.#last) await this.#write(this.#last).catch(() => undefined);
   }
 
@@ -78,7 +86,7 @@ export class StagingSequence {
     const bytes = Buffer.alloc(fileBytes);
     writeUInt64(bytes, reserved, 0);
     bytes.writeUInt32BE(crc32(bytes.subarray(0, 8)), 8);
-    const operation = "reserving numbers for blobs";
+    const operation = "reserving staging sequence numbers";
     await guardStaging(failStop, operation, async () => {
       await disk.unlink(layout.newStaged);
       const fd = await disk.create(layout.newStaged);
@@ -97,7 +105,7 @@ export class StagingSequence {
   }
 }
 
-/** Undefined when there is none, or it is damaged. */
+/** Returns the highest reserved number, or undefined if the file is missing or damaged. */
 async function read(disk: StorageDisk, path: string): Promise<number | undefined> {
   if ((await disk.sizeAt(path)) === undefined) return undefined;
   const fd = await disk.open(path, "read");
@@ -110,7 +118,10 @@ async function read(disk: StorageDisk, path: string): Promise<number | undefined
   }
 }
 
-/** Behind all that former starts have given; after the last start that could give any, behind half of what it had. */
+/**
+ * Returns a number above all that earlier boots have issued. Beyond `maxBoots`, it returns the middle of the last
+ * boot's range.
+ */
 function firstNumberForBoot(boots: number): number {
   return boots <= maxBoots ? boots * numbersPerBoot : maxBoots * numbersPerBoot + numbersPerBoot / 2;
 }

@@ -1,19 +1,24 @@
+/**
+ * Limits the memory that all blob writers together use to combine small chunks into larger disk writes, and recycles
+ * their buffers.
+ */
+
 import type { FairSharePool } from "../../base/flow/fair-share-pool.ts";
 
-/** What is written to a file at a time. */
+/** The size of one buffer, and so of one buffered write. */
 export const writeBufferBytes = 256 * 1024;
-/** So many wait to be used again. */
+/** The number of idle buffers kept for reuse. */
 const maxFree = 16;
-/** All writers together. */
+/** All writers share one account in the memory pool. */
 const owner = "writers";
 
 /**
- * What all writers of a store together keep in memory, so that more goes to the disk at a time. Clients that stop in the middle leave it there
- * for long, and there may be thousands of them: once they have their share, each chunk goes to the disk at once.
+ * The limit matters because thousands of stalled clients may each hold a buffer for a long time. Once the writers have
+ * used up their share of memory, they write each chunk directly to disk.
  */
 export class WriteBufferPool {
   readonly #memory: FairSharePool;
-  /** Buffers that go from writer to writer: new ones for all that passes would be left over until the engine looks for them. */
+  /** Idle buffers. Without reuse, discarded buffers would pile up until the next V8 garbage collection. */
   readonly #free: Buffer[] = [];
 
   constructor(memory: FairSharePool) {
@@ -24,18 +29,18 @@ export class WriteBufferPool {
     return !this.#memory.canAcquire(owner, writeBufferBytes);
   }
 
-  /** Counts more bytes, or with a negative number fewer. */
+  /** Charges `bytes` to the writers' account. A negative number releases memory. */
   add(bytes: number): void {
     this.#memory.charge(owner, bytes);
   }
 
-  /** A buffer for a writer; undefined: all that may be are in use. */
+  /** Returns a buffer, or undefined if the writers' share of memory is used up. */
   acquire(): Buffer | undefined {
     if (!this.#memory.tryAcquire(owner, writeBufferBytes)) return undefined;
     return this.#free.pop() ?? Buffer.allocUnsafeSlow(writeBufferBytes);
   }
 
-  /** Takes back what `acquire` gave. */
+  /** Takes back a buffer from `acquire`. */
   release(buffer: Buffer): void {
     this.add(-writeBufferBytes);
     if (this.#free.length < maxFree) this.#free.push(buffer);

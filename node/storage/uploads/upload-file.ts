@@ -1,3 +1,8 @@
+/**
+ * The file of one resumable upload: the bytes received so far, preceded by a crash-safe record of the upload's
+ * progress. `UploadStore` opens it for the duration of one request.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { crc32 } from "../../base/hash/crc32.ts";
 import { markTransient } from "../../base/transient-buffers.ts";
@@ -13,7 +18,7 @@ export interface UploadFileOptions {
   readonly path: string;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
-  /** How much a client sends again at most when the node is killed in the middle of a part. */
+  /** The checkpoint interval. It limits how much a client must resend if the node crashes during a part. */
   readonly checkpointEveryBytes: number;
 }
 
@@ -21,22 +26,23 @@ const dataOffset = 2 * slotBytes;
 const readBytes = 256 * 1024;
 
 /**
- * One upload on disk, open for one request:
+ * The file layout:
  *
  *   slot │ slot │ bytes …
  *
- * Each slot holds the record of the upload. They are written in turn, each after the bytes that it counts were synced: so one
- * of them is always whole, and the bytes it counts are there. The caller awaits each call before the next.
+ * Each slot holds a version of the upload's record. The slots are written alternately, and only after the bytes that
+ * the record covers have been synced. So one slot is always intact, and the bytes it covers are on disk. Calls must not
+ * overlap.
  */
 export class UploadFile {
   readonly #options: UploadFileOptions;
   readonly #fd: number;
   #sequence: number;
   #record: UploadRecord;
-  /** All that was written, durable or not. */
+  /** The number of bytes written, including those that are not durable yet. */
   #writtenBytes: number;
   #crc: number;
-  /** The record that is being written; it never rejects, because `failStop` keeps the failure. */
+  /** The checkpoint in flight. Never rejects, because `failStop` records the failure. */
   #checkpointing: Promise<void> = Promise.resolve();
   #checkpointedBytes: number;
 
@@ -50,7 +56,7 @@ export class UploadFile {
     this.#crc = record.crc;
   }
 
-  /** Undefined when the file cannot be understood; it is of no use then. */
+  /** Returns undefined if neither slot is valid, which makes the file unusable. */
   static async open(options: UploadFileOptions): Promise<UploadFile | undefined> {
     const { disk, path } = options;
     const fd = await disk.open(path, "update");
@@ -68,12 +74,12 @@ export class UploadFile {
       return undefined;
     }
     const file = new UploadFile(options, fd, newest);
-    // The slot may have been written and not synced; the client is about to be told what it says.
+    // The slot may not be synced yet, and its offset is about to be reported to the client.
     await file.#sync();
     return file;
   }
 
-  /** The newest one that was written: durable, but for one of `checkpointIfDue`. */
+  /** The latest record written. It is durable unless `checkpointIfDue` wrote it. */
   get record(): UploadRecord {
     return this.#record;
   }
@@ -88,35 +94,38 @@ export class UploadFile {
     this.#writtenBytes += chunk.length;
   }
 
-  /** Drops what was written since the last record. */
+  /** Discards the bytes written since the last record. */
   async rollBack(): Promise<void> {
     await this.#checkpointing;
     this.#writtenBytes = this.#record.keptBytes;
     this.#crc = this.#record.crc;
   }
 
-  /** Makes all that was written durable, with the changed record. @throws {DepositoError} `storage-failed` */
+  /** Makes all written bytes durable, together with the updated record. @throws {DepositoError} `storage-failed` */
   async commit(change: Pick<UploadRecord, "touchedAt"> & Partial<Pick<UploadRecord, "blobIds">>): Promise<void> {
     await this.#checkpointing;
     await this.#writeRecord({ ...this.#record, ...change, keptBytes: this.#writtenBytes, crc: this.#crc });
     await this.#sync();
   }
 
-  /** Writes a record every `checkpointEveryBytes`, without waiting for it, so that a killed node goes on near where it was. */
+  /** Writes a record in the background every `checkpointEveryBytes`, so that little progress is lost in a crash. */
   async checkpointIfDue(): Promise<void> {
     if (this.#writtenBytes - this.#checkpointedBytes < this.#options.checkpointEveryBytes) return;
-    await this.#checkpointing; // bounds what is not yet on disk
+    await this.#checkpointing; // limits the amount of unsynced data
     this.#checkpointedBytes = this.#writtenBytes;
     const reached = { ...this.#record, keptBytes: this.#writtenBytes, crc: this.#crc };
     this.#checkpointing = this.#writeRecord(reached).catch(() => undefined);
   }
 
-  /** Where the bytes that the record counts lie. A blob may link them, so they are never overwritten. */
+  /** The position of the bytes that the record covers. A blob may hard-link them, so they are never overwritten. */
   get extent(): FileExtent {
     return { path: this.#options.path, offsetBytes: dataOffset, sizeBytes: this.#record.keptBytes };
   }
 
-  /** The bytes that the record counts. @throws {DepositoError} `storage-unreadable`; `blob-damaged`, before the last chunk */
+  /**
+   * Yields the bytes that the record covers.
+   * @throws {DepositoError} `storage-unreadable`; `blob-damaged`, at the latest before the last chunk
+   */
   async *read(): AsyncGenerator<Uint8Array> {
     const { disk, path } = this.#options;
     const { keptBytes, crc: expected } = this.#record;
@@ -129,7 +138,7 @@ export class UploadFile {
       crc = crc32(chunk, crc);
       at += chunk.length;
       if (length < chunk.length || (at === keptBytes && crc !== expected))
-        throw new DepositoError("blob-damaged", `${path} does not hold what was written`);
+        throw new DepositoError("blob-damaged", `${path} is truncated or does not match its checksum`);
       yield markTransient(chunk);
     }
   }

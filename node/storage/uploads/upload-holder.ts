@@ -1,9 +1,14 @@
+/**
+ * Defines `UploadHolder`, the interface to the resumable uploads that one node stores, and the types of its requests
+ * and results. The coordinator of a request uses it whether the upload is on the same node or on a peer.
+ */
+
 import { z } from "zod";
 import type { ClientId, UploadId } from "../../base/ids.ts";
 import type { SecretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
 import { type UploadInfo, uploadResult } from "./upload-record.ts";
 
-/** An upload and its client; uploads of other clients are hidden. */
+/** Identifies an upload. A client can see only its own uploads. */
 export interface UploadKey {
   readonly clientId: ClientId;
   readonly uploadId: UploadId;
@@ -14,17 +19,20 @@ const nonNegativeInt = z.int().min(0);
 const uploadState = z.object({
   uploadId: z.string(),
   sizeBytes: nonNegativeInt,
-  /** The offset of the next byte to send; all before are durable. It reaches `sizeBytes` only when the file is deposited. */
+  /**
+   * The offset of the next byte to send. All earlier bytes are durable. It reaches `sizeBytes` only when the file is
+   * deposited.
+   */
   offset: nonNegativeInt,
   metadata: z.string(),
-  /** By the wall clock of its node; each part extends it. */
+  /** By the wall clock of the node that stores the upload. Each part extends it. */
   expiresAt: z.number(),
-  /** Undefined while bytes are awaited, even if only the last one. */
+  /** The final result. Undefined while any byte is still missing. */
   end: uploadResult.optional(),
 });
 export type UploadState = Readonly<z.output<typeof uploadState>>;
 
-/** Reads the JSON of an `UploadState`; undefined when it is none. */
+/** Parses the JSON of an `UploadState`. Returns undefined if it is invalid. */
 export function parseUploadState(json: unknown): UploadState | undefined {
   return uploadState.safeParse(json).data;
 }
@@ -38,37 +46,45 @@ export interface PartChecksum {
   readonly digest: string;
 }
 
-/** The part of a file that one request brings. */
+/** The part of a file that one request carries. */
 export interface UploadPart {
-  /** Must be that of the upload. */
+  /** Must equal the upload's current offset. */
   readonly offset: number;
-  /** Without a checksum, the bytes that arrived before a failure are kept; with one, all or nothing. */
+  /**
+   * Without a checksum, the bytes that arrived before a failure are kept. With a checksum, the part is all or nothing.
+   */
   readonly checksum: PartChecksum | undefined;
   readonly bytes: AsyncIterable<Uint8Array>;
-  /** Aborted when the client leaves after it has sent everything; left out: it stays. */
+  /**
+   * Aborted if the client disconnects after sending the whole part. Without a signal, the client is assumed to stay
+   * connected.
+   */
   readonly signal?: AbortSignal | undefined;
-  /** The secret that came with it; see `Asked`. */
+  /** The fingerprint of the secret that authenticated the request; see `Grant`. */
   readonly provenBy?: SecretFingerprint | undefined;
 }
 
-/** The uploads that one node keeps, as every node's door uses them. */
+/** The resumable uploads that one node stores. */
 export interface UploadHolder {
   /**
-   * Begins an upload here. An empty file is deposited at once, unless the client has `signal`.
-   * @throws {DepositoError} `not-enough-space`; `too-many-requests`: the client has too many; `invalid-header`: its terms are too long.
+   * Starts an upload on this node. An empty file is deposited at once, unless `signal` is aborted.
+   * @throws {DepositoError} `not-enough-space`; `too-many-requests` if the client has too many uploads;
+   * `invalid-header` if the metadata is too long.
    */
   create(info: UploadInfo, signal?: AbortSignal, provenBy?: SecretFingerprint): Promise<UploadState>;
   /** @throws {DepositoError} `upload-not-found` */
   status(key: UploadKey): Promise<UploadState>;
   /**
-   * Appends a part. With the last byte the file is deposited, and this resolves when that is decided, with the result
-   * in `end`. After a refusal that may pass, or when all clients that waited have left, the last byte is awaited again.
-   * @throws {DepositoError} `upload-not-found`, `upload-conflict`, `checksum-mismatch`, `not-enough-space`, what the bytes end with.
+   * Appends a part. The last byte triggers the deposit; the call then waits for the outcome and returns it in `end`. If
+   * the deposit fails with a transient error, or all waiting clients disconnect, the last byte must be sent again.
+   * @throws {DepositoError} `upload-not-found`, `upload-conflict`, `checksum-mismatch`, `not-enough-space`, or any
+   * error from `part.bytes`.
    */
   append(key: UploadKey, part: UploadPart): Promise<UploadState>;
   /**
-   * Removes the upload with its bytes. A deposited file stays; a deposit that was not ordered yet never is. @throws
-   * {DepositoError} `upload-not-found`
+   * Removes the upload and its bytes. A file that was already deposited stays; a deposit that was not yet proposed is
+   * cancelled.
+   * @throws {DepositoError} `upload-not-found`
    */
   remove(key: UploadKey): Promise<void>;
 }

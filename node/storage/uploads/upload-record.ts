@@ -1,3 +1,8 @@
+/**
+ * The schemas of the stored state of a resumable upload: what the client declared, how many bytes are durable, and the
+ * final result. `upload-slot.ts` stores this record as JSON.
+ */
+
 import { z } from "zod";
 import type { ErrorCode } from "../../base/errors.ts";
 import { idSchema } from "../../base/id-schema.ts";
@@ -13,18 +18,18 @@ const match = z.union([
 ]);
 const sha256 = idSchema(parseSha256);
 
-/** What a client declared when it began an upload in parts. */
+/** What the client declared when it started the upload. */
 export const uploadInfo = z.object({
-  /** Of the key that began it, which alone sees it. */
+  /** The id of the key that started the upload. Only that key can see it. */
   clientId: idSchema(parseClientId),
-  /** Whose files it counts among, where that is a further key of a client. */
+  /** The client that will own the file, if `clientId` is one of its additional keys. */
   owner: idSchema(parseClientId).optional(),
   name: z.string().transform(parseFileName),
   sizeBytes: nonNegativeInt,
   sha256: sha256.optional(),
   contentType: z.string().optional(),
   replicas: z.int().optional(),
-  /** Checked when the deposit is ordered. */
+  /** Validated when the deposit is proposed. */
   attributes: z
     .record(z.string(), z.unknown())
     .transform((attributes) => attributes as FileAttributes)
@@ -33,11 +38,11 @@ export const uploadInfo = z.object({
     .object({ ifMatch: match.optional(), ifNoneMatch: match.optional() })
     .transform(({ ifMatch, ifNoneMatch }): Preconditions => ({ ifMatch, ifNoneMatch })),
   /**
-   * `Idempotency-Key` of the deposit, if the client gave one, so that it counts once even if the upload begins anew at
-   * another node.
+   * The client's `Idempotency-Key`, if any. It keeps the deposit idempotent even if the upload restarts on another
+   * node.
    */
   key: z.string().optional(),
-  /** As the client sent it; returned when the upload is asked for. */
+  /** Stored as the client sent it, and returned with the upload's status. */
   metadata: z.string(),
 });
 export type UploadInfo = Readonly<z.output<typeof uploadInfo>>;
@@ -46,7 +51,7 @@ export function ownerOf({ clientId, owner = clientId }: Pick<UploadInfo, "client
   return owner;
 }
 
-/** How an upload ended. `refused` has the code and the message of the error that the deposit ended with. */
+/** How an upload ended. `refused` carries the code and message of the deposit's error. */
 export const uploadResult = z.discriminatedUnion("type", [
   z.object({
     type: z.literal("deposited"),
@@ -61,15 +66,21 @@ export type UploadResult = Readonly<z.output<typeof uploadResult>>;
 /** Everything about an upload except its bytes. */
 export const uploadRecord = z.object({
   facts: uploadInfo,
-  /** The number of durable bytes; never all, because the last one is only stored by the deposit. */
+  /** The number of durable bytes. It never includes the file's last byte, which only the deposit stores. */
   keptBytes: nonNegativeInt,
-  /** CRC32 of these. */
+  /** The CRC-32 of those bytes. */
   crc: nonNegativeInt,
-  /** When the last part or the upload ended; for people. */
+  /** When the last part or the whole upload ended. Informational only. */
   touchedAt: z.number(),
-  /** The idle time when this was written, counted while its node runs; undefined: none. */
+  /**
+   * How long the upload had been idle when this record was written, counting only the node's uptime. Undefined means
+   * zero.
+   */
   idleMs: z.number().min(0).optional(),
-  /** The blob ids of all attempts to deposit it. One may be in the catalog although the answer was lost. */
+  /**
+   * The blob ids of the attempts to deposit the file. An attempt may have reached the catalog even if no response
+   * arrived.
+   */
   blobIds: z.array(idSchema(parseBlobId)).readonly(),
   end: uploadResult.optional(),
 });

@@ -1,19 +1,24 @@
+/**
+ * Encodes and decodes the checksummed slots that hold the record of a resumable upload. An upload's file starts with
+ * two slots, so that a torn write leaves one of them intact (`upload-file.ts`).
+ */
+
 import { crc32 } from "node:zlib";
 import { invariant } from "../../base/invariant.ts";
 import { type UploadRecord, uploadRecord } from "./upload-record.ts";
 
 export const slotBytes = 16 * 1024;
-/** The limit for the client's terms as JSON; the rest of a slot is for the state. */
+/** The size limit for an `UploadInfo` as JSON. The rest of a slot is reserved for the upload's state. */
 export const maxInfoBytes = 12 * 1024;
 const headerBytes = 20;
 const magic = 0x44_50_55_31; // "DPU1"
 
 /**
- * One of the two slots of 16 KiB that an upload's file begins with:
+ * Encodes one slot of at most 16 KiB:
  *
  *    0  4  magic "DPU1"
  *    4  4  CRC32 of all that follows, up to the end of the JSON
- *    8  8  sequence number: the slot with the higher one counts
+ *    8  8  sequence number: the slot with the higher number is current
  *   16  4  length of the JSON
  *   20  …  JSON
  */
@@ -29,7 +34,6 @@ export function encodeSlot(sequence: number, record: UploadRecord): Buffer {
   return slot;
 }
 
-/** What a slot holds. */
 export interface SlotContent {
   readonly sequence: number;
   readonly record: UploadRecord;

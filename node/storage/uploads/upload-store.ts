@@ -1,3 +1,8 @@
+/**
+ * Manages a node's `uploads/` folder, which has one file for each resumable upload. It creates, lists, opens and
+ * removes these files durably for the upload service.
+ */
+
 import { join } from "node:path";
 import { hasCode } from "../../base/errors.ts";
 import { parseUploadId, type UploadId } from "../../base/ids.ts";
@@ -19,19 +24,19 @@ export interface UploadStoreOptions {
   readonly checkpointEveryBytes?: number;
 }
 
-/** An upload that was found on opening. */
+/** An upload that was found on disk at startup. */
 export interface FoundUpload {
   readonly uploadId: UploadId;
   readonly record: UploadRecord;
 }
 
 /**
- * The uploads in parts that this node keeps.
+ * The folder's content:
  *
  *   <dir>/uploads/<uploadId>        records and bytes (upload-file.ts)
- *   <dir>/uploads/<uploadId>.new    being created, or about to replace the former; removed on opening
+ *   <dir>/uploads/<uploadId>.new    being created, or about to replace the file above; removed at startup
  *
- * A finished upload is a file without bytes, which has replaced the one with them.
+ * When an upload finishes, its file is replaced by one that holds only the record.
  */
 export class UploadStore {
   readonly #options: UploadStoreOptions;
@@ -43,7 +48,7 @@ export class UploadStore {
     this.#path = layoutOf(options.dataDir).uploads;
   }
 
-  /** Makes the folder where it is missing. @throws {DepositoError} `storage-failed` */
+  /** Creates the folder if it is missing. @throws {DepositoError} `storage-failed` */
   static async open(options: UploadStoreOptions): Promise<UploadStore> {
     const store = new UploadStore(options);
     const { disk, dataDir } = options;
@@ -55,8 +60,8 @@ export class UploadStore {
   }
 
   /**
-   * All uploads here, after orphaned files were removed; call it before any other method. Files that cannot be read now
-   * stay until the next start.
+   * Removes incomplete and damaged files, and returns all uploads. Call this before any other method. Unreadable files
+   * are skipped and kept until the next start.
    */
   async list(): Promise<readonly FoundUpload[]> {
     const { disk, logger } = this.#options;
@@ -65,10 +70,10 @@ export class UploadStore {
     for (const name of names) {
       const uploadId = parseUploadId(name);
       const record = uploadId && (await this.#readRecord(uploadId));
-      if (record === "unreadable") logger.warn({ name }, "an upload cannot be read now");
+      if (record === "unreadable") logger.warn({ name }, "skipping an unreadable upload");
       else if (record !== undefined && uploadId !== undefined) found.push({ uploadId, record });
       else {
-        logger.info({ name }, "an upload that was never begun, or is damaged, is removed");
+        logger.info({ name }, "removing an upload that is damaged or was never fully created");
         await this.#failStop.guard("removing an upload", () => disk.unlink(join(this.#path, name)));
       }
     }
@@ -76,8 +81,8 @@ export class UploadStore {
   }
 
   /**
-   * Makes the upload, or puts one without bytes in its place; durable when it resolves.
-   * @throws {DepositoError} `not-enough-space`, `internal-error` (no descriptor left), `storage-failed`
+   * Durably creates an upload's file, or replaces it with one that holds only `record`.
+   * @throws {DepositoError} `not-enough-space`, `internal-error` (out of descriptors), `storage-failed`
    */
   async put(uploadId: UploadId, record: UploadRecord): Promise<void> {
     const slot = encodeSlot(0, record);
@@ -85,11 +90,11 @@ export class UploadStore {
     const path = this.#pathOf(uploadId);
     const newPath = `${path}.new`;
     try {
-      const fd = await guardStaging(this.#failStop, "making an upload", () => disk.create(newPath));
+      const fd = await guardStaging(this.#failStop, "creating an upload", () => disk.create(newPath));
       try {
-        // Allocates both slots, so that later records always have room. After an end there are none.
+        // Allocate both slots, so that later records cannot run out of space. A finished upload gets no later records.
         const rest = record.end === undefined ? 2 * slotBytes - slot.length : 0;
-        await guardStaging(this.#failStop, "making an upload", () => disk.write(fd, [slot, Buffer.alloc(rest)], 0));
+        await guardStaging(this.#failStop, "creating an upload", () => disk.write(fd, [slot, Buffer.alloc(rest)], 0));
         await this.#failStop.guard("syncing an upload", () => disk.syncFile(fd));
       } finally {
         disk.close(fd);
@@ -101,7 +106,10 @@ export class UploadStore {
     }
   }
 
-  /** Undefined when there is none, or it is damaged. Must be disposed of. @throws {DepositoError} `storage-unreadable` */
+  /**
+   * Returns undefined if the upload does not exist or is damaged. The caller must dispose of the file.
+   * @throws {DepositoError} `storage-unreadable`
+   */
   async open(uploadId: UploadId): Promise<UploadFile | undefined> {
     const { disk, checkpointEveryBytes = 32 * 1024 * 1024 } = this.#options;
     const path = this.#pathOf(uploadId);
@@ -123,12 +131,18 @@ export class UploadStore {
     }
   }
 
-  /** Fine if it is not there; durable when it resolves. @throws {DepositoError} `internal-error` (no descriptor left) */
+  /**
+   * Removes an upload durably. Succeeds if it does not exist.
+   * @throws {DepositoError} `internal-error` (out of descriptors)
+   */
   async remove(uploadId: UploadId): Promise<void> {
     await this.#changeNames("removing an upload", () => this.#options.disk.unlink(this.#pathOf(uploadId)));
   }
 
-  /** Opens the folder before the change, because a missing descriptor for the sync would count as a failed disk. */
+  /**
+   * Changes the folder and syncs it. Opens the folder first, because running out of descriptors after the change would
+   * count as a disk failure.
+   */
   async #changeNames(operation: string, change: () => Promise<unknown>): Promise<void> {
     const { disk } = this.#options;
     const directory = await guardStaging(this.#failStop, operation, () => disk.open(this.#path, "read"));

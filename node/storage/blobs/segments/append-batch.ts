@@ -1,3 +1,8 @@
+/**
+ * One group commit of `SegmentAppender` while it is being assembled: the records to append to the open segment, and the
+ * changes to make to the segment index afterwards.
+ */
+
 import type { BlobId, Staged } from "../../../base/ids.ts";
 import type { BlobInfo } from "../../../catalog/model/types.ts";
 import {
@@ -17,23 +22,23 @@ import { entryOrDamaged, type IndexEntry, type SegmentIndex, type SegmentRow } f
 /** The segment that records are appended to. */
 export interface OpenSegment {
   readonly number: number;
-  /** For what makes it longer. */
+  /** The descriptor for writes that extend the file. */
   readonly fd: number;
-  /** For what is written over zeros. */
+  /** The descriptor for synchronous writes into the preallocated zeros. */
   readonly syncedFd: number;
   readonly salt: Uint8Array;
   readonly footer: SegmentFooter;
-  /** Behind its last record. */
+  /** The offset just past the last record. */
   end: number;
-  /** Up to here it has bytes: zeros behind the end. */
+  /** The file length, including the preallocated zeros after `end`. */
   lengthBytes: number;
 }
 
-/** Grows as rounds need it, and serves one after the other. */
+/** A growable buffer that successive batches reuse. */
 export class BatchBuffer {
   bytes: Buffer = Buffer.allocUnsafeSlow(64 << 10);
 
-  /** Room for so many bytes; the first `used` are kept. */
+  /** Grows the buffer to at least `length` bytes, keeping the first `used`. */
   ensureCapacity(length: number, used: number): void {
     if (length <= this.bytes.length) return;
     const previous = this.bytes;
@@ -41,29 +46,32 @@ export class BatchBuffer {
     previous.copy(this.bytes, 0, 0, used);
   }
 
-  /** Lets go of what an unusual round has needed. */
+  /** Frees the memory that an unusually large batch needed. */
   shrink(maxBytes: number): void {
     if (this.bytes.length > maxBytes) this.bytes = Buffer.allocUnsafeSlow(64 << 10);
   }
 }
 
 /**
- * The records of one round, one behind the other in memory, and what changes in the index. What comes later in the round sees
- * what came before; nothing else does until it is synced.
+ * Each operation sees the effects of earlier operations in the same batch. Readers outside the batch see none of them
+ * until the batch is synced.
  */
 export class AppendBatch {
-  /** What was before, and what will be. */
+  /** For each changed blob, its index entry before and after the batch. */
   readonly changes = new Map<BlobId, { readonly from: SegmentRow | undefined; readonly to: IndexEntry | undefined }>();
   readonly #index: SegmentIndex;
   readonly #buffer: BatchBuffer;
-  /** What the index said before the round. */
+  /** A cache of the index entries as they were before the batch. */
   readonly #before = new Map<BlobId, IndexEntry | "damaged" | undefined>();
   readonly #segment: () => OpenSegment;
   readonly #current: number;
   #length = 0;
   #hasRemovals = false;
 
-  /** `segment` is asked for when there is something to lay into it; its number is, or will be, `current`. */
+  /**
+   * `segment` is called only when there is a record to append. `current` is the number that this segment has or will
+   * get.
+   */
   constructor(index: SegmentIndex, buffer: BatchBuffer, current: number, segment: () => OpenSegment) {
     this.#index = index;
     this.#buffer = buffer;
@@ -76,18 +84,18 @@ export class AppendBatch {
     return this.#length === 0;
   }
 
-  /** Whether blobs go: no segment says so, and the index has to be synced. */
+  /** Whether the batch removes blobs. Only the index records removals, so it must be synced then. */
   get hasRemovals(): boolean {
     return this.#hasRemovals;
   }
 
-  /** Where the blob lies; undefined when it lies in no segment; `damaged` when the index cannot tell. */
+  /** Returns the blob's row, undefined if the blob is in no segment, or `damaged` if its index row cannot be read. */
   rowOf(blobId: BlobId): SegmentRow | "damaged" | undefined {
     const last = this.#entryOf(blobId);
     return last === "damaged" || last?.blob !== undefined ? last : undefined;
   }
 
-  /** Lays a blob there, in the place of one of the same id. */
+  /** Appends a blob. It replaces any blob with the same id. */
   store(info: BlobInfo, bytes: Uint8Array, staged: Staged, checksums: Checksums): StoredBlob {
     const { blobId, sizeBytes, sha256 } = info;
     const blob: StoredBlob = { blobId, sizeBytes, sha256, staged };
@@ -95,7 +103,10 @@ export class AppendBatch {
     return blob;
   }
 
-  /** Lays the record of a blob there as it is, damage in its bytes included, if `row` is still where it lies. */
+  /**
+   * Appends a copy of a record, including any damage in its payload. Does nothing if the index no longer points to
+   * `row`.
+   */
   copyRecord(row: SegmentRow, record: Buffer, header: BlobHeader): void {
     const { blobId } = row.blob;
     if (!isSameLocation(this.rowOf(blobId), row)) return;
@@ -105,14 +116,20 @@ export class AppendBatch {
     });
   }
 
-  /** Writes the whole record of a blob anew from its bytes, if `row` is still where it lies. */
+  /**
+   * Appends a new record, with new checksums, built from the payload. Does nothing if the index no longer points to
+   * `row`.
+   */
   rebuildRecord(row: SegmentRow, bytes: Uint8Array): void {
     const { blob } = row;
     if (isSameLocation(this.rowOf(blob.blobId), row))
       this.store(blob, bytes, blob.staged, checksumsOf(blob.blobId, bytes));
   }
 
-  /** A blob goes: its last record, and all before, count no longer. Of one that the index cannot tell, those in sealed segments. */
+  /**
+   * Writes a tombstone that covers the blob's latest record and all earlier ones. If the blob's position is unknown,
+   * the tombstone covers all sealed segments.
+   */
   remove(blobId: BlobId): void {
     const row = this.rowOf(blobId);
     const { segment, offset } = row === undefined || row === "damaged" ? { segment: this.#current, offset: 0 } : row;
@@ -120,18 +137,18 @@ export class AppendBatch {
     this.#hasRemovals = true;
   }
 
-  /** The row goes without a record that says so: what it points to is no blob any more. */
+  /** Deletes the row without leaving a tombstone, because the record it points to is no longer a valid blob. */
   drop(row: SegmentRow): void {
     if (isSameLocation(this.rowOf(row.blob.blobId), row)) this.#change(row.blob.blobId, undefined);
   }
 
-  /** That a blob was removed need not be known any more: its record is gone too. */
+  /** Deletes a blob's tombstone, once the records it covered are gone. */
   dropTombstone(blobId: BlobId): void {
     const last = this.#entryOf(blobId);
     if (last !== undefined && last !== "damaged" && last.blob === undefined) this.#change(blobId, undefined);
   }
 
-  /** A record counts again, unless something else is known of the blob since the index was asked; it said `previous`. */
+  /** Points the index at `record`, unless the blob's entry has changed since the caller read it as `previous`. */
   reindex(record: SegmentRow, previous: IndexEntry | "damaged" | undefined): void {
     const { blobId } = record.blob;
     const now = this.#entryOf(blobId);
@@ -140,7 +157,7 @@ export class AppendBatch {
     if (isUnchanged) this.#change(blobId, record);
   }
 
-  /** All records; valid until the next round begins. */
+  /** Returns all records of the batch. The bytes are valid until the next batch starts. */
   finish(): Buffer {
     return this.#buffer.bytes.subarray(0, this.#length);
   }

@@ -1,17 +1,21 @@
+/**
+ * A Bloom filter of blob ids, which lets the segment index answer most lookups of absent blobs without reading LevelDB.
+ */
+
 import { idBytes } from "../blob-format.ts";
 
 const log2Bits = 23;
 
 /**
- * Tells of most ids at once that they were never noted: a Bloom filter of 1 MiB. Ids are random, so pieces of them say which bits
- * are theirs. With a million of them one of forty unknown ids has to be looked for all the same.
+ * Takes 1 MiB. Ids are random, so their own bytes serve as hash values. With a million ids, one lookup in forty is a
+ * false positive.
  */
 export class IdBloomFilter {
   readonly #bits = new Uint32Array(2 ** (log2Bits - 5));
-  /** Every id there is was noted; before, nothing can be told. */
+  /** Whether every existing id has been added. Until then, `mayContain` always returns true. */
   isComplete = false;
 
-  /** `bytes` end with the id. */
+  /** `bytes` must end with the id. */
   add(bytes: Uint8Array): void {
     for (const bit of bitsOf(bytes)) this.#bits[bit >>> 5] = (this.#bits[bit >>> 5] ?? 0) | (1 << (bit & 31));
   }
@@ -21,7 +25,7 @@ export class IdBloomFilter {
   }
 }
 
-/** From bytes that say nothing of the id's version. */
+/** Returns the three bit positions for an id, taken from bytes that do not hold the UUID version. */
 function bitsOf(bytes: Uint8Array): readonly number[] {
   const id = bytes.length - idBytes;
   return [bitAt(bytes, id), bitAt(bytes, id + 9), bitAt(bytes, id + 12)];

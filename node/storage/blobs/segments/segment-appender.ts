@@ -1,3 +1,8 @@
+/**
+ * The single writer of segments. It queues stores, removals and compaction copies, and applies them as group commits:
+ * one write and one sync for each batch, followed by the index update.
+ */
+
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import type { Coalescer } from "../../../base/flow/coalescer.ts";
 import type { BlobId } from "../../../base/ids.ts";
@@ -22,22 +27,22 @@ export interface SegmentAppenderOptions {
   readonly failStop: FailStop;
   readonly metrics: BlobMetrics;
   readonly tuning: SegmentTuning;
-  /** What a round waits for, so that others share it; undefined: nothing. */
+  /** Delays a batch so that more requests can join it. Undefined means no delay. */
   readonly coalescer: Coalescer | undefined;
-  /** 16 bytes that cannot be guessed. */
+  /** Returns 16 unpredictable bytes. */
   readonly newSalt: () => Uint8Array;
   /** The number of the next segment. */
   readonly nextSegment: number;
-  /** Told of segments that were sealed, and of those of which something is not needed any more. */
+  /** Called with segments that were sealed or that gained dead records, and so may be worth compacting. */
   readonly onFreed: (segments: Iterable<number>) => void;
 }
 
-/** To write so many bytes twice, as zeros first, costs more than to sync that their file has grown. */
+/** From this batch size on, writing the bytes twice (as zeros first) costs more than syncing the new file length. */
 const skipPreallocationBytes = 512 << 10;
 
-/** What one call lays into a round. */
+/** One caller's contribution to a batch. */
 export interface AppendRequest {
-  /** Blobs that it brings, and their bytes: it needs room. */
+  /** The number of records to append, and below, their total size. A request with no records needs no disk space. */
   readonly blobs: number;
   readonly bytes: number;
   readonly apply: (batch: AppendBatch) => void;
@@ -49,15 +54,15 @@ interface QueuedRequest extends AppendRequest {
 }
 
 /**
- * The only place that writes into segments.
+ * The path of a request:
  *
  *   store ───┐
- *   rewrite ─┼─► waiting ──► one round: one write behind the last record ──► one sync ──► index ──► all resolve
- *   remove ──┤                                                                            └ synced, too, where blobs go
+ *   compact ─┼─► queue ──► one batch: one write after the last record ──► one sync ──► index ──► all resolve
+ *   remove ──┤                                                                         └ synced too, if blobs are removed
  *   collect ─┘
  *
- * What arrives during a round shares the next. What the index shows is durable, and where blobs lie it can be told again by the segments:
- * replaying them gives the same rows, since records stand in the order in which rounds were laid.
+ * Requests that arrive during a batch share the next one. Every record that the index points to is durable. Blob
+ * positions can be rebuilt from the segments: records are stored in batch order, so a replay produces the same rows.
  */
 export class SegmentAppender {
   readonly #options: SegmentAppenderOptions;
@@ -74,14 +79,14 @@ export class SegmentAppender {
     this.#nextSegment = options.nextSegment;
   }
 
-  /** The number of the segment that is written to, or will be next; lower ones are sealed. */
+  /** The number of the open segment, or of the next one if none is open. All lower numbers are sealed. */
   get current(): number {
     return this.#segment?.number ?? this.#nextSegment;
   }
 
   /**
-   * Has the turn's share of a round; resolves once that is durable and visible.
-   * @throws {DepositoError} `not-enough-space`: nothing of it is kept then; `storage-failed`.
+   * Queues a request for a batch. Resolves once its changes are durable and visible.
+   * @throws {DepositoError} `not-enough-space` (nothing of the request is stored), `storage-failed`
    */
   submit(request: AppendRequest): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -90,12 +95,12 @@ export class SegmentAppender {
     });
   }
 
-  /** What has been written of the current segment. */
+  /** The number of bytes written to the current segment. */
   get currentBytes(): number {
     return this.#segment?.end ?? 0;
   }
 
-  /** Ends the current segment before it is full: too little of it is needed any more. */
+  /** Seals the current segment before it is full, so that it can be compacted or reconciled. */
   seal(): Promise<void> {
     const apply = () => {
       this.#isSealDue = true;
@@ -103,10 +108,10 @@ export class SegmentAppender {
     return this.submit({ blobs: 0, bytes: 0, apply });
   }
 
-  /** Resolves when every turn is done. Nothing may be taken afterwards. */
+  /** Waits for all queued requests and seals the segment. Do not call `submit` afterwards. */
   async close(): Promise<void> {
     while (this.#running !== undefined) await this.#running;
-    // What failed is kept by `failStop`.
+    // `failStop` records any failure.
     if (this.#segment !== undefined) await this.#seal(this.#segment).catch(() => undefined);
     if (this.#segment !== undefined) this.#close(this.#segment);
     this.#segment = undefined;
@@ -143,7 +148,10 @@ export class SegmentAppender {
     return this.#waiting.splice(0, count);
   }
 
-  /** Removals need no room in a segment: they come again without what did not fit. */
+  /**
+   * Rejects a failed batch. If the disk was full, removals are queued again on their own, since they need no space in a
+   * segment.
+   */
   #handleFailure(requests: readonly QueuedRequest[], error: unknown): void {
     const removals = requests.filter(({ blobs }) => blobs === 0);
     const retriesRemovals = hasCode(error, "not-enough-space") && removals.length < requests.length;
@@ -178,7 +186,10 @@ export class SegmentAppender {
     if (this.#isSealDue) await this.#finishSegment();
   }
 
-  /** Writes and syncs the records of a round: over zeros nearly always, which is one step and can only fail for good. */
+  /**
+   * Writes and syncs the records of a batch. Usually this is a single synchronous write over preallocated zeros, where
+   * any failure is fatal.
+   */
   async #append(records: Buffer): Promise<void> {
     const { disk, failStop, metrics } = this.#options;
     const segment = this.#current();
@@ -191,7 +202,7 @@ export class SegmentAppender {
     segment.end += records.length;
   }
 
-  /** Writes and syncs records for which there are not enough zeros, with more zeros behind them. */
+  /** Writes and syncs records that do not fit into the preallocated zeros, and preallocates more zeros after them. */
   async #extend(segment: OpenSegment, records: Buffer): Promise<void> {
     const { disk, failStop, tuning } = this.#options;
     const { fd, end } = segment;
@@ -213,8 +224,8 @@ export class SegmentAppender {
   }
 
   /**
-   * What was written of records that did not fit must not be found by a replay. The room for the zeros is there: it is that
-   * which was written to.
+   * Overwrites partially written records with zeros, so that a replay cannot find them. This needs no new disk space,
+   * because it touches only bytes that the file already has.
    */
   async #undo(segment: OpenSegment, recordsBytes: number): Promise<void> {
     const { disk, failStop } = this.#options;
@@ -232,7 +243,7 @@ export class SegmentAppender {
     return parts;
   }
 
-  /** Seals the current segment and begins the next. */
+  /** Seals the current segment and starts the next. */
   async #startSegment(): Promise<void> {
     const { files, index, newSalt } = this.#options;
     const number = this.#nextSegment;
@@ -240,7 +251,8 @@ export class SegmentAppender {
     const opened = await files.create(number, salt);
     if (this.#segment === undefined) await index.checkpoint(number);
     await this.#finishSegment();
-    // Not before: a segment below `current` of which nothing is needed is removed, and nothing is in this one yet.
+    // Not earlier: the compactor deletes a segment below `current` that has no live records, and this one is still
+    // empty.
     this.#nextSegment += 1;
     this.#segment = {
       number,
@@ -252,13 +264,17 @@ export class SegmentAppender {
     };
   }
 
-  /** Seals the current segment before the checkpoint is behind it: no start looks at it afterwards. */
+  /**
+   * Seals the current segment before moving the checkpoint past it, because recovery ignores segments before the
+   * checkpoint.
+   */
   async #finishSegment(): Promise<void> {
     const previous = this.#segment;
     this.#isSealDue = false;
     if (previous === undefined) return;
     await this.#seal(previous);
-    // It may go before the next one is begun, and no other may ever have its number: the index would take those blobs for removed ones.
+    // Compaction may delete this segment before the next one exists. The checkpoint prevents reuse of its number, which
+    // would make old tombstones cover new blobs.
     await this.#options.index.checkpoint(this.#nextSegment);
     this.#segment = undefined;
     this.#close(previous);
@@ -274,13 +290,13 @@ export class SegmentAppender {
     this.#options.disk.close(syncedFd);
   }
 
-  /** False before the first record, and when the file was taken away. */
+  /** False before the first record, and after the segment's file has disappeared. */
   #hasOpenSegment(): boolean {
     return this.#segment !== undefined && this.#options.files.has(this.#segment.number);
   }
 
   #current(): OpenSegment {
-    invariant(this.#segment !== undefined, () => "no segment was begun");
+    invariant(this.#segment !== undefined, () => "no segment is open");
     return this.#segment;
   }
 }

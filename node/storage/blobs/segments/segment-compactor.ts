@@ -1,3 +1,8 @@
+/**
+ * Background compaction of segments. It reclaims the space of removed blobs by copying the live records of a sparse
+ * segment to the current segment and then deleting the old file.
+ */
+
 import { hash } from "node:crypto";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import type { Throttle } from "../../../base/flow/background-throttle.ts";
@@ -22,7 +27,7 @@ export interface SegmentCompactorOptions {
   readonly usage: SegmentUsage;
   readonly appender: Pick<SegmentAppender, "current" | "currentBytes" | "seal" | "submit">;
   readonly disk: StorageDisk;
-  /** Where the segments lie: it may be a volume of its own. */
+  /** The segment folder, whose free space is measured. It may be a separate volume. */
   readonly folder: string;
   readonly throttle: Throttle;
   readonly tuning: SegmentTuning;
@@ -35,48 +40,53 @@ interface ReadRecord {
   readonly header: BlobHeader | undefined;
 }
 
-/** A live record on its way to the current segment. */
+/** A live record that is being copied to the current segment. */
 interface LiveRecord extends ReadRecord {
   readonly row: SegmentRow;
   readonly header: BlobHeader;
 }
 
-/** Sealed segments of less than this share of a whole one are brought together when there are so many. */
+/**
+ * A sealed segment is tiny if its live records fill less than this share of a full one. `tinySegments` of them are
+ * merged.
+ */
 const tinyShare = 1 / 4;
 const tinySegments = 8;
-/** Where room is scarce, a segment is moved for so much of it. */
+/** When disk space is low, a segment is compacted if at least this share of it is dead. */
 const minGain = 1 / 8;
-/** The current segment is ended early where less than half of so many bytes is needed, or of what is written ahead. */
+/** The current segment is sealed early only if it has at least this size, and at least `preallocateBytes`. */
 const minSealBytes = 16 << 10;
-/** Nothing waits for more than so many blobs. */
+/** Limits how long compaction can delay other writes. */
 const blobsPerBatch = 128;
 
 /**
- * Gives back the room of blobs that were removed, one sealed segment at a time:
+ * Compacts one sealed segment at a time:
  *
- *   less than half of it is needed ──► (the current one is sealed first)
- *   more, but room is scarce ────────► the poorest first, until there is enough
+ *   less than half of it is live ──────► (the current segment is sealed first)
+ *   more is live, but space is low ────► sparsest first, until enough space is free
  *      │
- *      └─► held against the index ──► what is needed is appended to the current segment ──► unlinked
- *             └ something counts again that the index did not know: it stays until that was compared with the catalog
+ *      └─► reconcile with the index ──► append live records to the current segment ──► unlink
+ *             └ if records were missing from the index, keep the segment until they are checked against the catalog
  *
- * This is the only way in which a segment goes. One that cannot be read to its end now stays, and is looked at again later.
+ * No other code deletes a segment that holds records. A segment that cannot be read completely is kept and retried
+ * later.
  *
- * Records keep the number they were staged with, and damage in their bytes: the scrub finds that where they are now. What
- * is moved shares the rounds of what is stored, a batch at a time, and is looked for in pieces, so nothing waits for long. Nothing is synced
- * for it but the rounds: a replay begins at the segment that they are in.
+ * Copied records keep their staging sequence number and any damage in their payload, which the scrub finds at the new
+ * position. The copies share the appender's batches with ordinary writes, and segments are scanned in pages, so no
+ * request waits long. Compaction needs no syncs beyond those batches, because recovery replays the segment that holds
+ * the copies.
  */
 export class SegmentCompactor {
   readonly #options: SegmentCompactorOptions;
-  /** Segments that may have become worth it since they were looked at. */
+  /** Segments that may have become worth compacting since they were last checked. */
   readonly #dirty = new Set<number>();
-  /** Those that could not be looked at. */
+  /** Segments whose check or compaction failed and will be retried. */
   readonly #deferred = new Set<number>();
   readonly #tiny = new Set<number>();
   #running: Promise<void> | undefined;
-  /** Since the running look began. */
+  /** Whether another pass was requested since the current pass started. */
   #isRequested = false;
-  /** So much of the disk shall be free. */
+  /** The free disk space that `reclaimSpace` requested; 0 if there is no request. */
   #targetFreeBytes = 0;
   readonly #stopping = new AbortController();
 
@@ -84,19 +94,19 @@ export class SegmentCompactor {
     this.#options = options;
   }
 
-  /** Something in these segments is not needed any more, or they were sealed. */
+  /** Schedules a check of segments that gained dead records or were sealed. */
   schedule(segments: Iterable<number>): void {
     for (const segment of segments) this.#dirty.add(segment);
     this.#start();
   }
 
-  /** What could not be read is tried again, and what the index is in doubt of is read from the segments. */
+  /** Retries the deferred segments, and reconciles the index if it has damaged rows or unread segments. */
   retryDeferred(): void {
     if (this.#deferred.size > 0 || this.#needsReconciling) this.schedule(this.#deferred);
     this.#deferred.clear();
   }
 
-  /** Room is scarce: until so much is free, segments are moved of which little is not needed any more. */
+  /** For low disk space: compacts even segments that are mostly live, until `freeBytes` are free. */
   reclaimSpace(freeBytes: number): void {
     this.#targetFreeBytes = freeBytes;
     this.#start();
@@ -108,12 +118,12 @@ export class SegmentCompactor {
     if (this.#running !== undefined) return;
     this.#running = this.#run().finally(() => {
       this.#running = undefined;
-      // It may have been past what it was asked for, and perhaps it is not asked again.
+      // The finished pass may have missed a request that arrived while it ran, and no further request may come.
       if (this.#isRequested) this.#start();
     });
   }
 
-  /** Resolves when nothing is moved any more. */
+  /** Resolves when compaction has stopped. */
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#running;
@@ -131,17 +141,17 @@ export class SegmentCompactor {
       if (!(await this.#try(segment, () => this.#compact(segment)))) return;
     for (const segment of this.#dirty) {
       if (segment === appender.current && this.#isCurrentSparse(1 / 2)) await appender.seal().catch(() => undefined);
-      if (segment >= appender.current) continue; // looked at again when it is sealed
+      if (segment >= appender.current) continue; // checked again when it is sealed
       this.#dirty.delete(segment);
       if (!(await this.#try(segment, () => this.#compactIfSparse(segment)))) return;
     }
     const targetFreeBytes = this.#targetFreeBytes;
     this.#targetFreeBytes = 0;
-    // This is not awaited, so what fails in it must end here; the next measure of the room asks again.
+    // No caller awaits this pass, so errors must be caught here. The next free-space check repeats the request.
     if (targetFreeBytes > 0) await this.#try(undefined, () => this.#reclaimSpace(targetFreeBytes));
   }
 
-  /** False when nothing more is to be done. */
+  /** Runs `task`, and defers the segment if the task fails. Returns false if the pass must end. */
   async #try(segment: number | undefined, task: () => Promise<void>): Promise<boolean> {
     if (this.#isStopped) return false;
     try {
@@ -149,7 +159,7 @@ export class SegmentCompactor {
     } catch (error) {
       if (this.#isStopped || hasCode(error, "storage-failed")) return false;
       if (segment !== undefined) this.#deferred.add(segment);
-      this.#options.logger.info({ segment, err: error }, "room in segments could not be given back yet");
+      this.#options.logger.info({ segment, err: error }, "segment compaction failed and will be retried");
     }
     return !this.#isStopped;
   }
@@ -164,13 +174,13 @@ export class SegmentCompactor {
     }
   }
 
-  /** Sealed segments that are worth it where room is scarce; first those of which least is needed. */
+  /** Returns the sealed segments that are worth compacting when space is low, sparsest first. */
   async #sparsestSegments(): Promise<readonly number[]> {
     const { files, usage, tuning, appender } = this.#options;
     const found: { readonly segment: number; readonly share: number }[] = [];
     for (const segment of files.numbers) {
       const { recordBytes } = usage.liveIn(segment);
-      // Most are full, and not even looked at.
+      // Most segments are full, so skip them without reading their file size.
       if (segment >= appender.current || recordBytes > (1 - minGain) * tuning.segmentBytes) continue;
       const share = recordBytes / ((await files.sizeOf(segment)) ?? recordBytes);
       if (share <= 1 - minGain) found.push({ segment, share });
@@ -178,7 +188,7 @@ export class SegmentCompactor {
     return found.toSorted((one, other) => one.share - other.share).map(({ segment }) => segment);
   }
 
-  /** Whether at least such a share of what was written of the current segment is not needed any more. */
+  /** Whether more than `share` of the bytes written to the current segment are dead. */
   #isCurrentSparse(share: number): boolean {
     const { appender, usage, tuning } = this.#options;
     const { current, currentBytes } = appender;
@@ -191,11 +201,14 @@ export class SegmentCompactor {
     return unread.all.size > 0 || hasDamaged;
   }
 
-  /** A damaged row may be of any segment. */
+  /**
+   * Reconciles the unread segments. If the index has a damaged row, it reconciles all segments, since the row may point
+   * to any.
+   */
   async #reconcileIndex(): Promise<void> {
     const { index, files, appender, logger } = this.#options;
     const { hasDamaged } = index;
-    // The current one too has what a damaged row may be of.
+    // The damaged row may point to the current segment too.
     if (hasDamaged) await appender.seal();
     const segments = hasDamaged ? files.numbers.filter((number) => number < appender.current) : [...index.unread.all];
     for (const segment of segments) {
@@ -204,13 +217,13 @@ export class SegmentCompactor {
       try {
         const { reindexed } = await reconcileSegment(this.#options, segment, this.#stopping.signal);
         if (reindexed > 0)
-          logger.warn({ segment, blobs: reindexed }, "the index of the segments did not know of blobs that are there");
+          logger.warn({ segment, blobs: reindexed }, "re-indexed blobs that were missing from the segment index");
       } catch (error) {
         if (!isUnreadable(error) && !hasCode(error, "storage-unreadable")) throw error;
-        // What was taken away is not waited for: it is compared anew when it is back.
+        // A missing segment is not marked unread: it is reconciled when it reappears.
         isRead = !files.has(segment);
       }
-      // A kill must not take what was found, and leave that nothing is to be looked for.
+      // Flush first, or a crash could lose the re-indexed rows and also clear the segment's unread mark.
       await index.flush();
       await (isRead ? index.unread.delete(segment) : index.unread.add(segment));
     }
@@ -241,11 +254,13 @@ export class SegmentCompactor {
     );
     if (reindexed > 0) return;
     const moved = new Set<BlobId>();
-    // What a rewrite had moved before it was interrupted is not known any more, and would be back, were it forgotten that it was removed.
+    // After an interrupted compaction, it is unknown which blobs were already copied. Their tombstones must stay, or
+    // removed blobs could reappear from the copies.
     const isResumed = index.compacting.all.has(segment);
-    // A rewrite that is interrupted leaves records of blobs that have another: they must go before that is removed and forgotten.
+    // An interrupted compaction leaves duplicate records. The mark ensures that they are deleted before the tombstones
+    // that cover them.
     if (hasLiveRecords || recordBytes > 0) await index.compacting.add(segment);
-    // The sum may lack a row that was once read wrong: what is still needed is told by the index itself.
+    // The usage count may miss a row that was once misread, so the index decides whether records are live.
     if (hasLiveRecords) await this.#moveListed(segment, moved);
     if (usage.liveIn(segment).count > 0) await this.#moveRest(segment, moved);
     metrics.rewrittenBytes.inc(recordBytes);
@@ -257,13 +272,13 @@ export class SegmentCompactor {
       await this.#dropTombstones(blobIds.filter((blobId) => !moved.has(blobId)));
   }
 
-  /** LevelDB on the same disk must not meet its end for it. */
+  /** Whether copying `bytes` leaves the reserve free. Compaction must not fill a disk that LevelDB shares. */
   async #hasSpaceFor(bytes: number): Promise<boolean> {
     const { disk, folder, tuning } = this.#options;
     return (await disk.space(folder)).freeBytes - bytes >= tuning.compactionReserveBytes;
   }
 
-  /** All that the segment says of itself and the index still needs. */
+  /** Copies every record that the segment lists and that the index still points to. */
   async #moveListed(segment: number, moved: Set<BlobId>): Promise<void> {
     const { files, throttle, tuning } = this.#options;
     let hasDamaged = false;
@@ -293,7 +308,10 @@ export class SegmentCompactor {
     if (hasDamaged) await this.#moveRest(segment, moved);
   }
 
-  /** Those whose header is damaged, and those of which the contents of the segment say nothing. */
+  /**
+   * Scans the index for the remaining live rows: records with a damaged header, and records that the segment does not
+   * list.
+   */
   async #moveRest(segment: number, moved: Set<BlobId>): Promise<void> {
     const { index, usage } = this.#options;
     await index.flush();
@@ -308,11 +326,14 @@ export class SegmentCompactor {
     } finally {
       await snapshot.close();
     }
-    // The sum has a blob twice whose row was replaced while it could not be read.
+    // The usage count includes a blob twice if its row was replaced while it was unreadable.
     if (!index.hasDamaged) usage.forget(segment);
   }
 
-  /** Right bytes get a new header where theirs is damaged. False: neither is right, and the blob is missing from then on. */
+  /**
+   * Copies a record, rebuilding a damaged header if the payload matches its sha256. Returns false if both are damaged;
+   * the blob is then dropped from the index.
+   */
   async #moveDamaged(row: SegmentRow): Promise<boolean> {
     const { appender } = this.#options;
     const { record, header } = await this.#read(row);
@@ -335,21 +356,27 @@ export class SegmentCompactor {
     return isIntactPayload;
   }
 
-  /** Whether the blob still lies there. @throws {DepositoError} `storage-unreadable` when the index cannot tell */
+  /**
+   * Whether the index still points to this record.
+   * @throws {DepositoError} `storage-unreadable` if the row cannot be read
+   */
   #isLive(row: SegmentRow): boolean {
     const now = this.#options.index.get(row.blob.blobId);
     return now?.segment === row.segment && now.offset === row.offset;
   }
 
-  /** A round passes over a blob whose row it cannot read. @throws {DepositoError} `storage-unreadable` */
+  /**
+   * Checks that the copy happened, because a batch skips a blob whose row it cannot read.
+   * @throws {DepositoError} `storage-unreadable`
+   */
   #requireMoved(row: SegmentRow): void {
     if (this.#isLive(row)) throw new DepositoError("storage-unreadable", `blob ${row.blob.blobId} was not moved`);
   }
 
   /**
-   * A record as it lies there; `header` is undefined when that is damaged. What looks damaged is read again: the record that it was
-   * read from goes, so an error on the way from the disk would become lasting damage.
-   * @throws what the disk says when it does not show the record
+   * Reads a record; `header` is undefined if the header is damaged. A record that appears damaged is read a second
+   * time: the original is about to be deleted, so a transient read error would become permanent damage.
+   * @throws the system error if the disk cannot read the record
    */
   async #read(row: SegmentRow): Promise<ReadRecord> {
     const first = await this.#readOnce(row);
@@ -359,7 +386,7 @@ export class SegmentCompactor {
   async #readOnce(row: SegmentRow): Promise<ReadRecord> {
     const { segment, offset, blob } = row;
     const read = await this.#options.files.read(segment, offset, fileBytes(blob.sizeBytes));
-    if (read === undefined) throw new DepositoError("storage-unreadable", `segment ${segment} is not there now`);
+    if (read === undefined) throw new DepositoError("storage-unreadable", `segment ${segment} is missing`);
     const record = read.bytes;
     const header = read.salt && findHeader(record, recordLocation(read.salt, offset));
     const matches = header?.blob.blobId === blob.blobId && header.blob.sizeBytes === blob.sizeBytes;
@@ -380,13 +407,13 @@ export class SegmentCompactor {
   async #remove(segment: number): Promise<void> {
     const { files, usage, index } = this.#options;
     this.#tiny.delete(segment);
-    // Rows that LevelDB has not got yet would point to a segment that is gone, after a kill.
+    // Flush first, or after a crash the rows in LevelDB would still point to the deleted segment.
     await index.flush();
     await files.remove(segment);
     usage.forget(segment);
   }
 
-  /** With the records went the need to know that they were removed. */
+  /** Deletes tombstones that are obsolete because the records they covered are gone. */
   async #dropTombstones(blobIds: readonly BlobId[]): Promise<void> {
     for (let at = 0; at < blobIds.length; at += blobsPerBatch) {
       const page = blobIds.slice(at, at + blobsPerBatch);

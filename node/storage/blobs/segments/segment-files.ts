@@ -1,3 +1,8 @@
+/**
+ * Manages the files in the `segments/` folder: creates, reads, seals and deletes them by segment number. It also
+ * notices when a file or the whole volume disappears or returns.
+ */
+
 import { join } from "node:path";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { invariant } from "../../../base/invariant.ts";
@@ -30,27 +35,26 @@ interface SegmentFile {
   readonly number: number;
   opening: Promise<OpenedFile> | undefined;
   opened: OpenedFile | undefined;
-  /** Reads under way. */
+  /** The number of reads in flight. */
   readers: number;
 }
 
-/** So many segments at most are kept open for reading. */
+/** The maximum number of segments kept open for reading. */
 const maxOpen = 64;
-/** What a disk fails to read is a sector, and what the system reads at once is a page of them. */
+/** The unit in which reads fail: one bad sector makes its whole page unreadable. */
 const pageBytes = 4096;
 
 /**
- * The files of the segments, by number. Their names are durable before a record in them is. Descriptors for reading are
- * shared; the one that was not used for longest is closed when there are too many.
+ * A segment's name is durable before any record in it is. Readers share descriptors, which are kept in an LRU cache.
  */
 export class SegmentFiles {
   readonly #options: SegmentFilesOptions;
-  /** Held open for the life of the store, like that of a shelf. */
+  /** The folder's descriptor. It stays open as long as the store, for the reasons given in `Shard`. */
   readonly #directory: number;
   readonly #files = new Map<number, SegmentFile>();
-  /** Those that were there and are not: they may be put back. */
+  /** Segments whose files have disappeared. They may be restored. */
   readonly #missingNumbers = new Set<number>();
-  /** Those that are open, the one that was not used for longest first. */
+  /** The open files, least recently used first. */
   readonly #open = new Set<SegmentFile>();
   #hasMountMarker: boolean;
 
@@ -62,22 +66,22 @@ export class SegmentFiles {
     for (const number of numbers.toSorted((one, other) => one - other)) this.#add(number);
   }
 
-  /** Makes the directory, unless it is there, and the names in it durable. */
+  /** Creates the directory if it is missing, and syncs it. */
   static async open(options: SegmentFilesOptions): Promise<SegmentFiles> {
     const { path, disk } = options;
     await disk.makeDirectory(path);
     const directory = await disk.open(path, "read");
-    // Names that an earlier run has made, but not synced, are built upon from now on.
+    // An earlier process may have created files without syncing the directory, and this process will rely on them.
     await disk.syncDirectory(directory);
     return new SegmentFiles(options, directory, await listDirectory(disk, path));
   }
 
-  /** Whether nothing here tells that this is the folder, and not an empty mount point in its place. */
+  /** Whether the folder has neither a marker nor segments, and so may be an empty mount point. */
   get mayBeUnmounted(): boolean {
     return !this.#hasMountMarker && this.#files.size === 0;
   }
 
-  /** Ascending. */
+  /** The segment numbers, in ascending order. */
   get numbers(): readonly number[] {
     return [...this.#files.keys()];
   }
@@ -91,39 +95,41 @@ export class SegmentFiles {
   }
 
   /**
-   * A new segment, open for writing behind its header in two ways; its name is durable.
-   * @throws {DepositoError} `not-enough-space`, `internal-error` (no descriptor left); no such file is left then.
+   * Creates a segment, writes its header and makes its name durable. Returns a plain and a synchronous write
+   * descriptor.
+   * @throws {DepositoError} `not-enough-space`, `internal-error` (out of descriptors); no file is left behind in either
+   * case.
    */
   async create(number: number, salt: Uint8Array): Promise<{ readonly fd: number; readonly syncedFd: number }> {
     const { disk, failStop } = this.#options;
     const path = this.pathOf(number);
-    // What is stored below the mount point of a volume that went away would be hidden once that is back.
+    // A file written beneath the mount point of an unmounted volume would be hidden once the volume is mounted again.
     if (this.#hasMountMarker)
-      await guardStaging(failStop, "looking for the folder of segments", () => this.#requireMountMarker());
+      await guardStaging(failStop, "checking that the segment folder is mounted", () => this.#requireMountMarker());
     else
-      await guardStaging(failStop, "marking the folder of segments", () =>
+      await guardStaging(failStop, "creating the mount marker of the segment folder", () =>
         disk.makeDirectory(join(this.#options.path, mountMarker)),
       );
     this.#hasMountMarker = true;
-    const fd = await guardStaging(failStop, "making a segment", () => disk.create(path));
+    const fd = await guardStaging(failStop, "creating a segment", () => disk.create(path));
     let syncedFd: number;
     try {
       const header = encodeSegmentHeader(number, salt);
-      await guardStaging(failStop, "beginning a segment", () => disk.write(fd, [header], 0));
-      await failStop.guard("syncing the names of segments", () => disk.syncDirectory(this.#directory));
+      await guardStaging(failStop, "writing a segment header", () => disk.write(fd, [header], 0));
+      await failStop.guard("syncing the segment folder", () => disk.syncDirectory(this.#directory));
       syncedFd = await guardStaging(failStop, "opening a segment", () => disk.open(path, "synced"));
     } catch (error) {
       disk.close(fd);
-      // The next store makes it again, under the same name.
+      // The next write creates the file again under the same name.
       if (!hasCode(error, "storage-failed")) await failStop.guard("removing a segment", () => disk.unlink(path));
       throw error;
     }
-    invariant(!this.#files.has(number), () => `segment ${number} is there already`);
+    invariant(!this.#files.has(number), () => `segment ${number} already exists`);
     this.#add(number);
     return { fd, syncedFd };
   }
 
-  /** At most `length` bytes from `offset` on; undefined when there is no such segment now. @throws what the disk says */
+  /** Reads up to `length` bytes at `offset`. Returns undefined if the segment is missing. @throws the system error */
   async read(number: number, offset: number, length: number): Promise<SegmentBytes | undefined> {
     const file = this.#files.get(number);
     if (file === undefined) return undefined;
@@ -143,8 +149,8 @@ export class SegmentFiles {
   }
 
   /**
-   * As `read`, with zeros for the pages that the disk cannot read any more: one of them must not hide the records behind it.
-   * @throws what the disk says of the segment's first page: without its header no record is known.
+   * Like `read`, but fills unreadable pages with zeros, so that one bad page does not hide the records after it.
+   * @throws the system error if the segment's salt cannot be read, because no record can be recognized without it.
    */
   async readSkippingBadPages(number: number, offset: number, length: number): Promise<SegmentBytes | undefined> {
     try {
@@ -169,16 +175,19 @@ export class SegmentFiles {
     return { bytes, salt: header.salt, hasGaps };
   }
 
-  /** Sees which segments were taken away or put back; the latter are told. @throws {DepositoError} `storage-unreadable` */
+  /**
+   * Lists the folder to find segments that disappeared or reappeared, and returns those that reappeared.
+   * @throws {DepositoError} `storage-unreadable`
+   */
   async rescan(): Promise<readonly number[]> {
     const { path, disk } = this.#options;
-    // Before the names: a segment that is made meanwhile is not among them.
+    // Taken before the listing, so that a segment created concurrently is not marked missing.
     const known = this.numbers;
     const names = await listDirectory(disk, path).catch((error: unknown) => {
       throw readFailure(path, error, "storage-unreadable");
     });
     if (this.#hasMountMarker && !names.includes(mountMarker))
-      throw new DepositoError("storage-unreadable", `${path} is away`);
+      throw new DepositoError("storage-unreadable", `${path} is missing or not mounted`);
     const present = new Set(names);
     for (const number of known) if (!present.has(nameOf(number))) this.#markMissing(number);
     const returned = [...this.#missingNumbers].filter((number) => present.has(nameOf(number)));
@@ -189,12 +198,12 @@ export class SegmentFiles {
     return returned;
   }
 
-  /** Length of the file; undefined when it is not there. @throws what the disk says */
+  /** Returns the file length, or undefined if the file does not exist. @throws the system error */
   sizeOf(number: number): Promise<number | undefined> {
     return this.#options.disk.sizeAt(this.pathOf(number));
   }
 
-  /** Makes durable what a killed process wrote and did not sync. @throws what the disk says when it does not open the file */
+  /** Syncs data that a crashed process may have left unsynced. @throws the system error if the file cannot be opened */
   async sync(number: number): Promise<void> {
     const { disk, failStop } = this.#options;
     const fd = await disk.open(this.pathOf(number), "read");
@@ -205,12 +214,15 @@ export class SegmentFiles {
     }
   }
 
-  /** Has a segment that a killed process has left say what is in it, so that its records do not hang on its first page alone. */
+  /**
+   * Adds a footer to a segment that a crashed process left unsealed, so that its records do not depend on its first
+   * page alone.
+   */
   async seal(number: number, footer: SegmentFooter): Promise<void> {
     const { disk } = this.#options;
     const salt = (await this.read(number, 0, 0))?.salt;
     if (salt === undefined) return;
-    // Nothing was written: as it is, its records are read.
+    // Failing to open the file is harmless: a segment without a footer is replayed record by record.
     const fd = await disk.open(this.pathOf(number), "update").catch(() => undefined);
     if (fd === undefined) return;
     try {
@@ -221,7 +233,7 @@ export class SegmentFiles {
     }
   }
 
-  /** Durable when it resolves, unless the disk is full: without it, the records are read. */
+  /** Writes and syncs a footer. A full disk is ignored, because a segment without a footer can be replayed. */
   async writeFooter(fd: number, { bytes, offset }: ReturnType<SegmentFooter["finish"]>): Promise<void> {
     const { disk, failStop } = this.#options;
     try {
@@ -233,7 +245,7 @@ export class SegmentFiles {
     await failStop.guard("syncing a segment", () => disk.syncFile(fd));
   }
 
-  /** Removes a segment; `SegmentCompactor` alone may, and says when. */
+  /** Deletes a segment durably. Only `SegmentCompactor` may call this. */
   async remove(number: number): Promise<void> {
     const { disk, failStop } = this.#options;
     const file = this.#files.get(number);
@@ -241,7 +253,7 @@ export class SegmentFiles {
     if (file !== undefined) this.#evictDescriptors(file);
     await failStop.guard("removing a segment", async () => {
       await disk.unlink(this.pathOf(number));
-      // What is known of its records is forgotten next: a power cut must not bring them back.
+      // The segment's tombstones are dropped next, so a power failure must not bring the file back.
       await disk.syncDirectory(this.#directory);
     });
   }
@@ -251,7 +263,7 @@ export class SegmentFiles {
     this.#options.disk.close(this.#directory);
   }
 
-  /** @throws what the disk says where the path does not lead to this folder any more */
+  /** @throws the system error if the marker cannot be read, as when the volume was unmounted */
   async #requireMountMarker(): Promise<void> {
     await this.#options.disk.names(join(this.#options.path, mountMarker));
   }
@@ -292,7 +304,11 @@ export class SegmentFiles {
     }
   }
 
-  /** Undefined when nothing tells it, or the file is that of another segment. @throws what the disk says where it shows none */
+  /**
+   * Reads the salt from the header, or else from the footer. Returns undefined if both are damaged or the header names
+   * another segment.
+   * @throws the system error if the header is unreadable and the footer has no salt
+   */
   async #readSalt(fd: number, number: number): Promise<Uint8Array | undefined> {
     const { disk } = this.#options;
     const read = async (offset: number, length: number) => {
@@ -311,7 +327,7 @@ export class SegmentFiles {
     }
   }
 
-  /** Closes `file` if it was removed, and what was not used for longest if there are too many. */
+  /** Closes `file` if it was removed, and the least recently used files if too many are open. */
   #evictDescriptors(file: SegmentFile): void {
     if (!this.#files.has(file.number) && file.readers === 0) this.#close(file);
     for (const oldest of this.#open) {
@@ -327,7 +343,7 @@ export class SegmentFiles {
   }
 }
 
-/** Whether that is what the disk says, and not what became of it here. */
+/** Whether the error is a raw system error rather than a `DepositoError`. */
 export function isUnreadable(error: unknown): boolean {
   return !(error instanceof DepositoError) && systemErrorCode(error) !== undefined;
 }
@@ -336,6 +352,6 @@ function nameOf(number: number): string {
   return String(number).padStart(8, "0");
 }
 
-/** Made with the first segment. */
+/** An empty directory, created with the first segment, that distinguishes the real folder from an empty mount point. */
 const mountMarker = "mounted";
 const segmentName = /^[0-9]{8,15}$/;

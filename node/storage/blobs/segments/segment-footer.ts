@@ -1,3 +1,8 @@
+/**
+ * Writes and reads the footer of a sealed segment: a table of contents that lets recovery and compaction list the
+ * segment's records without reading them all.
+ */
+
 import { crc32 } from "node:zlib";
 import { type Sha256, staged } from "../../../base/ids.ts";
 import { idBytes, readId, readUInt64, writeId, writeUInt64 } from "../blob-format.ts";
@@ -5,36 +10,36 @@ import { aligned, blobRecordBytes, firstRecordAt, type SegmentBytes } from "./se
 import { type ReadSegment, replaySegment, type SegmentEvent } from "./segment-replay.ts";
 
 /**
- * What a segment says of itself when it is sealed, at its very end, so that its records need not be read for it. Like every record it begins at a
- * multiple of 32 bytes.
+ * The footer is at the very end of the segment. Like every record, it starts at a multiple of 32 bytes.
  *
- *   0  magic "contents"     16  spot, 16 bytes      32 + 72 × count  zeros, so that it ends at a multiple of 32
- *   8  count, u32           32  records             last 32 bytes    magic "contents", where it begins, u64, its CRC-32, u32,
- *  12  zeros                                                         zeros, CRC-32 of the 28 bytes before, u32
+ *   0  magic "contents"     16  location, 16 bytes  32 + 72 × count  zeros, padding to a multiple of 32
+ *   8  count, u32           32  entries             last 32 bytes    magic "contents", footer offset, u64, footer CRC-32, u32,
+ *  12  zeros                                                         zeros, CRC-32 of the preceding 28 bytes, u32
  *
- *   record, 72 bytes: where it begins, u64 · id · sha256 · size, u64 · staged, u64; staged is 0 where an earlier release has noted a removal
+ *   entry, 72 bytes: record offset, u64 · id · sha256 · size, u64 · staged, u64; staged is 0 for a removal written by an earlier release
  *
- * One that a killed node has left gets it at the next start. Where it is missing or damaged, the records are read.
+ * A segment that a crash left unsealed gets its footer at the next start. If the footer is missing or damaged, the
+ * records are replayed instead.
  */
 const magic = Buffer.from("contents", "latin1");
 const headBytes = 32;
 const entryBytes = 72;
 const trailerBytes = 32;
-/** Between two batches others have their turn. */
+/** Scans yield pages of this many entries, so that other work can run in between. */
 const entriesPerPage = 128;
-/** Of a blob's header, what an entry has of it. */
+/** The part of a blob header that is copied into a footer entry. */
 const infoOffset = 16;
 const infoBytes = 64;
 const sizeAt = 64;
 
 type ReadBytes = (offset: number, length: number) => Promise<Buffer | undefined>;
 
-/** Gathers what is appended to one segment. */
+/** Accumulates the footer entries of one segment. */
 export class SegmentFooter {
   #bytes = Buffer.allocUnsafe(headBytes + 64 * entryBytes);
   #count = 0;
 
-  /** Records as they were appended at `offset`, one behind the other. */
+  /** Adds entries for consecutive records that were appended at `offset`. */
   addRecords(records: Buffer, offset: number): void {
     for (let at = 0; at < records.length; ) {
       this.#add(offset + at, records.subarray(at + infoOffset, at + infoOffset + infoBytes));
@@ -42,7 +47,7 @@ export class SegmentFooter {
     }
   }
 
-  /** What was read of records that nobody noted when they were appended. */
+  /** Adds entries for records that were found by a replay. */
   addEvents(events: readonly SegmentEvent[]): void {
     const info = Buffer.alloc(infoBytes);
     for (const event of events) {
@@ -56,7 +61,10 @@ export class SegmentFooter {
     }
   }
 
-  /** The whole record for a segment that has `lengthBytes` by now, and whose last record ends at `end`; and where to write it. */
+  /**
+   * Returns the encoded footer and the offset to write it at. `lengthBytes` is the file length, and `end` is the end of
+   * the last record.
+   */
   finish(salt: Uint8Array, end: number, lengthBytes: number): { readonly bytes: Buffer; readonly offset: number } {
     const usedBytes = headBytes + entryBytes * this.#count;
     const bytes = Buffer.alloc(aligned(usedBytes) + trailerBytes);
@@ -95,8 +103,8 @@ interface SegmentReader {
 }
 
 /**
- * What a segment says, in the order in which it was written: from its end, or else from all its records.
- * @throws what the disk says of what it does not show
+ * Lists a segment's records in write order, from its footer if that is valid, otherwise by replaying the segment.
+ * @throws the system error if a read fails
  */
 export async function* scanSegment(
   files: SegmentReader,
@@ -113,7 +121,7 @@ export async function* scanSegment(
     ).flatMap((at) => eventAt(footer, at, segment) ?? []);
 }
 
-/** Whether a segment says at its end what is in it. @throws as `scanSegment` */
+/** Whether the segment has a valid footer. @throws as `scanSegment` */
 export async function isSealed(
   files: Pick<SegmentReader, "sizeOf">,
   segment: number,
@@ -122,7 +130,7 @@ export async function isSealed(
   return (await readVerifiedFooter((await files.sizeOf(segment)) ?? 0, readSegment)) !== undefined;
 }
 
-/** What records have of a segment's salt, by its contents; undefined when it has none, or they are damaged. */
+/** Returns the 8 bytes of the salt that records use, or undefined if the footer is missing or damaged. */
 export async function saltFromFooter(sizeBytes: number, read: ReadBytes): Promise<Uint8Array | undefined> {
   const footer = await readFooter(sizeBytes, read);
   return footer && Buffer.from(footer.subarray(16, 24));

@@ -1,3 +1,8 @@
+/**
+ * The on-disk format of a segment, an append-only file that holds many small blobs. Encodes and decodes the segment
+ * header, and recognizes the records that follow it.
+ */
+
 import { crc32 } from "node:zlib";
 import { invariant } from "../../../base/invariant.ts";
 import {
@@ -13,25 +18,26 @@ import {
 } from "../blob-format.ts";
 
 /**
- * Many small blobs in one file. Numbers are big-endian; every record begins at a multiple of 32 bytes.
+ * Numbers are big-endian. Every record starts at a multiple of 32 bytes.
  *
  *   0       512      1024
- *   ├ header ┼ header ┼ record ┼ record ┼ … ┼ zeros, written ahead ┼ contents, once it is sealed (`segment-footer.ts`) ┤
+ *   ├ header ┼ header ┼ record ┼ record ┼ … ┼ preallocated zeros ┼ footer, once sealed (`segment-footer.ts`) ┤
  *
- *   header, twice, and what of its salt the records have again in the contents, so that no one sector is what all of them hang on:
+ *   header: stored twice, and the footer repeats the salt bytes that records use, so one bad sector cannot lose all records
  *            0  magic "depo-seg"               16  number of the segment, u64
  *            8  format version, u32            24  salt, 16 random bytes
- *           12  zeros                          40  CRC-32 of the 40 bytes before, u32
+ *           12  zeros                          40  CRC-32 of the preceding 40 bytes, u32
  *
- *   record: a whole file of `blob-format.ts`, whose spot is this segment's salt and its own offset
+ *   record: a complete blob as in `blob-format.ts`, whose location field is this segment's salt and the record's offset
  *
- * Earlier releases noted among them which blobs were removed. That is passed over; the index says it (`segment-index.ts`):
+ * Earlier releases also wrote removal records. Readers skip them, because the index tracks removals
+ * (`segment-index.ts`):
  *
- *            0  magic "removals"               16  spot, 16 bytes       32 + 16 × count  CRC-32 of all before, u32
+ *            0  magic "removals"               16  location, 16 bytes   32 + 16 × count  CRC-32 of all preceding bytes, u32
  *            8  count, u32                     32  ids, 16 bytes each
  *
- * The salt is not known outside, so the bytes of a depositor, though they are those of a record, never stand where that
- * record was written to; and what a disk wrote to the wrong place is none either.
+ * Clients do not know the salt, so a payload that imitates or contains a record never has a valid location field. A
+ * record that the disk wrote to the wrong position is rejected for the same reason.
  */
 export const firstRecordAt = 1024;
 const secondHeaderAt = 512;
@@ -45,22 +51,22 @@ const alignment = 32;
 const removalMagic = Buffer.from("removals", "latin1");
 const removalMagicStart = removalMagic.readUInt32BE();
 const idsAt = 32;
-/** So many ids at most are in one record of removals. */
+/** The maximum number of ids in one removal record. */
 const maxRemovals = 4096;
 
-/** What a record that takes `bytes` takes with what it is filled up with. */
+/** Rounds `bytes` up to the record alignment. */
 export function aligned(bytes: number): number {
   return Math.ceil(bytes / alignment) * alignment;
 }
 
-/** What the record of a blob of `sizeBytes` takes in a segment. */
+/** The space that a blob of `sizeBytes` takes in a segment, including padding. */
 export function blobRecordBytes(sizeBytes: number): number {
   return aligned(fileBytes(sizeBytes));
 }
 
-/** What a segment begins with: all up to its first record. `salt` has 16 bytes. */
+/** Encodes everything before the first record of a segment. `salt` must have 16 bytes. */
 export function encodeSegmentHeader(number: number, salt: Uint8Array): Buffer {
-  invariant(salt.length === saltBytes, () => `a salt of ${salt.length} bytes`);
+  invariant(salt.length === saltBytes, () => `expected a salt of ${saltBytes} bytes, found ${salt.length}`);
   const header = Buffer.alloc(firstRecordAt);
   magic.copy(header, 0);
   header.writeUInt32BE(formatVersion, 8);
@@ -71,7 +77,7 @@ export function encodeSegmentHeader(number: number, salt: Uint8Array): Buffer {
   return header;
 }
 
-/** The number and the salt that the beginning of a segment tells; undefined when both headers are damaged. */
+/** Returns the segment's number and salt, or undefined if both copies of the header are damaged. */
 export function decodeSegmentHeader(head: Buffer): { readonly number: number; readonly salt: Uint8Array } | undefined {
   for (const at of [0, secondHeaderAt]) {
     const header = head.subarray(at, at + segmentHeaderBytes);
@@ -82,19 +88,22 @@ export function decodeSegmentHeader(head: Buffer): { readonly number: number; re
   return undefined;
 }
 
-/** What stands at `offset` of a segment with this salt. */
+/** The location field of a record at `offset` in the segment with this salt. */
 export function recordLocation(salt: Uint8Array, offset: number): RecordLocation {
   return { salt: salt.subarray(0, 8), offset };
 }
 
-/** What stands somewhere in a segment. */
+/** A record that `findRecord` recognized. */
 export type FoundRecord =
   | { readonly type: "blob"; readonly header: BlobHeader; readonly lengthBytes: number; readonly isIntact: boolean }
   | { readonly type: "removals"; readonly lengthBytes: number }
-  /** Its end is not in the bytes that were given. */
+  /** The record extends beyond the given bytes. */
   | { readonly type: "cut-off"; readonly lengthBytes: number };
 
-/** The record that begins with `bytes`, which stand at `location`; undefined: none, or none that can be read any more. */
+/**
+ * Parses the record at the start of `bytes`, which were read at `location`. Returns undefined if no recognizable record
+ * starts there.
+ */
 export function findRecord(bytes: Buffer, location: RecordLocation): FoundRecord | undefined {
   const header = findHeader(bytes, location);
   if (header !== undefined) {
@@ -105,7 +114,7 @@ export function findRecord(bytes: Buffer, location: RecordLocation): FoundRecord
   return findRemovals(bytes, location);
 }
 
-/** Fewer bytes than these cannot tell whether a record begins with them. */
+/** The number of bytes that `findRecord` needs to recognize the start of a record. */
 export const minRecordPrefixBytes = headerBytes;
 
 function findRemovals(bytes: Buffer, { salt, offset }: RecordLocation): FoundRecord | undefined {
@@ -119,10 +128,10 @@ function findRemovals(bytes: Buffer, { salt, offset }: RecordLocation): FoundRec
   return bytes.readUInt32BE(end) === crc32(bytes.subarray(0, end)) ? { type: "removals", lengthBytes } : undefined;
 }
 
-/** Bytes of a segment; the salt is undefined when the segment's header is damaged. */
+/** Bytes read from a segment. The salt is undefined if the segment's header is damaged. */
 export interface SegmentBytes {
   readonly bytes: Buffer;
   readonly salt: Uint8Array | undefined;
-  /** Whether there are zeros in the place of what the disk did not show. */
+  /** Whether unreadable pages were replaced with zeros. */
   readonly hasGaps?: boolean;
 }

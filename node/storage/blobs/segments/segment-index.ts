@@ -1,3 +1,8 @@
+/**
+ * The segment index: a LevelDB that maps each small blob's id to its segment and offset, and holds tombstones for
+ * removed blobs. `SegmentStore` consults it on every read, and can rebuild it from the segments.
+ */
+
 import { basename } from "node:path";
 import { crc32 } from "node:zlib";
 import { DepositoError } from "../../../base/errors.ts";
@@ -20,24 +25,24 @@ import { idBytes, readId, readUInt64, type StoredBlob, writeId, writeUInt64 } fr
 import { IdBloomFilter } from "./id-bloom-filter.ts";
 import { SegmentSet } from "./segment-set.ts";
 
-/** A blob in a segment, and where its record begins there. */
+/** A blob in a segment, and the offset of its record. */
 export interface SegmentRow {
   readonly blob: StoredBlob;
   readonly segment: number;
   readonly offset: number;
 }
 
-/** What stands there of a blob, and before, counts no longer. */
+/** Marks a blob as removed. Its records at or before this position are dead. */
 interface Tombstone {
   readonly blob?: undefined;
   readonly segment: number;
   readonly offset: number;
 }
 
-/** The last that is known of a blob. */
+/** The latest known state of a blob. */
 export type IndexEntry = SegmentRow | Tombstone;
 
-/** Rows that change; undefined: goes. */
+/** Changed rows by blob id. Undefined deletes the row. */
 export type RowChanges = ReadonlyMap<BlobId, IndexEntry | undefined>;
 
 export interface SegmentIndexOptions {
@@ -50,28 +55,29 @@ export interface SegmentIndexOptions {
 }
 
 const memory = { writeBufferBytes: 8 << 20, cacheBytes: 32 << 20 };
-/** Beyond so many rows that LevelDB has not got, further writes wait. */
+/** Backpressure: writes wait while more than this many rows are not yet in LevelDB. */
 const maxPendingRows = 8192;
-/** So many rows are worth a batch; fewer stay in memory, for the segments have them. */
+/** Rows are written to LevelDB once this many are pending. Fewer can stay in memory, since a replay restores them. */
 const batchRows = 64;
-/** A walk over all of them is made of pieces that no request notices. */
+/** Full scans use pages that are small enough not to delay requests. */
 const rowsPerPage = 250;
 
 /**
- * Where each small blob lies, and which were removed. The segments say the former too, so it is never synced for that. That a row is missing
- * proves nothing.
+ * The segments also record the position of each blob, so storing a blob never syncs the index. A missing row therefore
+ * does not prove that the blob is absent.
  *
- *   put ──► fresh ──► many in one batch into LevelDB ──► behind a checkpoint or a removal: synced
- *            └ read from here until it is there
+ *   put ──► pending ──► written to LevelDB in batches ──► synced at a checkpoint or a removal
+ *            └ lookups read from here until LevelDB has the row
  *
- *   "b" <blob id>  →  segment u64 · offset u64 · size u64 · staged u64 · sha256 · CRC-32 over key and all before
- *                  →  segment u64 · offset u64 · CRC-32: removed; records up to there may still lie in their segments
- *   "c"            →  a segment, u64 · CRC-32: what stands in the segments before it is in the index, durably
- *   "m" <segment>  →  CRC-32: some of its blobs were moved, and it was not yet removed
- *   "u" <segment>  →  CRC-32: it could not be read to its end, and what stands there may be missing here
+ *   "b" <blob id>  →  segment u64 · offset u64 · size u64 · staged u64 · sha256 · CRC-32 of key and preceding bytes
+ *                  →  segment u64 · offset u64 · CRC-32: tombstone; records up to that position may still be on disk
+ *   "c"            →  segment u64 · CRC-32: checkpoint; all records of earlier segments are durably indexed
+ *   "m" <segment>  →  CRC-32: compaction has copied some of the segment's blobs, but not yet deleted it
+ *   "u" <segment>  →  CRC-32: the segment could not be read completely, so its records may be missing from the index
  *
- * What a power cut takes, or what was thrown away with a damaged index, is read from the segments again (`segment-store.ts`): then removed blobs
- * are there again, and orphaned. So is a row with a wrong checksum: until then nothing is said of its blob.
+ * Rows lost in a power failure, or discarded with a damaged index, are rebuilt from the segments (`segment-store.ts`).
+ * Removed blobs may then reappear as orphans. A row with a wrong checksum is rebuilt too; until then, the state of its
+ * blob is unknown.
  */
 export class SegmentIndex {
   readonly #db: LevelDbStore;
@@ -80,7 +86,7 @@ export class SegmentIndex {
   /** Blobs whose rows were found damaged. */
   readonly #damaged = new Set<BlobId>();
   #pending = new Map<BlobId, IndexEntry | undefined>();
-  /** On the way into LevelDB. */
+  /** The rows that are being written to LevelDB. */
   #writing: RowChanges = new Map();
   #flushing: Promise<void> | undefined;
 
@@ -94,34 +100,45 @@ export class SegmentIndex {
     this.#options = options;
   }
 
-  /** The index, and the segment before which it has everything; where that is not known any more, an empty one. */
+  /**
+   * Opens the index and returns it with its checkpoint. An unusable index is replaced by an empty one with checkpoint
+   * 0.
+   */
   static async open(
     options: SegmentIndexOptions,
   ): Promise<{ readonly index: SegmentIndex; readonly checkpoint: number }> {
     const { layout, disk, failStop, logger } = options;
     const dbOptions: LevelDbOptions = { path: layout.segmentIndex, memory, disk, failStop, openDatabases: new Set() };
-    const names = await failStop.guard("looking for the index", () => listDirectory(disk, layout.root));
+    const names = await failStop.guard("looking for the segment index", () => listDirectory(disk, layout.root));
     if (names.includes(basename(dbOptions.path))) {
       const found = await openExisting(dbOptions);
       if (typeof found !== "string") return { index: new SegmentIndex(found, options), checkpoint: found.checkpoint };
-      logger.error({ finding: found }, "the index of the segments cannot be used: it is made anew from them");
+      logger.error({ finding: found }, "the segment index is unusable; rebuilding it from the segments");
       await failStop.guard("removing a damaged index", () => disk.removeTree(dbOptions.path));
     }
     return { index: new SegmentIndex(await openSegmentSets(await createLevelDb(dbOptions)), options), checkpoint: 0 };
   }
 
   /**
-   * Where a blob lies; undefined: in no segment, as far as this is known.
-   * @throws {DepositoError} as `last`; `storage-unreadable` also when the row is damaged: that says nothing of the blob.
+   * Returns the blob's row, or undefined if the index has no live record of it.
+   * @throws {DepositoError} as `last`; also `storage-unreadable` if the row is damaged, since the blob itself may be
+   * intact.
    */
   get(blobId: BlobId): SegmentRow | undefined {
     const last = this.last(blobId);
     if (last === "damaged")
-      throw new DepositoError("storage-unreadable", `where blob ${blobId} lies must be read from the segments again`);
+      throw new DepositoError(
+        "storage-unreadable",
+        `the index row of blob ${blobId} is damaged and must be rebuilt from the segments`,
+      );
     return last?.blob === undefined ? undefined : last;
   }
 
-  /** @throws {DepositoError} `storage-unreadable` when the disk does not show the row now; `storage-failed` when LevelDB is damaged. */
+  /**
+   * Returns the blob's row or tombstone.
+   * @throws {DepositoError} `storage-unreadable` if the disk cannot read the row; `storage-failed` if LevelDB is
+   * corrupt.
+   */
   last(blobId: BlobId): IndexEntry | "damaged" | undefined {
     for (const changes of [this.#pending, this.#writing]) if (changes.has(blobId)) return changes.get(blobId);
     const key = keyOf(blobId);
@@ -130,7 +147,7 @@ export class SegmentIndex {
     try {
       value = this.#db.get(key);
     } catch (error) {
-      throw this.#failure(`the index of the segments, asked for blob ${blobId},`, error);
+      throw this.#failure(`the segment index (lookup of blob ${blobId})`, error);
     }
     return value === undefined ? undefined : (this.#decode({ key, value }) ?? "damaged");
   }
@@ -140,7 +157,10 @@ export class SegmentIndex {
     return this.#damaged.size > 0;
   }
 
-  /** Every segment was held against the index: the rows that are still damaged stand for nothing. */
+  /**
+   * Deletes the rows that are still damaged. Call it after reconciling every segment, when no record can belong to
+   * them.
+   */
   async dropDamagedRows(): Promise<void> {
     await this.flush();
     const keys = [...this.#damaged].map(keyOf);
@@ -155,7 +175,7 @@ export class SegmentIndex {
     );
   }
 
-  /** Seen by every later call; in LevelDB with others, or when that is asked for. */
+  /** Makes the changes visible at once. They reach LevelDB with the next batch, or on `flush`. */
   put(changes: RowChanges): void {
     for (const [blobId, row] of changes) this.#pending.set(blobId, row);
     if (this.#pending.size >= batchRows) this.#flushing ??= this.#flush();
@@ -166,40 +186,43 @@ export class SegmentIndex {
     if (this.#pending.size > maxPendingRows) await this.flush();
   }
 
-  /** Resolves when LevelDB has every row there is now. @throws {DepositoError} `storage-failed` */
+  /** Resolves when all pending rows have been written to LevelDB. @throws {DepositoError} `storage-failed` */
   async flush(): Promise<void> {
     await this.#drain();
     this.#options.failStop.check();
   }
 
-  /** Resolves when all that was put is durable. @throws {DepositoError} `storage-failed` */
+  /** Resolves when every earlier `put` is durable. @throws {DepositoError} `storage-failed` */
   async sync(): Promise<void> {
     await this.flush();
     await this.#db.sync();
   }
 
-  /** Everything that stands in segments before `segment` has been put; durable when it resolves. */
+  /** Durably records that all segments before `segment` are indexed. The caller must have `put` all their rows. */
   async checkpoint(segment: number): Promise<void> {
     await this.sync();
     await this.#db.write([checkpointRow(segment)], { sync: true });
   }
 
-  /** At most `limit` rows of ids after `after`, in their order, with where to go on; undefined: that was all. */
+  /**
+   * Returns up to `limit` rows with ids after `after`, in id order. `next` is the cursor for the next page, or
+   * undefined at the end.
+   */
   async page(
     after: BlobId | undefined,
     limit: number,
   ): Promise<{ readonly rows: readonly SegmentRow[]; readonly next: BlobId | undefined }> {
     await this.flush();
     const found = await this.#db.first(blobsAfter(after), limit).catch((error: unknown) => {
-      throw this.#failure("the index of the segments", error);
+      throw this.#failure("the segment index", error);
     });
     const last = found.length < limit ? undefined : found.at(-1);
     return { rows: this.#decodeAll(found), next: last && readId(Buffer.from(last.key), 1) };
   }
 
   /**
-   * The content at this moment; what is put later is not in it. Everything put before must have been flushed. Once all its rows were
-   * walked over, a blob that there never was is not looked for in LevelDB any more.
+   * Returns a point-in-time view. The caller must flush earlier changes first. Iterating over all its rows also
+   * completes the Bloom filter.
    */
   snapshot(): { rows(after?: BlobId): AsyncGenerator<readonly SegmentRow[]>; close(): Promise<void> } {
     const snapshot = this.#db.snapshot();
@@ -218,7 +241,7 @@ export class SegmentIndex {
 
   async *#rowsOf(snapshot: LevelDbSnapshot, after: BlobId | undefined): AsyncGenerator<readonly SegmentRow[]> {
     let range = blobsAfter(after);
-    // A page has all its rows or fails; a longer walk tells only at its end that it has passed over some.
+    // Read in pages: a page is either complete or fails, whereas a long iterator reports skipped rows only at its end.
     for (let isLast = false; !isLast; ) {
       const rows = await snapshot.first(range, rowsPerPage);
       for (const { key } of rows) this.#bloomFilter.add(key);
@@ -231,7 +254,7 @@ export class SegmentIndex {
   }
 
   async #flush(): Promise<void> {
-    await Promise.resolve(); // rows of the same moment share the first batch
+    await Promise.resolve(); // lets rows from the same tick share the first batch
     try {
       while (this.#pending.size > 0) {
         this.#writing = this.#pending;
@@ -242,17 +265,20 @@ export class SegmentIndex {
         this.#writing = new Map();
       }
     } catch {
-      // kept by `failStop`: nothing is written any more, and what is leaving is still read from here
+      // `failStop` records the failure and blocks further writes. The unwritten rows stay readable in `#writing`.
     } finally {
       this.#flushing = undefined;
     }
   }
 
-  /** Of damaged files nothing is believed any more, so no small blob could be read until they are made anew, at the next start. */
+  /**
+   * Translates a read error. Corruption is fatal, because no small blob can be read until the next start rebuilds the
+   * index.
+   */
   #failure(what: string, error: unknown): Error {
     const { failStop } = this.#options;
     return classifyDiskError(error, "reading") === "corrupt"
-      ? failStop.fail("the index of the segments is damaged on disk; start this node again to have it made anew", error)
+      ? failStop.fail("the segment index is damaged on disk; restart this node to rebuild it", error)
       : readFailure(what, error, "storage-unreadable");
   }
 
@@ -265,13 +291,16 @@ export class SegmentIndex {
     if (decoded === undefined) {
       if (row.key.length === blobKeyBytes) this.#damaged.add(readId(Buffer.from(row.key), 1));
       this.#options.onDamage();
-      this.#options.logger.error({ key: Buffer.from(row.key).toString("hex") }, "a row of the index is damaged");
+      this.#options.logger.error(
+        { key: Buffer.from(row.key).toString("hex") },
+        "a row of the segment index is damaged",
+      );
     }
     return decoded;
   }
 }
 
-/** The same as `index.last`, for work that must go on: a row that cannot be read counts as a damaged one. */
+/** Like `index.last`, but never throws: an unreadable row is reported as damaged. */
 export function entryOrDamaged(index: SegmentIndex, blobId: BlobId): IndexEntry | "damaged" | undefined {
   try {
     return index.last(blobId);
@@ -280,7 +309,7 @@ export function entryOrDamaged(index: SegmentIndex, blobId: BlobId): IndexEntry 
   }
 }
 
-/** Records stand in the order in which they were written. */
+/** Whether `one` has an earlier position than `other`, and so was written earlier. */
 export function isBefore(one: IndexEntry, other: IndexEntry): boolean {
   return one.segment === other.segment ? one.offset < other.offset : one.segment < other.segment;
 }
@@ -296,14 +325,14 @@ async function openSegmentSets(store: LevelDbStore): Promise<Opened> {
 }
 
 /**
- * The LevelDB and what it says of itself; a text says why it is of no use. It is only a cache: what cannot be read of it, for
- * whatever reason, is made anew.
+ * Opens an existing index and reads its checkpoint and segment sets, or returns the reason why it is unusable. The
+ * index is only a cache, so the caller rebuilds it whatever the reason.
  */
 async function openExisting(options: LevelDbOptions): Promise<(Opened & { readonly checkpoint: number }) | string> {
   const { path, disk, memory } = options;
   let store: LevelDbStore | undefined;
   try {
-    // What was not synced is cut to a prefix: whatever the index has, it has all that came before.
+    // Truncates unsynced writes to a prefix, so that if the index has a write, it also has all earlier ones.
     await disk.repairLevelDb(path);
     store = new LevelDbStore(await disk.openLevelDb(path, memory), options);
     const value = store.get(checkpointKey);
@@ -353,13 +382,13 @@ function encodeRow([blobId, row]: [BlobId, IndexEntry | undefined]): Write {
   return { key, value };
 }
 
-/** Where a blob lies, from a row as LevelDB has it; undefined when the blob was removed, or the checksum is wrong. */
+/** Decodes a raw LevelDB row. Returns undefined for a tombstone or a wrong checksum. */
 export function decodeRow(row: Row): SegmentRow | undefined {
   const last = decodeIndexEntry(row);
   return last?.blob === undefined ? undefined : last;
 }
 
-/** Undefined when the checksum is wrong. */
+/** Returns undefined if the checksum is wrong. */
 function decodeIndexEntry(row: Row): IndexEntry | undefined {
   const [key, value] = [row.key, row.value].map((bytes) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
   if (key?.length !== blobKeyBytes || value === undefined) return undefined;

@@ -1,3 +1,8 @@
+/**
+ * Compares the records of a sealed segment with the segment index, and re-indexes those that the index has lost. The
+ * compactor does this before it deletes a segment, and to repair a damaged or incomplete index.
+ */
+
 import { DepositoError } from "../../../base/errors.ts";
 import type { Throttle } from "../../../base/flow/background-throttle.ts";
 import type { BlobId } from "../../../base/ids.ts";
@@ -15,33 +20,34 @@ export interface ReconcileOptions {
   readonly throttle: Throttle;
 }
 
-/** A record of a blob, and what the index said of that when it was asked. */
+/** A record to re-index, with the index entry that its blob had when it was checked. */
 interface UnindexedRecord {
   readonly row: SegmentRow;
   readonly previous: IndexEntry | "damaged" | undefined;
 }
 
-/** What became of one look at a segment. */
+/** The result of reconciling one segment. */
 export interface ReconcileResult {
-  /** How many blobs count again. */
+  /** The number of blobs that were re-indexed. */
   readonly reindexed: number;
-  /** Those whose last record is in the segment, needed or removed. */
+  /** The blobs, live or removed, whose latest record is in this segment. */
   readonly blobIds: readonly BlobId[];
-  /** Whether the index has any of its records as needed. */
+  /** Whether the index points to any record in this segment. */
   readonly hasLiveRecords: boolean;
 }
 
 /**
- * Holds what is in a sealed segment against the index, which is only a cache of where blobs are:
+ * Checks each record of a sealed segment against the index, which is only a cache of blob positions:
  *
- *   the index has this record, or says that it was removed    they agree
- *   it has a later record of the same blob                    that must be whole, or this one, if it is, is laid behind it
- *   it has an earlier record of the same blob                 this one counts if it is whole
- *   it has nothing, or a damaged row                          the record counts again
+ *   the index has                               action
+ *   this record, or a tombstone that covers it  none
+ *   a later record of the same blob             if that record is damaged and this one is intact, append a copy of this one
+ *   an earlier record of the same blob          re-index this record if it is intact
+ *   no row, or a damaged row                    re-index this record
  *
- * What counts again is listed like every blob, so garbage collection holds it against the catalog, and removes it if no row names it.
- * @throws what the disk says of what it does not show now; {DepositoError} `storage-unreadable` when the segment is not there, or the index
- *   cannot be read; the signal's reason
+ * A re-indexed blob is listed like any other, so garbage collection removes it if the catalog does not refer to it.
+ * @throws the system error if a read fails; {DepositoError} `storage-unreadable` if the segment is missing or the index
+ * cannot be read; the signal's reason
  */
 export async function reconcileSegment(
   options: ReconcileOptions,
@@ -54,8 +60,8 @@ export async function reconcileSegment(
   let hasLiveRecords = false;
   const read = async (offset: number, length: number) => {
     const part = await files.read(segment, offset, length);
-    // It would be taken for one that says nothing, and might be back when it is removed for that.
-    if (part === undefined) throw new DepositoError("storage-unreadable", `segment ${segment} is not there now`);
+    // A missing segment must not pass for an empty one: it could reappear just before compaction deletes it.
+    if (part === undefined) throw new DepositoError("storage-unreadable", `segment ${segment} is missing`);
     return part;
   };
   const unindexed = new Map<BlobId, UnindexedRecord>();
@@ -63,7 +69,7 @@ export async function reconcileSegment(
     if (unindexed.size === 0) return;
     const records = [...unindexed.values()];
     unindexed.clear();
-    // A killed process may have written them and not synced; what counts is told to the group as durable.
+    // A crashed process may have left these records unsynced, and indexed blobs are reported to the cluster as durable.
     if (reindexed === 0) await files.sync(segment);
     const apply = (batch: Parameters<Parameters<typeof appender.submit>[0]["apply"]>[0]) => {
       for (const { row, previous } of records) batch.reindex(row, previous);
@@ -77,7 +83,7 @@ export async function reconcileSegment(
         if (event.type === "skipped") continue;
         const { row } = event;
         const { blobId } = row.blob;
-        // Of a blob that has another record here, that one is known first.
+        // If the blob has an earlier record in this segment, index that record first.
         if (unindexed.has(blobId)) await reindex();
         await repairFromEarlierRecord(options, row);
         const previous = options.index.last(blobId);
@@ -110,8 +116,9 @@ async function shouldReindex(
 }
 
 /**
- * Where the later record of a blob is damaged, an earlier one that is whole is laid behind it. Did it only count again where it lies, the
- * later one would take its place back as soon as that one's segment is looked at.
+ * If a blob's latest record is damaged and the earlier record `row` is intact, appends a copy of the earlier record.
+ * Merely re-indexing it would not last: reconciling the later record's segment would point the index back at the later
+ * record.
  */
 async function repairFromEarlierRecord({ files, index, appender }: ReconcileOptions, row: SegmentRow): Promise<void> {
   const later = index.last(row.blob.blobId);
@@ -126,7 +133,7 @@ async function repairFromEarlierRecord({ files, index, appender }: ReconcileOpti
   });
 }
 
-/** A record with all its bytes as they were written; undefined where they are damaged, or not there now. */
+/** Reads and verifies a record. Returns undefined if it is damaged or its segment is missing. */
 async function readIntactRecord(
   files: SegmentFiles,
   { blob, segment, offset }: SegmentRow,

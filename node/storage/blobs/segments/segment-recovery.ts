@@ -1,3 +1,8 @@
+/**
+ * Crash recovery for the segment store. At startup it replays the segments written since the index's last checkpoint,
+ * adds their records to the index, and seals any segment that was left open.
+ */
+
 import type { BlobId } from "../../../base/ids.ts";
 import type { Logger } from "../../../base/telemetry/logger.ts";
 import { isUnreadable, type SegmentFiles } from "./segment-files.ts";
@@ -5,39 +10,41 @@ import { isSealed, SegmentFooter, scanSegment } from "./segment-footer.ts";
 import { entryOrDamaged, isBefore, type SegmentIndex, type SegmentRow } from "./segment-index.ts";
 import type { SegmentEvent } from "./segment-replay.ts";
 
-/** More segments than are written before somebody misses a folder. */
+/** Segment numbers to skip after an index rebuild: more than a node writes before an operator notices missing files. */
 const segmentNumberGap = 10_000;
 
 export interface RecoveryOptions {
   readonly files: SegmentFiles;
   readonly index: SegmentIndex;
-  /** Everything before this segment is in the index. */
+  /** All segments before this one are fully indexed. */
   readonly checkpoint: number;
   readonly logger: Logger;
 }
 
 /**
- * Puts into the index what it does not have for certain, in the order in which it was written, and makes it durable there.
- * Doing it again changes nothing, so it may be interrupted at any point. The number of the next segment.
+ * Indexes the segments from the checkpoint on, in write order, and syncs the index. Recovery is idempotent, so it may
+ * be interrupted at any point. Returns the number of the next segment.
  */
 export async function recoverSegments({ files, index, checkpoint, logger }: RecoveryOptions): Promise<number> {
   const numbers = files.numbers.filter((number) => number >= checkpoint);
   for (const number of numbers) {
     const first = await replay(files, index, number);
-    // What looks damaged is read again, since no later start looks at this segment.
+    // Read a segment that appears damaged a second time, because no later start will replay it.
     const { isRead, skipped, error } = first.isRead && first.skipped > 0 ? await replay(files, index, number) : first;
-    // What the disk does not show now is looked for again later, and the segment stays as it is.
+    // A segment with unreadable parts is left unchanged and marked for a later retry.
     await (isRead ? index.unread.delete(number) : index.unread.add(number));
     if (!isRead || skipped > 0)
       logger.warn(
         { segment: number, isRead, skipped, err: error },
-        "a part of a segment cannot be read, or was not written to its end",
+        "part of a segment is unreadable, damaged or incompletely written",
       );
   }
-  // The last ones may have been taken away for a while: none may get their numbers, which an index made anew does not know.
+  // The newest segments may be temporarily missing. A rebuilt index does not know their numbers, which must not be
+  // reused.
   const skipped = checkpoint === 0 && !files.mayBeUnmounted ? segmentNumberGap : 0;
   const next = Math.max(checkpoint, numbers.at(-1) ?? 0) + skipped + 1;
-  // Where none is there, their folder may be away: of the last one the index may still lack something.
+  // If no segment was found, the folder may be unmounted. Keep the checkpoint, since the last segment may not be fully
+  // indexed.
   if (numbers.length > 0 || checkpoint === 0) await index.checkpoint(next);
   return next;
 }
@@ -57,7 +64,7 @@ async function replay(files: SegmentFiles, index: SegmentIndex, number: number):
     return part;
   };
   try {
-    // What a killed process wrote and did not sync is seen, and built upon, from now on.
+    // A crashed process may have left data unsynced, and this process will rely on it.
     await files.sync(number);
     const footer = new SegmentFooter();
     for await (const events of scanSegment(files, number, read)) {
@@ -66,7 +73,7 @@ async function replay(files: SegmentFiles, index: SegmentIndex, number: number):
       index.put(changesOf(events, index));
       await index.flush();
     }
-    // What looks damaged may be read the next time.
+    // Do not seal a segment with skipped records: they may be readable next time, and the footer would omit them.
     if (isRead && skipped === 0 && !(await isSealed(files, number, read))) await files.seal(number, footer);
     return { isRead, skipped };
   } catch (error) {
@@ -75,7 +82,7 @@ async function replay(files: SegmentFiles, index: SegmentIndex, number: number):
   }
 }
 
-/** What was removed stays so: the index alone says it. */
+/** Returns the rows to index. Skips records that a tombstone covers, because only the index knows about removals. */
 function changesOf(events: readonly SegmentEvent[], index: SegmentIndex): ReadonlyMap<BlobId, SegmentRow> {
   const changes = new Map<BlobId, SegmentRow>();
   for (const event of events) {

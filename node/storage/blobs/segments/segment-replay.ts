@@ -1,3 +1,8 @@
+/**
+ * Scans a segment record by record, skipping damaged parts. Recovery and compaction fall back on this when a segment
+ * has no valid footer, as after a crash.
+ */
+
 import {
   type FoundRecord,
   findRecord,
@@ -8,25 +13,25 @@ import {
 } from "./segment-format.ts";
 import type { SegmentRow } from "./segment-index.ts";
 
-/** Bytes of one segment, from an offset on. */
+/** Reads up to `length` bytes of one segment at `offset`. */
 export type ReadSegment = (offset: number, length: number) => Promise<SegmentBytes | undefined>;
 
-/** What a segment tells, in the order in which it was written. */
+/** One finding of a scan. Events are in write order. */
 export type SegmentEvent =
   | { readonly type: "stored"; readonly row: SegmentRow }
-  /** A record that was not written to the end, or is damaged. */
+  /** A record that is incomplete or damaged. */
   | { readonly type: "skipped"; readonly offset: number };
 
-/** Between two windows others have their turn: in this one there are some two hundred records at most. */
+/** Other work can run between two windows. A window holds at most about two hundred records. */
 const windowBytes = 32 << 10;
 const zeroPage = Buffer.alloc(4096);
 const step = 32;
 
 /**
- * Reads a segment from its first record to its end, a window at a time. What cannot be read is skipped by looking for the
- * next record at every place where one may begin: a flip in one header must not hide the records behind it.
+ * Reads a segment from its first record to its end, one window at a time. After invalid bytes, it looks for the next
+ * record at every aligned offset, so that a bit flip in one header does not hide the records after it.
  *
- * Ends at once where the segment's own header is damaged, or the segment is gone.
+ * Stops at once if the segment's own header is damaged or the segment is missing.
  */
 export async function* replaySegment(
   number: number,
@@ -67,7 +72,7 @@ export async function* replaySegment(
   }
 }
 
-/** How long the record is; undefined when it is none that can be relied on. */
+/** Adds an event for an intact blob record. Returns the record's length, or undefined if the record is not valid. */
 function acceptRecord(found: FoundRecord | undefined, segment: number, offset: number, events: SegmentEvent[]) {
   if (found === undefined || found.type === "cut-off") return undefined;
   if (found.type === "removals") return found.lengthBytes;
@@ -76,7 +81,7 @@ function acceptRecord(found: FoundRecord | undefined, segment: number, offset: n
   return found.lengthBytes;
 }
 
-/** How many zeros, in whole steps, are there; few or many. */
+/** Returns how many zero bytes to skip at `from`: a page, one alignment step, or none. */
 function zerosAt(bytes: Buffer, from: number): number {
   for (const length of [zeroPage.length, step]) {
     const slice = bytes.subarray(from, from + length);

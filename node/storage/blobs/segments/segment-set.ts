@@ -1,3 +1,8 @@
+/**
+ * A persistent set of segment numbers, stored in the LevelDB of the segment index. The index keeps two: the segments
+ * that are being compacted, and those that could not be read completely.
+ */
+
 import { crc32 } from "node:zlib";
 import type { LevelDbStore } from "../../disk/leveldb-store.ts";
 import { readUInt64, writeUInt64 } from "../blob-format.ts";
@@ -5,7 +10,9 @@ import { readUInt64, writeUInt64 } from "../blob-format.ts";
 const keyBytes = 9;
 const maxSegments = 1_000_000;
 
-/** A set of segments that the index keeps: each a row, one letter and the number, with the CRC-32 of both. */
+/**
+ * Each member is one row. The key is a one-letter prefix and the segment number; the value is the CRC-32 of the key.
+ */
 export class SegmentSet {
   readonly #db: LevelDbStore;
   readonly #keyPrefix: number;
@@ -20,7 +27,7 @@ export class SegmentSet {
   static async open(db: LevelDbStore, keyPrefix: string): Promise<SegmentSet> {
     const code = keyPrefix.charCodeAt(0);
     const rows = await db.first({ from: Buffer.of(code), before: Buffer.of(code + 1) }, maxSegments);
-    // A damaged key may name a segment that there is not: it is looked for in vain.
+    // A damaged key may name a segment that does not exist, which only costs a failed lookup.
     const keys = rows.map(({ key }) => Buffer.from(key)).filter((key) => key.length === keyBytes);
     return new SegmentSet(
       db,
@@ -43,7 +50,7 @@ export class SegmentSet {
     await this.#db.write([{ key, value }], { sync: true });
   }
 
-  /** A power cut may bring it back. */
+  /** Not synced: a power failure may undo the deletion. */
   async delete(segment: number): Promise<void> {
     if (!this.#segments.delete(segment)) return;
     await this.#db.write([{ key: this.#keyOf(segment), value: undefined }], { sync: false });

@@ -1,3 +1,8 @@
+/**
+ * Stores small blobs in segments: append-only files that many blobs share, so that one sync covers many writes. This is
+ * the small-blob half of the blob store; it wires together the appender, the index, recovery and the compactor.
+ */
+
 import { hash } from "node:crypto";
 import { DepositoError } from "../../../base/errors.ts";
 import { type Throttle, throttlePages } from "../../../base/flow/background-throttle.ts";
@@ -39,34 +44,35 @@ export interface SegmentStoreOptions {
   readonly coalescer: Coalescer | undefined;
   readonly newSalt: () => Uint8Array;
   readonly nextStaged: () => Staged;
-  /** When there is time for what nobody waits for. */
+  /** Throttles background work. */
   readonly throttle: Throttle;
 }
 
-/** What became of blobs that were to go: those that lie in no segment are told. */
+/** The result of a removal, plus the ids that were not found in any segment. */
 export interface SegmentCollectResult extends CollectResult {
   readonly notInSegments: readonly BlobId[];
 }
 
-/** Told of a read that failed. */
+/** Called when a read fails. */
 type OnFailure = (error: DepositoError) => void;
 
-/** Fewer than the rows of a catalog that are read at once to be held against them. */
+/** Smaller than the number of catalog rows that are read at once for comparison with these ids. */
 const idsPerPage = 250;
 const anyStaged = staged(Number.MAX_SAFE_INTEGER);
 const digestMismatch = { failed: "digest-mismatch" } as const;
 
 /**
- * Every small blob, in append-only files that many share (the tree is drawn in `layout.ts`, the file in `segment-format.ts`).
+ * `layout.ts` shows the directory tree, and `segment-format.ts` the file format.
  *
- *   store, remove, collect ──► appender: one write, one sync for all that wait ──► index ──► acknowledged
+ *   store, remove, collect ──► appender: one write and one sync for all queued requests ──► index ──► acknowledged
  *   open ──► index ──► one read of the whole record
  *
- * Segments hold blobs and nothing else; which of them were removed stands in the index. On opening, what was appended since the index was
- * last synced is read again, and the next record goes into a new segment: never behind a tail that is not known. An index made anew from all
- * segments brings removed blobs back that still lie there: they are orphaned, and collected as such.
+ * Segments hold only blobs; removals are recorded in the index. On opening, the store replays everything appended since
+ * the last checkpoint and starts a new segment, so it never appends after a possibly torn tail. Rebuilding the index
+ * from all segments brings back removed blobs that were not yet compacted away. Garbage collection removes them as
+ * orphans.
  *
- * A segment that is not there, or cannot be read, may be there again tomorrow: its rows stay.
+ * The rows of a missing or unreadable segment are kept, because the segment may come back.
  */
 export class SegmentStore {
   readonly #options: SegmentStoreOptions;
@@ -75,7 +81,7 @@ export class SegmentStore {
   readonly #usage = new SegmentUsage();
   readonly #appender: SegmentAppender;
   readonly #compactor: SegmentCompactor;
-  /** As the index was when the store was opened, until all of it is counted. */
+  /** A snapshot of the index taken at opening, kept until all its rows are counted. */
   #initialSnapshot: ReturnType<SegmentIndex["snapshot"]> | undefined;
   #countedThrough: BlobId | undefined;
 
@@ -90,7 +96,7 @@ export class SegmentStore {
     this.#initialSnapshot = index.snapshot();
   }
 
-  /** Makes what is missing of the tree, and brings the index up to what the segments say. */
+  /** Creates any missing directories, and brings the index up to date with the segments. */
   static async open(options: SegmentStoreOptions): Promise<SegmentStore> {
     const { layout, disk, failStop, logger, metrics } = options;
     const files = await failStop.guard("opening the segments", () =>
@@ -103,8 +109,8 @@ export class SegmentStore {
   }
 
   /**
-   * Blobs with their bytes, verified; one result each.
-   * @throws {DepositoError} `not-enough-space`: then none of them is kept.
+   * Verifies and stores blobs, and returns one result for each.
+   * @throws {DepositoError} `not-enough-space`, in which case none of them is stored.
    */
   async store(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
     const { nextStaged } = this.#options;
@@ -128,7 +134,7 @@ export class SegmentStore {
   }
 
   /**
-   * The record of a blob, in memory; undefined when it lies in no segment.
+   * Reads a blob's record into memory. Returns undefined if the blob is in no segment.
    * @throws {DepositoError} `blob-damaged`, `storage-unreadable`
    */
   async open(blobId: BlobId, onFailure: OnFailure): Promise<BlobContent | undefined> {
@@ -141,13 +147,13 @@ export class SegmentStore {
     }
   }
 
-  /** The plain bytes of a blob, compared with nothing; undefined when it lies in no segment. @throws as `open` */
+  /** Reads a blob's payload without verifying it. Returns undefined if the blob is in no segment. @throws as `open` */
   async readUnverified(blobId: BlobId): Promise<Buffer | undefined> {
     const found = await this.#lookUp(blobId);
     return found?.read.bytes.subarray(headerBytes, headerBytes + found.row.blob.sizeBytes);
   }
 
-  /** Whether the index has blobs, and their folder may not be the one that is there. */
+  /** Whether the index lists blobs although the folder looks like an empty mount point. */
   async isFolderMissing(): Promise<boolean> {
     if (!this.#files.mayBeUnmounted) return false;
     for (let after: BlobId | undefined; ; ) {
@@ -157,25 +163,26 @@ export class SegmentStore {
     }
   }
 
-  /** Whether a blob may lie here of which nothing is known: a segment could not be read to its end. */
+  /** Whether a segment could not be read completely, and so may hold blobs that the index lacks. */
   get hasUnknownBlobs(): boolean {
     return this.#index.unread.all.size > 0;
   }
 
-  /** Whether rows of the index are damaged: the blobs that they are of are not counted until they are read from the segments again. */
+  /** Whether the index has damaged rows. Their blobs are not counted until the rows are rebuilt from the segments. */
   get hasDamagedRows(): boolean {
     return this.#index.hasDamaged;
   }
 
-  /** What the index says of a blob. @throws {DepositoError} `storage-unreadable` */
+  /** Returns a blob's metadata from the index. @throws {DepositoError} `storage-unreadable` */
   find(blobId: BlobId): StoredBlob | undefined {
     const row = this.#index.get(blobId);
     return row !== undefined && this.#files.has(row.segment) ? row.blob : undefined;
   }
 
   /**
-   * Lays a blob behind all that was said of it before, since one that was removed may count again: a start reads it from there, and an earlier
-   * release finds no older word that it was removed. Whoever is to rely on it asks for this first. False when it lies in no segment.
+   * Appends a new copy of a blob's record. Call this before relying on an existing blob, which may have been removed
+   * and then re-indexed. Recovery finds the new copy, and it follows any removal record that an earlier release would
+   * honor. Returns false if the blob is in no segment.
    * @throws {DepositoError} `blob-damaged`, `storage-unreadable`, `not-enough-space`
    */
   async ensureDurable(blobId: BlobId): Promise<boolean> {
@@ -188,21 +195,21 @@ export class SegmentStore {
     return true;
   }
 
-  /** False when the blob lies in no segment for certain. */
+  /** Returns false only if the blob is certainly in no segment. */
   mayHold(blobId: BlobId): boolean {
     try {
       return this.#index.get(blobId) !== undefined;
     } catch {
-      return true; // a damaged index cannot tell
+      return true; // the row is unreadable, so the blob may exist
     }
   }
 
-  /** Removes blobs; durable when it resolves. Those that lie in no segment are told. */
+  /** Removes blobs durably. Returns the ids that were in no segment. */
   async remove(blobIds: readonly BlobId[]): Promise<readonly BlobId[]> {
     return (await this.collect(blobIds, anyStaged)).notInSegments;
   }
 
-  /** Removes those staged at `maxStaged` or before; durable when it resolves. */
+  /** Durably removes the given blobs whose staging sequence number is at most `maxStaged`. */
   async collect(blobIds: readonly BlobId[], maxStaged: Staged): Promise<SegmentCollectResult> {
     let collected: SegmentCollectResult = { files: 0, bytes: 0, lowestRemaining: undefined, notInSegments: [] };
     await this.#appender.submit({
@@ -215,18 +222,18 @@ export class SegmentStore {
     return collected;
   }
 
-  /** Ids after `after` in their order, some hundreds at a time. */
+  /** Yields the ids after `after` in order, a few hundred at a time. */
   async *blobIds(after: BlobId | undefined): AsyncGenerator<readonly BlobId[], void, void> {
     const returned = await this.#files.rescan();
-    // The index may not know of what is in them.
+    // The index may lack the records of segments that reappeared.
     if (returned.length > 0) this.#compactor.schedule(returned);
     this.#compactor.retryDeferred();
     yield* this.#idsWhere(after, (segment) => this.#files.has(segment));
   }
 
   /**
-   * Of blobs whose segment is not there. It was taken away or removed, and damage in the index has cost the rows that said
-   * that its blobs were: only the catalog can tell whether they are still needed.
+   * Yields the ids of blobs whose segment is missing. Either the file disappeared, or it was compacted and index damage
+   * lost the newer rows. Only the catalog can decide whether these blobs are still needed.
    */
   async *missingIds(): AsyncGenerator<readonly BlobId[], void, void> {
     const isMissing = (segment: number) => !this.#files.has(segment);
@@ -234,7 +241,8 @@ export class SegmentStore {
   }
 
   /**
-   * Counts what there was on opening; `usage` is exact from then on. Called again, it goes on where the disk did not show the index.
+   * Counts the blobs that existed at opening; `usage` is exact afterwards. After a read error, the next call resumes
+   * where this one stopped.
    * @throws the signal's reason; {DepositoError} `storage-unreadable`
    */
   async count(throttle: Throttle, signal: AbortSignal): Promise<void> {
@@ -250,7 +258,7 @@ export class SegmentStore {
     this.#compactor.schedule(this.#files.numbers);
   }
 
-  /** Until so much of the disk is free, segments go of which most is needed. */
+  /** Compacts even segments that are mostly live, until `freeBytes` of the disk are free. */
   reclaimSpace(freeBytes: number): void {
     this.#compactor.reclaimSpace(freeBytes);
   }
@@ -259,7 +267,7 @@ export class SegmentStore {
     return this.#usage.total();
   }
 
-  /** Resolves when every change begun is done. Nothing may be begun afterwards. */
+  /** Waits for all changes in flight and closes the files. Do not start changes afterwards. */
   async close(): Promise<void> {
     await this.#compactor.stop();
     await this.#appender.close();
@@ -277,7 +285,7 @@ export class SegmentStore {
     } while (from !== undefined);
   }
 
-  /** Follows a record that is moved while it is read. */
+  /** Finds and reads a blob's record, and retries if compaction moves the record during the read. */
   async #lookUp(blobId: BlobId): Promise<{ readonly row: SegmentRow; readonly read: SegmentBytes } | undefined> {
     for (let row = this.#index.get(blobId); row !== undefined; ) {
       const read = await this.#read(row);
@@ -299,8 +307,8 @@ export class SegmentStore {
 }
 
 /**
- * The checksums of the bytes, if they are those of the blob. A wrong checksum may be the mistake of who made it, so only the hash proves
- * the bytes wrong.
+ * Returns the blob's checksums, or undefined if the bytes do not match its metadata. A matching `checksum` saves
+ * hashing. A mismatch may be the sender's error, so the sha256 then decides.
  */
 function verifiedChecksums({ info, bytes, checksum }: SmallBlob): Checksums | undefined {
   if (bytes.length !== info.sizeBytes) return undefined;
@@ -316,7 +324,7 @@ function contentOf({ blob, segment, offset }: SegmentRow, { bytes, salt }: Segme
   const content = inMemoryContent({ blobId, onFailure }, bytes, { location: recordLocation(salt, offset) });
   const { sizeBytes, sha256, staged: number } = content.header.blob;
   if (sizeBytes !== blob.sizeBytes || sha256 !== blob.sha256 || number !== blob.staged)
-    throw damaged("the index says other things of it than its header");
+    throw damaged("its header does not match its row in the segment index");
   return content;
 }
 
@@ -329,7 +337,7 @@ function collectInBatch(batch: AppendBatch, blobIds: readonly BlobId[], maxStage
     const row = batch.rowOf(blobId);
     if (row === undefined) notInSegments.push(blobId);
     else if (row === "damaged") {
-      // When it was staged is not known: only a removal whatever it is does so.
+      // The staging sequence number is unknown, so only an unconditional removal applies.
       if (maxStaged === anyStaged) batch.remove(blobId);
     } else if (row.blob.staged > maxStaged) lowestRemaining = minStaged(lowestRemaining, row.blob.staged);
     else {
@@ -341,7 +349,7 @@ function collectInBatch(batch: AppendBatch, blobIds: readonly BlobId[], maxStage
   return { files, bytes, lowestRemaining, notInSegments };
 }
 
-/** The lower of two numbers that may not be there. */
+/** Returns the lower of two optional sequence numbers. */
 export function minStaged(one: Staged | undefined, other: Staged | undefined): Staged | undefined {
   if (one === undefined || other === undefined) return one ?? other;
   return one < other ? one : other;

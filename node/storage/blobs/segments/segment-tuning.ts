@@ -1,17 +1,19 @@
-/** How blobs are laid into segments. Other numbers are for tests, which want many small segments. */
+/** The size limits of the segment store: which blobs count as small, and how large segments and batches may grow. */
+
+/** Tests override these values to get many small segments. */
 export interface SegmentTuning {
-  /** Blobs of more bytes are a file each; −1: every blob is. */
+  /** A blob larger than this gets a file of its own. With −1, every blob does. */
   readonly limitBytes: number;
-  /** Behind so many bytes the next segment is begun. */
+  /** A new segment is started once the current one reaches this size. */
   readonly segmentBytes: number;
-  /** So many zeros are written ahead at a time: a write that does not lengthen its file is synced without its metadata. */
+  /** The number of zero bytes preallocated at a time. A write that does not extend its file needs no metadata sync. */
   readonly preallocateBytes: number;
-  /** What one round takes at most, unless a single call brings more. */
+  /** The maximum size of a batch, in bytes and in blobs. A single request may exceed it. */
   readonly batchBytes: number;
   readonly batchBlobs: number;
-  /** What is still needed of a segment is moved out of it so many bytes at a time. */
+  /** Compaction copies live records in batches of this size. */
   readonly compactionBatchBytes: number;
-  /** Nothing is moved where that would leave less room on the disk. */
+  /** Compaction skips a segment if copying its records would leave less free space than this. */
   readonly compactionReserveBytes: number;
 }
 
@@ -19,8 +21,8 @@ const maxSegmentBytes = 64 << 20;
 const minSegmentBytes = 8 << 20;
 
 /**
- * Segments of at most a quarter of what is kept free: a disk that took all it may still has room for what is left of one of
- * them, and so can give back the others' room.
+ * Sizes segments at a quarter of the free-space reserve, within fixed bounds. A disk filled up to the reserve then
+ * still has space for the live records of one segment, so compaction can proceed.
  */
 export function segmentTuningFor(minFreeBytes: number): SegmentTuning {
   const segmentBytes = Math.min(Math.max(Math.floor(minFreeBytes / 4), minSegmentBytes), maxSegmentBytes);

@@ -1,19 +1,24 @@
+/**
+ * Keeps an in-memory count of the live blobs and bytes in each segment. The compactor uses it to find sparse segments,
+ * and the blob store to report its usage.
+ */
+
 import { blobRecordBytes } from "./segment-format.ts";
 import type { SegmentRow } from "./segment-index.ts";
 
-/** What lies in the segments and is still needed; nothing is told until all rows of an opened index were counted. */
+/** Totals are zero until all rows that the index had at opening have been counted. */
 export class SegmentUsage {
   #isCounted = false;
-  /** Blobs that are needed, their plain bytes, and what their records take, by segment. */
+  /** By segment number: the live blobs, their payload bytes, and the space that their records take. */
   readonly #live = new Map<number, { count: number; bytes: number; recordBytes: number }>();
 
-  /** A blob got a place, another one, or none any more. */
+  /** Records that a blob was added (no `from`), moved, or removed (no `to`). */
   recordMove(from: SegmentRow | undefined, to: SegmentRow | undefined): void {
     if (from !== undefined) this.#add(from, -1);
     if (to !== undefined) this.#add(to, 1);
   }
 
-  /** Every row has been reported as moved to where it is. */
+  /** Called once every existing row has been passed to `recordMove`. */
   markCounted(): void {
     this.#isCounted = true;
   }
@@ -22,22 +27,25 @@ export class SegmentUsage {
     return this.#isCounted;
   }
 
-  /** Those that hold something that is needed. */
+  /** The segments that hold live blobs. */
   get segments(): readonly number[] {
     return [...this.#live].filter(([, { count }]) => count > 0).map(([segment]) => segment);
   }
 
-  /** What one segment holds that is needed. */
+  /** The number and size of the live records in one segment. */
   liveIn(segment: number): { readonly count: number; readonly recordBytes: number } {
     return this.#live.get(segment) ?? { count: 0, recordBytes: 0 };
   }
 
-  /** A segment of which nothing is needed, whatever its sum says. */
+  /** Resets the count of a segment that is known to have no live records. */
   forget(segment: number): void {
     this.#live.delete(segment);
   }
 
-  /** Blobs and their plain bytes. One that the count has missed may be removed: peers would refuse a sum below nothing. */
+  /**
+   * Returns the number of blobs and their payload bytes. Removing a blob that the count missed can make a sum negative,
+   * which peers would reject, so sums are clamped at zero.
+   */
   total(): { readonly files: number; readonly bytes: number } {
     const total = { files: 0, bytes: 0 };
     for (const { count, bytes } of this.#isCounted ? this.#live.values() : []) {

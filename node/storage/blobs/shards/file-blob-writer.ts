@@ -1,3 +1,8 @@
+/**
+ * The write path for a large blob. Streams the bytes into a staging file, verifies and syncs them, and publishes the
+ * file by renaming it into its shard directory.
+ */
+
 import { createHash, type Hash } from "node:crypto";
 import { totalLength } from "../../../base/chunks.ts";
 import { DepositoError } from "../../../base/errors.ts";
@@ -14,7 +19,10 @@ import type { Shard } from "./shard.ts";
 
 export interface FileBlobWriterOptions {
   readonly blobId: BlobId;
-  /** The commit brings a checksum of the bytes, which were hashed already. */
+  /**
+   * Whether the caller has already hashed the bytes and will pass their checksum to `commit`. The writer then skips
+   * SHA-256.
+   */
   readonly hasChecksum: boolean;
   readonly stagePath: string;
   readonly shard: Shard;
@@ -23,24 +31,27 @@ export interface FileBlobWriterOptions {
   readonly metrics: BlobMetrics;
   readonly writeBuffers: WriteBufferPool;
   readonly nextStaged: () => Staged;
-  /** Called when it is visible, durably, and before that is told. */
+  /** Called once the blob is durably published, before the commit resolves. */
   readonly onPublished: (blobId: BlobId) => Promise<void>;
-  /** Called once, when the stage is gone: committed or removed. */
+  /** Called once, when the staging file has been published or removed. */
   readonly onEnd: (writer: FileBlobWriter) => void;
 }
 
-/** A sync is begun behind every so many bytes, so that the one at the end, and the log's beside it, need not wait long. */
+/**
+ * A background sync starts after this many bytes, so that the final sync and concurrent syncs of the log stay short.
+ */
 const syncEveryBytes = 16 * 1024 * 1024;
 
 /**
- * Streams one blob into its stage.
+ * The states of the writer:
  *
  *   writing ──commit()──────────────────► committing ──► committed
  *      ├─────seal()──► sealed ──publish()──────┘
  *      └─────cancel(), or a failure──► removed
  *
- * Chunks are gathered into batches, since each write wakes a thread. It holds two at most: one is gathered while another is written. Where
- * others have taken them all, each chunk is written by itself. So is one as large as a batch, without a copy.
+ * Small chunks are buffered, because each write wakes a thread. The writer holds at most two buffers, and fills one
+ * while the other is written. A chunk is written directly, without a copy, if it is at least as large as a buffer or if
+ * the pool has no buffer left.
  */
 export class FileBlobWriter implements BlobWriter {
   readonly blobId: BlobId;
@@ -48,18 +59,18 @@ export class FileBlobWriter implements BlobWriter {
   readonly #fd: number;
   readonly #sha256: Hash | undefined;
   readonly #table: BlockTable;
-  /** What was taken last, and is not handed to the disk yet, fills so much of it. */
+  /** Holds the `#bufferedBytes` most recent bytes, which have not been written yet. */
   #buffer: Buffer | undefined;
   #bufferedBytes = 0;
-  /** The write under way; its failure is met by the next lot, or by the commit. */
+  /** The write in flight. If it fails, the next write or the commit throws the error. */
   #writing: Promise<void> = Promise.resolve();
-  /** Where the next lot goes in the file. */
+  /** The file offset of the next write. */
   #position = headerBytes;
   #sizeBytes = 0;
   #lastSyncPosition = 0;
   #syncInFlight: Promise<void> = Promise.resolve();
   #state: "writing" | "sealed" | "committing" | "committed" | "removed" = "writing";
-  /** The call under way, never rejecting; removal and closing wait for it. */
+  /** The call in flight, which `cancel` waits for. Never rejects. */
   #inFlight: Promise<unknown> = Promise.resolve();
   #busy = false;
   #removal: Promise<void> = Promise.resolve();
@@ -75,7 +86,9 @@ export class FileBlobWriter implements BlobWriter {
 
   static async open(options: FileBlobWriterOptions): Promise<FileBlobWriter> {
     await options.shard.prepare();
-    const fd = await guardStaging(options.failStop, "making a stage", () => options.disk.create(options.stagePath));
+    const fd = await guardStaging(options.failStop, "creating a staging file", () =>
+      options.disk.create(options.stagePath),
+    );
     return new FileBlobWriter(options, fd);
   }
 
@@ -115,8 +128,8 @@ export class FileBlobWriter implements BlobWriter {
   }
 
   /**
-   * The first half of a commit, of a blob whose bytes are in memory: all is verified, written and synced, nothing is visible, and
-   * it can still be cancelled.
+   * The first half of a commit, for a blob in memory: verifies, writes and syncs the bytes. The blob is not visible yet
+   * and can still be cancelled.
    * @throws {DepositoError} as `commit`.
    */
   async seal(
@@ -135,7 +148,7 @@ export class FileBlobWriter implements BlobWriter {
     });
   }
 
-  /** The second half: what was sealed becomes visible, durably. */
+  /** The second half of a commit: makes the sealed blob visible, durably. */
   async publish(blob: StoredBlob): Promise<void> {
     invariant(this.#state === "sealed", () => `blob ${this.blobId} is ${this.#state}, not sealed`);
     this.#state = "committing";
@@ -143,17 +156,17 @@ export class FileBlobWriter implements BlobWriter {
   }
 
   async cancel(): Promise<void> {
-    // Nothing more may begin meanwhile.
-    this.#failure ??= { error: new DepositoError("upload-aborted", `blob ${this.blobId} was given up`) };
+    // Reject new calls while waiting for the one in flight.
+    this.#failure ??= { error: new DepositoError("upload-aborted", `blob ${this.blobId} was aborted`) };
     await this.#inFlight;
     if (this.#state !== "writing" && this.#state !== "sealed") return await this.#removal;
     this.#removal = this.#remove();
     await this.#removal;
   }
 
-  /** Runs one call; when it fails, the stage is removed and every later call fails likewise. */
+  /** Runs one call. If it fails, the staging file is removed and every later call fails with the same error. */
   async #exclusively<Result>(task: () => Promise<Result>): Promise<Result> {
-    invariant(!this.#busy, () => `blob ${this.blobId}: a call began before the one before had ended`);
+    invariant(!this.#busy, () => `blob ${this.blobId}: a call started before the previous one finished`);
     this.#busy = true;
     const running = this.#removeOnFailure(task);
     this.#inFlight = running.catch(() => undefined);
@@ -178,14 +191,17 @@ export class FileBlobWriter implements BlobWriter {
     invariant(this.#state === "writing", () => `blob ${this.blobId} is ${this.#state} already`);
   }
 
-  /** The next plain bytes, as they are counted and checked. */
+  /** Adds the next payload bytes to the hash, the CRC table and the size. */
   #add(bytes: Uint8Array): void {
     this.#sha256?.update(bytes);
     this.#table.add(bytes);
     this.#sizeBytes += bytes.length;
   }
 
-  /** Resolves once the lot before is written: a slow disk holds up whoever sends. */
+  /**
+   * Starts writing the buffer once the previous write has finished, so that a slow disk applies backpressure to the
+   * sender.
+   */
   async #flushBuffer(buffer: Buffer): Promise<void> {
     await this.#writing;
     this.#buffer = undefined;
@@ -194,7 +210,7 @@ export class FileBlobWriter implements BlobWriter {
     this.#writing.catch(() => undefined);
   }
 
-  /** Writes the chunk from where it lies, behind what was gathered. */
+  /** Writes any buffered bytes and then the chunk, without copying the chunk. */
   async #writeDirect(chunk: Uint8Array): Promise<void> {
     await this.#writing;
     await this.#append([...this.#buffered, chunk]);
@@ -209,28 +225,28 @@ export class FileBlobWriter implements BlobWriter {
     const { failStop, disk } = this.#options;
     const at = this.#position;
     this.#position += totalLength(parts);
-    await guardStaging(failStop, "writing a stage", () => disk.write(this.#fd, parts, at));
+    await guardStaging(failStop, "writing a staging file", () => disk.write(this.#fd, parts, at));
     if (this.#position - this.#lastSyncPosition < syncEveryBytes) return;
-    await this.#syncInFlight; // bounds what is not yet on disk to twice that
+    await this.#syncInFlight; // limits unsynced data to twice `syncEveryBytes`
     this.#lastSyncPosition = this.#position;
-    this.#syncInFlight = failStop.guard("syncing a stage", () => disk.syncFile(this.#fd));
-    this.#syncInFlight.catch(() => undefined); // kept by `failStop`, and met again by the next await
+    this.#syncInFlight = failStop.guard("syncing a staging file", () => disk.syncFile(this.#fd));
+    this.#syncInFlight.catch(() => undefined); // `failStop` records the error, and the next await rethrows it
   }
 
-  /** What came, if it is what was expected; it gets its number. */
+  /** Checks the size and digest of the received bytes, and assigns the blob its staging sequence number. */
   #verify(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, hasSameChecksum = false): StoredBlob {
     if (this.#sizeBytes !== expected.sizeBytes)
-      throw new DepositoError("size-mismatch", `${this.#sizeBytes} bytes came instead of ${expected.sizeBytes}`);
+      throw new DepositoError("size-mismatch", `expected ${expected.sizeBytes} bytes, received ${this.#sizeBytes}`);
     const { sha256 } = expected;
     if (this.#sha256 === undefined ? !hasSameChecksum : this.#sha256.digest("hex") !== sha256)
-      throw new DepositoError("digest-mismatch", `the bytes that came are not those with sha256 ${sha256}`);
+      throw new DepositoError("digest-mismatch", `the received bytes do not match sha256 ${sha256}`);
     return { blobId: this.blobId, sizeBytes: this.#sizeBytes, sha256, staged: this.#options.nextStaged() };
   }
 
   async #sync(): Promise<void> {
     const { failStop, disk, metrics } = this.#options;
     await this.#syncInFlight;
-    await failStop.guard("syncing a stage", () => disk.syncFile(this.#fd));
+    await failStop.guard("syncing a staging file", () => disk.syncFile(this.#fd));
     metrics.fileSyncs.inc();
   }
 
@@ -242,7 +258,7 @@ export class FileBlobWriter implements BlobWriter {
     this.#close();
   }
 
-  /** Writes the last bytes, and what stands before and behind them all. */
+  /** Writes the remaining payload, the CRC table and the header. */
   async #writeTailAndHeader(
     blob: StoredBlob,
     { table, tableCrc }: ReturnType<BlockTable["finish"]>,
@@ -251,7 +267,7 @@ export class FileBlobWriter implements BlobWriter {
     const { failStop, disk } = this.#options;
     const header = encodeHeader({ blob, tableCrc });
     const write = (parts: readonly Uint8Array[], at: number) =>
-      guardStaging(failStop, "writing a stage", () => disk.write(this.#fd, parts, at));
+      guardStaging(failStop, "writing a staging file", () => disk.write(this.#fd, parts, at));
     if (this.#position === headerBytes) {
       await write([header, ...tail, table], 0);
     } else {
@@ -263,11 +279,11 @@ export class FileBlobWriter implements BlobWriter {
   async #remove(): Promise<void> {
     const { failStop, disk, stagePath } = this.#options;
     this.#state = "removed";
-    // The descriptor is still in use; a failure was met already, or does not matter any more.
+    // Wait until the descriptor is idle. Any error has already been reported or is irrelevant now.
     await this.#writing.catch(() => undefined);
     await this.#syncInFlight.catch(() => undefined);
     this.#close();
-    await failStop.guard("removing a stage", () => disk.unlink(stagePath));
+    await failStop.guard("removing a staging file", () => disk.unlink(stagePath));
   }
 
   #releaseBuffer(): void {

@@ -1,3 +1,8 @@
+/**
+ * Manages the `<id>.links` folders that hold the payload of the linked blobs in one shard directory
+ * (`linked-format.ts`). It counts each folder's readers and writers, and deletes the folder once nothing needs it.
+ */
+
 import { join } from "node:path";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { type BlobId, parseBlobId } from "../../../base/ids.ts";
@@ -12,31 +17,33 @@ import { isPlainFile, openBlobContent } from "../blob-reader.ts";
 import { folderSuffix, sizeOfNames } from "../linked-format.ts";
 
 export interface LinkFoldersOptions {
-  /** Of the shard directory. */
+  /** The path of the shard directory. */
   readonly path: string;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
-  /** Resolves once every name that can be seen there is durable. */
+  /** Resolves once every name currently in the shard directory is durable. */
   readonly waitDurable: () => Promise<void>;
 }
 
-/** The blob that a name in a shard directory is the folder of. */
+/** Returns the id of the blob whose link folder has this name, or undefined for any other name. */
 export function ownerOfFolder(name: string): BlobId | undefined {
   return name.endsWith(folderSuffix) ? parseBlobId(name.slice(0, -folderSuffix.length)) : undefined;
 }
 
 /**
- * The folders of the linked blobs in one shard directory. A folder is durable before its blob's file appears. It is removed
- * only when that file is durably gone, or holds the bytes itself, and no reader or writer uses the folder: readers open its
- * files one after the other, and must reach the end of a blob that is deleted meanwhile.
+ * A folder is durable before its blob's file appears. It is deleted only when both of these hold:
+ *
+ * - The blob's file is durably deleted, or has been replaced by a file that holds the payload itself.
+ * - No reader or writer uses the folder. A reader opens the extents one at a time, and must be able to finish even if
+ *   the blob is deleted concurrently.
  */
 export class LinkFolders {
   readonly #options: LinkFoldersOptions;
   /** How many readers and writers each blob has. */
   readonly #refCounts = new Map<BlobId, number>();
-  /** Blobs whose folder may be needless, and could not be removed yet. */
+  /** Blobs whose folder may be obsolete but has not been removed yet. */
   readonly #cleanupCandidates = new Set<BlobId>();
-  /** One at a time, so that none acts on what it saw before another. Never rejects. */
+  /** Serializes removals, so that none acts on state that another has changed. Never rejects. */
   #removals: Promise<void> = Promise.resolve();
 
   constructor(options: LinkFoldersOptions) {
@@ -47,14 +54,17 @@ export class LinkFolders {
     return join(this.#options.path, blobId + folderSuffix);
   }
 
-  /** None where the blob has no folder. @throws {DepositoError} `storage-unreadable` */
+  /** Lists the blob's folder. The list is empty if there is no folder. @throws {DepositoError} `storage-unreadable` */
   namesOf(blobId: BlobId): Promise<readonly string[]> {
     return listDirectory(this.#options.disk, this.pathOf(blobId)).catch((error: unknown) => {
       throw readFailure(`blob ${blobId}`, error, "storage-unreadable");
     });
   }
 
-  /** Undefined where the blob has no complete folder. @throws {DepositoError} `storage-unreadable` */
+  /**
+   * Returns the blob's size, or undefined if it has no complete folder.
+   * @throws {DepositoError} `storage-unreadable`
+   */
   async sizeOf(blobId: BlobId): Promise<number | undefined> {
     return sizeOfNames(await this.namesOf(blobId));
   }
@@ -76,8 +86,10 @@ export class LinkFolders {
   }
 
   /**
-   * Makes the folder of a new blob. The result ends the writer's use of it, and removes it unless the blob was published.
-   * @throws {DepositoError} `not-enough-space`, `storage-unreadable`; `internal-error` where something of that id is here.
+   * Creates the folder of a new blob. Returns a function that releases the folder, and removes it unless the blob was
+   * published.
+   * @throws {DepositoError} `not-enough-space`, `storage-unreadable`; `internal-error` if a file or folder with that id
+   * exists.
    */
   async create(blobId: BlobId): Promise<() => Promise<void>> {
     const { disk, failStop } = this.#options;
@@ -87,7 +99,7 @@ export class LinkFolders {
       if (isUsed || (await this.#stateOf(blobId)) !== "none" || (await this.namesOf(blobId)).length > 0)
         throw new DepositoError("internal-error", `blob ${blobId} exists already, and cannot be linked`);
       this.markForCleanup(blobId);
-      await guardStaging(failStop, "making a directory", () => disk.makeDirectory(this.pathOf(blobId)));
+      await guardStaging(failStop, "creating a directory", () => disk.makeDirectory(this.pathOf(blobId)));
       return release;
     } catch (error) {
       await release();
@@ -95,7 +107,7 @@ export class LinkFolders {
     }
   }
 
-  /** Notes a folder for the next `cleanUp`. */
+  /** Marks a folder for the next `cleanUp`. */
   markForCleanup(blobId: BlobId): void {
     this.#cleanupCandidates.add(blobId);
   }
@@ -106,14 +118,17 @@ export class LinkFolders {
     for (const blobId of known) if (!isStopped()) await this.removeIfUnused(blobId);
   }
 
-  /** Never rejects: what cannot be read stays for the next `cleanUp`, and a failed removal ends the process through `failStop`. */
+  /**
+   * Never rejects. An unreadable folder is left for the next `cleanUp`, and a failed removal stops the process through
+   * `failStop`.
+   */
   removeIfUnused(blobId: BlobId): Promise<void> {
     this.markForCleanup(blobId);
     this.#removals = this.#removals.then(() => this.#removeIfUnused(blobId)).catch(() => this.markForCleanup(blobId));
     return this.#removals;
   }
 
-  /** Resolves when every removal begun is done. */
+  /** Resolves when all removals in flight have finished. */
   close(): Promise<void> {
     return this.#removals;
   }
@@ -125,14 +140,17 @@ export class LinkFolders {
     await waitDurable();
     if (this.#refCounts.has(blobId)) return this.markForCleanup(blobId);
     const folder = this.pathOf(blobId);
-    // One by one: removing thousands at once would fill the thread pool, which the log's syncs need.
+    // Unlink one at a time: thousands of concurrent unlinks would fill the thread pool, which the log's syncs need.
     for (const name of await this.namesOf(blobId))
       await failStop.guard("removing a blob", () => disk.unlink(join(folder, name)));
     await guardStaging(failStop, "removing a blob", () => disk.removeTree(folder));
     this.#cleanupCandidates.delete(blobId);
   }
 
-  /** A damaged file may be that of a linked blob, whose bytes can still be saved. */
+  /**
+   * Classifies the blob's file. A damaged file counts as possibly linked, because its payload may still be recoverable
+   * from the folder.
+   */
   async #stateOf(blobId: BlobId): Promise<"none" | "plain" | "may-be-linked"> {
     const { disk, path } = this.#options;
     try {

@@ -1,3 +1,8 @@
+/**
+ * Assembles a blob from existing files, such as the parts of an upload, by hard-linking them instead of copying their
+ * bytes. Bytes that cannot be linked are copied. `linked-format.ts` describes the result.
+ */
+
 import { join } from "node:path";
 import { DepositoError } from "../../../base/errors.ts";
 import type { BlobId, Sha256, Staged } from "../../../base/ids.ts";
@@ -30,22 +35,22 @@ export interface LinkedWriterOptions {
   readonly failStop: FailStop;
   readonly metrics: BlobMetrics;
   readonly buffers: ReadBufferPool;
-  /** Where a part lies if it has a file of its own. */
+  /** Returns the file that a part would have if it is stored outside the segments. */
   readonly fileOf: (part: BlobId) => BlobFile;
-  /** Opens a part wherever it lies. */
+  /** Opens a part, whether it is in a segment or in a file of its own. */
   readonly openPart: (part: BlobId) => Promise<BlobReader>;
   readonly nextStaged: () => Staged;
-  /** Called when it is visible, durably, and before that is reported. */
+  /** Called once the blob is durably published, before the commit resolves. */
   readonly onPublished: (blobId: BlobId) => Promise<void>;
-  /** Called once, when it is committed or removed. */
+  /** Called once, when the blob has been committed or removed. */
   readonly onEnd: (writer: LinkedBlobWriter) => void;
 }
 
-/** A copied extent ends at this size, and is synced, so that little is ever waiting for the disk. */
+/** A copied extent is closed and synced at this size, which limits the amount of unsynced data. */
 const maxCopiedBytes = 16 * 1024 * 1024;
 
 /**
- * Writes a linked blob (`linked-format.ts`).
+ * The order of writes:
  *
  *   links, copied extents ──► sync them, the folder, its name, and the blob's own file ──► rename that file ──► sync its name
  *
@@ -60,11 +65,11 @@ export class LinkedBlobWriter implements LinkingWriter {
   readonly #extents: Extent[] = [];
   #checksums: Checksums | undefined;
   #sizeBytes = 0;
-  /** The bytes before this position lie in an extent. */
+  /** Extents cover the payload up to this position. */
   #coveredBytes = 0;
-  /** The extent that is being written. */
+  /** The copied extent that is being written. */
   #copy: { readonly start: number; readonly fd: number } | undefined;
-  /** The call in progress; never rejects. */
+  /** The call in flight. Never rejects. */
   #inFlight: Promise<unknown> = Promise.resolve();
   #failure: { readonly error: unknown } | undefined;
   #ended: Promise<void> | undefined;
@@ -101,7 +106,7 @@ export class LinkedBlobWriter implements LinkingWriter {
       const reader = linked ?? (await this.#options.openPart(part.blobId));
       try {
         if (reader.blob.sha256 !== part.sha256 || reader.blob.sizeBytes !== part.sizeBytes)
-          throw damagedError(part.blobId, "it has other bytes than the catalog names");
+          throw damagedError(part.blobId, "its size or sha256 does not match the catalog");
         for await (const chunk of reader.read({ start: 0, end: part.sizeBytes }, this.#options.buffers)) {
           this.#check();
           await onChunk(chunk, linked === undefined);
@@ -124,9 +129,9 @@ export class LinkedBlobWriter implements LinkingWriter {
       const { sizeBytes, sha256 } = expected;
       const { table, tableCrc } = (this.#checksums ??= this.#table.finish());
       if (this.#sizeBytes !== sizeBytes || this.#coveredBytes !== sizeBytes || sizeBytes === 0)
-        throw new DepositoError("size-mismatch", `${this.#sizeBytes} bytes were linked instead of ${sizeBytes}`);
+        throw new DepositoError("size-mismatch", `expected ${sizeBytes} bytes, linked ${this.#sizeBytes}`);
       if (tableCrc !== checksum)
-        throw new DepositoError("digest-mismatch", `the linked bytes are not those with sha256 ${sha256}`);
+        throw new DepositoError("digest-mismatch", `the linked bytes do not match sha256 ${sha256}`);
       const blob: StoredBlob = { blobId, sizeBytes, sha256, staged: nextStaged() };
       await this.#finishCopy();
       await this.#writeFile(join(this.#folder, endMarkerName(sizeBytes)), []);
@@ -141,12 +146,12 @@ export class LinkedBlobWriter implements LinkingWriter {
   }
 
   async cancel(): Promise<void> {
-    this.#failure ??= { error: new DepositoError("upload-aborted", `blob ${this.blobId} was given up`) };
+    this.#failure ??= { error: new DepositoError("upload-aborted", `blob ${this.blobId} was aborted`) };
     await this.#inFlight;
     await this.#end();
   }
 
-  /** Runs one call. When it fails, nothing is kept, and every later call fails likewise. */
+  /** Runs one call. If it fails, everything written is removed and every later call fails with the same error. */
   async #run<Result>(task: () => Promise<Result>): Promise<Result> {
     this.#check();
     invariant(this.#ended === undefined, () => `blob ${this.blobId} is committed already`);
@@ -165,8 +170,9 @@ export class LinkedBlobWriter implements LinkingWriter {
   }
 
   /**
-   * A reader that adds each block that it verifies to this blob; undefined where the part must be copied. It reads through the
-   * link, since a repair may put another file in the part's place at any time.
+   * Links a part, and returns a reader that adds each verified block to this blob's CRC table. Returns undefined if the
+   * part must be copied instead. The reader uses the link, because a repair may replace the part's own file at any
+   * time.
    */
   async #linkPart({ blobId, sizeBytes }: BlobInfo): Promise<BlobReader | undefined> {
     const file = this.#options.fileOf(blobId);
@@ -182,7 +188,10 @@ export class LinkedBlobWriter implements LinkingWriter {
     return new VerifyingReader(await openBlobContent(link), () => undefined, onBlock);
   }
 
-  /** The path of the link. Undefined where there is no such file, or the file system refuses: copying finds out what is wrong. */
+  /**
+   * Creates a hard link and returns its path. Returns undefined on any error: the caller then copies the bytes, which
+   * reveals any real problem.
+   */
   async #linkFile(from: string, offset: number): Promise<string | undefined> {
     invariant(this.#coveredBytes === this.#sizeBytes, () => `blob ${this.blobId}: an extent begins inside another`);
     const path = join(this.#folder, extentName({ start: this.#sizeBytes, offset }));
@@ -223,13 +232,13 @@ export class LinkedBlobWriter implements LinkingWriter {
     this.#copy = undefined;
   }
 
-  /** An empty file needs no sync but that of its folder. */
+  /** Creates, writes and syncs a file. For an empty file, the later sync of its folder is enough. */
   async #writeFile(path: string, content: readonly Uint8Array[]): Promise<void> {
     const { disk, failStop } = this.#options;
     const fd = await this.#create(path);
     try {
       if (content.length === 0) return;
-      await guardStaging(failStop, "writing a stage", () => disk.write(fd, content, 0));
+      await guardStaging(failStop, "writing a staging file", () => disk.write(fd, content, 0));
       await this.#sync(fd);
     } finally {
       disk.close(fd);
@@ -238,12 +247,12 @@ export class LinkedBlobWriter implements LinkingWriter {
 
   #create(path: string): Promise<number> {
     const { disk, failStop } = this.#options;
-    return guardStaging(failStop, "making a stage", () => disk.create(path));
+    return guardStaging(failStop, "creating a staging file", () => disk.create(path));
   }
 
   async #sync(fd: number): Promise<void> {
     const { disk, failStop, metrics } = this.#options;
-    await failStop.guard("syncing a stage", () => disk.syncFile(fd));
+    await failStop.guard("syncing a staging file", () => disk.syncFile(fd));
     metrics.fileSyncs.inc();
   }
 
@@ -269,10 +278,10 @@ export class LinkedBlobWriter implements LinkingWriter {
     this.#copy = undefined;
     try {
       const released = this.#releaseFolder();
-      // A commit must not wait behind the removal of other folders.
+      // A successful commit must not wait for the removal of other folders.
       if (this.#failure === undefined) return;
       await released;
-      await failStop.guard("removing a stage", () => disk.unlink(stagePath));
+      await failStop.guard("removing a staging file", () => disk.unlink(stagePath));
     } finally {
       onEnd(this);
     }

@@ -1,3 +1,8 @@
+/**
+ * Stores large blobs as one file each, spread by id over 256 shard directories. This is the large-blob half of the blob
+ * store; it routes each operation to the right `Shard`.
+ */
+
 import { join } from "node:path";
 import type { BlobId, Staged } from "../../../base/ids.ts";
 import { syncDirectory } from "../../disk/directories.ts";
@@ -7,20 +12,23 @@ import { inParallel } from "../in-parallel.ts";
 import { Shard, type ShardOptions } from "./shard.ts";
 
 /**
- * Every visible blob that is a file of its own, on 256 shelves.
+ * The directory tree:
  *
- *   <dir>/blobs/stage/<blobId>.<n>   being written; emptied on opening: an upload does not survive its process
- *   <dir>/blobs/<xx>/<blobId>        visible; <xx> are the first two digits of the id
- *   <dir>/blobs/<xx>/<blobId>.links/ the files with the bytes of a linked blob (linked-format.ts)
+ *   <dir>/blobs/stage/<blobId>.<n>   being written; deleted on opening, because a write does not survive a restart
+ *   <dir>/blobs/<xx>/<blobId>        published; <xx> is the first two hex digits of the id
+ *   <dir>/blobs/<xx>/<blobId>.links/ the files that hold the payload of a linked blob (linked-format.ts)
  *
- * So id order is shelf order, and a shelf of a million blobs lists 4,000 names. A shelf's directory is made when the first
- * blob is staged for it, and costs nothing before. Fewer shelves would share more syncs, but measured with 16, 64 and 256
- * the rate differed by less than a tenth: on a journaling file system one commit of the journal serves them all.
+ * Shard order is therefore id order, and with a million blobs each shard has about 4,000 files. A shard's directory is
+ * created when its first blob is staged. Fewer shards would share more syncs, but throughput measured with 16, 64 and
+ * 256 shards differed by less than 10 %: on a journaling file system, one journal commit serves them all.
  */
 export class ShardStore {
-  /** By the first two digits of the id; those that were asked for, or whose directories were there. */
+  /**
+   * Indexed by the first two hex digits of the id. A shard is created on first use, or at opening if its directory
+   * exists.
+   */
   readonly #shards: (Shard | undefined)[] = Array.from(shardNames, () => undefined);
-  /** The same without the places of others, for what is asked at each deposit. */
+  /** The same shards without gaps, for the queries that run on every deposit. */
   readonly #created: Shard[] = [];
   readonly #options: Omit<ShardOptions, "path">;
   readonly #path: string;
@@ -32,13 +40,14 @@ export class ShardStore {
     this.#options = options;
   }
 
-  /** Makes what is missing of the tree below `dataDir`, and empties the stage directory. */
+  /** Creates any missing directories below `dataDir`, and empties the staging directory. */
   static async open(dataDir: string, options: Omit<ShardOptions, "path" | "parent">): Promise<ShardStore> {
     const { blobs, stage, legacyStage, segments } = layoutOf(dataDir);
     const { disk } = options;
     await disk.makeDirectory(blobs);
     await disk.makeDirectory(stage);
-    // Not ours, but one sync makes all names durable: what is acknowledged in it must not go with its own.
+    // This folder belongs to `SegmentStore`. Creating it here lets one sync make all names durable, before any write in
+    // it is acknowledged.
     await disk.makeDirectory(segments);
     await syncDirectory(disk, dataDir);
     await inParallel(await disk.names(stage), 8, (name) => disk.unlink(join(stage, name)));
@@ -61,7 +70,10 @@ export class ShardStore {
     await inParallel([...byShard], byShard.size, ([shard, shardBlobIds]) => shard.remove(shardBlobIds));
   }
 
-  /** `lastStaged` is the highest number given so far. */
+  /**
+   * Removes the given blobs whose staging sequence number is at most `maxStaged`. `lastStaged` returns the highest
+   * number issued so far.
+   */
   async collect(blobIds: readonly BlobId[], maxStaged: Staged, lastStaged: () => Staged): Promise<CollectResult> {
     const byShard = Map.groupBy(blobIds, (blobId) => this.shardFor(blobId));
     const collected = await inParallel([...byShard], byShard.size, ([shard, shardBlobIds]) =>
@@ -76,7 +88,7 @@ export class ShardStore {
     };
   }
 
-  /** Ids after `after`, in order, one shelf after the other. */
+  /** Yields the ids after `after` in order, one shard at a time. */
   async *blobIds(after: BlobId | undefined): AsyncGenerator<readonly BlobId[], void, void> {
     for (let number = after === undefined ? 0 : shardNumber(after); number < this.#shards.length; number += 1) {
       const shard = this.#shards[number];
@@ -87,7 +99,7 @@ export class ShardStore {
     }
   }
 
-  /** False when the path does not lead to their folder any more: its volume went away. */
+  /** Returns false if the staging directory cannot be listed, which indicates that the volume was unmounted. */
   async isMounted(): Promise<boolean> {
     const { disk } = this.#options;
     return await disk.names(this.#stage).then(
@@ -96,7 +108,7 @@ export class ShardStore {
     );
   }
 
-  /** Counts one shelf after the other, until it is `isStopped`. */
+  /** Counts the shards one at a time, until `isStopped` returns true. */
   async count(isStopped: () => boolean): Promise<void> {
     for (const shard of this.#created) if (!isStopped()) await shard.count(isStopped);
   }

@@ -1,3 +1,8 @@
+/**
+ * One of the 256 directories that hold large blobs. It publishes and removes blob files in batches that share one
+ * directory sync, and keeps count of the files and their bytes.
+ */
+
 import { join } from "node:path";
 import { hasCode } from "../../../base/errors.ts";
 import { type BlobId, parseBlobId, type Staged } from "../../../base/ids.ts";
@@ -13,7 +18,7 @@ import { readHeader } from "../blob-reader.ts";
 import { inParallel } from "../in-parallel.ts";
 import { LinkFolders, ownerOfFolder } from "./link-folders.ts";
 
-/** A stage whose bytes are synced, ready to become visible. */
+/** A staging file that is synced and ready to be published. */
 export interface SealedStage {
   readonly blobId: BlobId;
   readonly stagePath: string;
@@ -22,42 +27,43 @@ export interface SealedStage {
 
 export interface ShardOptions {
   readonly path: string;
-  /** The open directory that this one lies in. */
+  /** The descriptor of the parent directory. */
   readonly parent: number;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
   readonly metrics: BlobMetrics;
-  /** Blobs of so many bytes, or fewer, lie in segments nowadays. */
+  /** Blobs of at most this size are normally stored in segments. */
   readonly smallBytes: number;
 }
 
 interface QueuedChange {
-  /** Whether it changed names, which must be synced then. */
+  /** Returns whether it changed directory entries, which must then be synced. */
   readonly work: () => Promise<boolean>;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
 
-/** Of so many blobs with a damaged header one shelf remembers when it met them; of more, with the next garbage collection. */
+/** The maximum size of `#damagedHeaders`. Further damaged blobs wait for a later garbage collection. */
 const maxDamagedHeaders = 1024;
 
 /**
- * One directory of visible blobs: the only place where names appear and disappear in it.
+ * No other code adds or removes blob files in this directory.
  *
  *   publish ─┐
- *   remove  ─┼─► waiting ──► one round: every change in order ──► one sync of the directory ──► all resolve
+ *   remove  ─┼─► queue ──► one batch: every change in order ──► one sync of the directory ──► all resolve
  *   collect ─┘
  *
- * Changes that arrive during a round wait for the next and share its sync. The names that were there are counted beside the
- * rounds: a change of one that was not counted yet counts it in its stead, so that the sum is exact.
+ * Changes that arrive during a batch join the next batch and share its sync. Existing files are counted concurrently
+ * with the batches. A change to a file that is not counted yet takes over its accounting, so the totals stay exact.
  */
 export class Shard {
   /** The folders of the linked blobs here. */
   readonly links: LinkFolders;
   readonly #options: ShardOptions;
   /**
-   * Undefined: no such directory yet. Held open for the life of the store: an error of the background writeback is
-   * reported only to descriptors that were open when it happened, and a sync must never fail for want of a descriptor.
+   * The directory's descriptor, or undefined until the directory exists. It stays open as long as the store: the kernel
+   * reports a writeback error only to descriptors that were open when it occurred, and a sync must never fail for lack
+   * of a descriptor.
    */
   #directory: number | undefined;
   #preparing: Promise<void> | undefined;
@@ -66,13 +72,13 @@ export class Shard {
   readonly #unlinked: BlobId[] = [];
   #running = false;
   #batches: Promise<void> = Promise.resolve();
-  /** Blobs whose header does not tell any more when they were staged, and a number that they were not staged after. */
+  /** For each blob with a damaged header, an upper bound on its lost staging sequence number. */
   readonly #damagedHeaders = new Map<BlobId, Staged>();
-  /** Where there was no directory, there is nothing to count. */
+  /** Initially true, because a shard without a directory has nothing to count. */
   #counted = true;
-  /** Blobs that were there when the count began, and still are to be counted. */
+  /** Blobs that existed when the count started and have not been counted yet. */
   #uncounted: Set<BlobId> | undefined;
-  /** Those of them that had a folder then. */
+  /** Blobs that had a link folder when the count started. */
   #foldersAtStart: ReadonlySet<BlobId> = new Set();
   #files = 0;
   #bytes = 0;
@@ -83,17 +89,17 @@ export class Shard {
     this.links = new LinkFolders({ ...options, waitDurable: () => this.waitDurable() });
   }
 
-  /** Opens and syncs the directory that an earlier run has made. */
+  /** Opens and syncs a directory that an earlier process created. */
   async openExisting(): Promise<void> {
     const { disk, path } = this.#options;
     this.#counted = false;
     this.#directory = await disk.open(path, "read");
-    // Names that were changed but not synced when that run was killed are seen, and built upon, from now on.
+    // That process may have crashed before syncing its changes, and this process will rely on them.
     await disk.syncDirectory(this.#directory);
   }
 
   /**
-   * Makes the directory, durably, unless it is there; before anything is staged for it.
+   * Creates the directory durably if it does not exist. Call this before staging a blob for the shard.
    * @throws {DepositoError} `not-enough-space`
    */
   async prepare(): Promise<void> {
@@ -108,7 +114,7 @@ export class Shard {
     return join(this.#options.path, blobId);
   }
 
-  /** Makes sealed stages visible, replacing blobs of the same id; resolves once that is durable. */
+  /** Renames staging files into the shard, replacing blobs with the same id. Resolves once the renames are durable. */
   async publish(stages: readonly SealedStage[]): Promise<void> {
     const { disk, failStop, metrics, path: shardPath } = this.#options;
     invariant(this.#directory !== undefined, () => `${shardPath} was not prepared`);
@@ -117,7 +123,7 @@ export class Shard {
         const path = this.pathOf(stage.blobId);
         const replaced = await this.#sizeBeforeChange(stage.blobId);
         const isCounted = this.#excludeFromCount(stage.blobId);
-        await failStop.guard("renaming a stage", () => disk.rename(stage.stagePath, path));
+        await failStop.guard("renaming a staging file", () => disk.rename(stage.stagePath, path));
         this.#damagedHeaders.delete(stage.blobId);
         this.#updateUsage(isCounted ? replaced : undefined, stage.sizeBytes);
         metrics.commits.inc();
@@ -131,12 +137,12 @@ export class Shard {
     return this.#enqueue(async () => true);
   }
 
-  /** Resolves once every name that can be seen now is durable. */
+  /** Resolves once every name currently in the directory is durable. */
   waitDurable(): Promise<void> {
     return this.#enqueue(async () => false);
   }
 
-  /** Removes blobs; resolves once that is durable, also for those that another call removed a moment ago. */
+  /** Removes blobs. Resolves once their removal is durable, even if a concurrent call unlinked them. */
   async remove(blobIds: readonly BlobId[]): Promise<void> {
     if (this.#directory === undefined) return;
     await this.#changeNames(async () => {
@@ -145,7 +151,10 @@ export class Shard {
     });
   }
 
-  /** Removes those staged at `maxStaged` or before; `lastStaged` is the highest number given up to now. */
+  /**
+   * Removes the given blobs whose staging sequence number is at most `maxStaged`. `lastStaged` returns the highest
+   * number issued so far.
+   */
   async collect(blobIds: readonly BlobId[], maxStaged: Staged, lastStaged: () => Staged): Promise<CollectResult> {
     const collected = { files: 0, bytes: 0, lowestRemaining: undefined as Staged | undefined };
     await this.#changeNames(async () => {
@@ -168,8 +177,9 @@ export class Shard {
   }
 
   /**
-   * Counts what lies here, until it is `isStopped`; `usage` is exact from then on, but for what the disk did not show: that is left for
-   * another call. @throws {DepositoError} `storage-unreadable`
+   * Counts the existing blobs, unless `isStopped` interrupts it. Afterwards `usage` is exact, except for unreadable
+   * files, which the next call retries.
+   * @throws {DepositoError} `storage-unreadable`
    */
   async count(isStopped: () => boolean): Promise<void> {
     if (!this.hasUnknownBlobs) return;
@@ -178,10 +188,10 @@ export class Shard {
       if (isStopped() || !uncounted.has(blobId)) return;
       try {
         const sizeBytes = await this.#sizeOf(blobId, this.#foldersAtStart.has(blobId));
-        // Else it was changed meanwhile.
+        // If the blob has left the set, a concurrent change has accounted for it.
         if (uncounted.delete(blobId) && sizeBytes !== undefined) this.#add(1, sizeBytes);
       } catch {
-        // The disk does not say: it stays among those that are still to be counted.
+        // The size is unreadable, so the blob stays in `uncounted`.
       }
     });
     this.#counted = !isStopped();
@@ -190,20 +200,23 @@ export class Shard {
   }
 
   /**
-   * Counts anew if a listing had another number of blobs than the sum: files were removed or put here by hand. A node that is
-   * being removed waits for a sum of nothing.
+   * Recounts if a listing found a different number of blobs than the total, as when an operator added or deleted files.
+   * The total must be right, because the removal of a node waits for it to reach zero.
    */
   async correctCount(listed: number): Promise<void> {
     if (this.#counted) await this.links.cleanUp();
     if (this.hasUnknownBlobs || listed === this.#files) return;
     await this.#enqueue(async () => {
-      // What the disk does not show now is left for the next listing: others share the round.
+      // Do not fail the other changes in the batch. The next listing retries the recount.
       await this.#recount().catch(() => undefined);
       return false;
     });
   }
 
-  /** In a round, so that no name changes meanwhile, as one may have since the listing. */
+  /**
+   * Runs within a batch, so that no file changes during the recount. Lists again, since files may have changed since
+   * the caller's listing.
+   */
   async #recount(): Promise<void> {
     const blobIds = await this.blobIds();
     if (blobIds.length === this.#files) return;
@@ -219,10 +232,10 @@ export class Shard {
         const names = await this.#names();
         this.#uncounted = new Set(blobIdsIn(names));
         this.#foldersAtStart = new Set(names.flatMap((name) => ownerOfFolder(name) ?? []));
-        // A crash may have come between a blob's file and its folder.
+        // A crash may have left a link folder without its blob file.
         for (const blobId of this.#foldersAtStart) this.links.markForCleanup(blobId);
       } catch (error) {
-        failure = { error }; // not thrown here: others share the round, and their names must be synced
+        failure = { error }; // thrown later, because the other changes in the batch must still be synced
       }
       return false;
     });
@@ -231,24 +244,27 @@ export class Shard {
   }
 
   /**
-   * Plain bytes and number of the blobs here, replaced and removed ones left out; nothing until they are counted. A file that
-   * was put here by hand may be removed before it is counted: peers would refuse a sum below nothing.
+   * Returns the number of blobs and their payload bytes, as far as they are counted. Removing an uncounted file that an
+   * operator added can make a sum negative, which peers would reject, so sums are clamped at zero.
    */
   usage(): { readonly files: number; readonly bytes: number } {
     return { files: Math.max(0, this.#files), bytes: Math.max(0, this.#bytes) };
   }
 
-  /** False only when no small blob lies here for certain, from the time before there were segments. */
+  /**
+   * Whether the shard may hold small blobs, stored by a release without segments. False only if it certainly holds
+   * none.
+   */
   get mayHoldSmall(): boolean {
     return this.#directory !== undefined && (this.#smallFiles > 0 || this.hasUnknownBlobs);
   }
 
-  /** Whether there are blobs here that `usage` leaves out. */
+  /** Whether the shard may have blobs that `usage` does not include. */
   get hasUnknownBlobs(): boolean {
     return !this.#counted || (this.#uncounted?.size ?? 0) > 0;
   }
 
-  /** The visible blobs, in id order. Names that are no blob id are none of ours, and passed over. */
+  /** Returns the ids of the published blobs in order. Ignores file names that are not blob ids. */
   async blobIds(): Promise<readonly BlobId[]> {
     return blobIdsIn(await this.#names()).sort();
   }
@@ -261,14 +277,14 @@ export class Shard {
     });
   }
 
-  /** Resolves when every change begun is done. Nothing may be begun afterwards. */
+  /** Waits for all changes in flight and closes the directory. Do not start changes afterwards. */
   async close(): Promise<void> {
     await this.links.close();
     await this.#batches;
     if (this.#directory !== undefined) this.#options.disk.close(this.#directory);
   }
 
-  /** Removes one blob; the plain bytes that it had. */
+  /** Removes one blob and returns its payload size. */
   async #remove(blobId: BlobId): Promise<number> {
     const { disk, failStop } = this.#options;
     const removed = await this.#sizeBeforeChange(blobId);
@@ -279,12 +295,15 @@ export class Shard {
     return removed ?? 0;
   }
 
-  /** Whether the sum has what is about to change; if not, it will not be counted any more. */
+  /** Excludes a blob that is about to change from the initial count. Returns whether the totals already include it. */
   #excludeFromCount(blobId: BlobId): boolean {
     return this.#uncounted === undefined ? this.#counted : !this.#uncounted.delete(blobId);
   }
 
-  /** Undefined where it is not there, or the disk does not say: only the sum of all depends on it. */
+  /**
+   * Returns undefined if the blob is missing or its size is unreadable. Errors are ignored, since only the totals
+   * depend on the size.
+   */
   async #sizeBeforeChange(blobId: BlobId): Promise<number | undefined> {
     try {
       const names = await this.links.namesOf(blobId);
@@ -296,7 +315,7 @@ export class Shard {
     }
   }
 
-  /** The plain bytes of a blob; undefined where it is not there. */
+  /** Returns the payload size of a blob, or undefined if it does not exist. */
   async #sizeOf(blobId: BlobId, mayBeLinked: boolean): Promise<number | undefined> {
     const lengthBytes = await this.#options.disk.sizeAt(this.pathOf(blobId));
     if (lengthBytes === undefined) return undefined;
@@ -304,8 +323,9 @@ export class Shard {
   }
 
   /**
-   * The number a visible blob was staged with; where its header is damaged, one that it was not staged after: what was seen
-   * once was staged before that. Undefined: it is not there, or cannot be told now. Never fails: others share the round.
+   * Returns a blob's staging sequence number. If its header is damaged, returns an upper bound: the highest number
+   * issued when the damage was first seen. Returns undefined if the blob is missing or the number cannot be determined
+   * yet. Never throws, because that would fail the other changes in the batch.
    */
   async #stagedAt(blobId: BlobId, lastStaged: () => Staged): Promise<Staged | undefined> {
     try {
@@ -320,13 +340,13 @@ export class Shard {
 
   async #createDirectory(): Promise<void> {
     const { disk, failStop, path, parent } = this.#options;
-    await guardStaging(failStop, "making a directory", () => disk.makeDirectory(path));
+    await guardStaging(failStop, "creating a directory", () => disk.makeDirectory(path));
     await failStop.guard("syncing a directory", () => disk.syncDirectory(parent));
     this.#directory = await guardStaging(failStop, "opening a directory", () => disk.open(path, "read"));
   }
 
   #updateUsage(oldSizeBytes: number | undefined, newSizeBytes: number | undefined): void {
-    // Before the names were listed, nothing is known of the sum.
+    // The totals start only once the directory has been listed.
     if (!this.#counted && this.#uncounted === undefined) return;
     if (oldSizeBytes !== undefined) this.#add(-1, oldSizeBytes);
     if (newSizeBytes !== undefined) this.#add(1, newSizeBytes);
@@ -338,7 +358,10 @@ export class Shard {
     if (sizeBytes <= this.#options.smallBytes) this.#smallFiles += files;
   }
 
-  /** Folders are removed behind the round: one may have thousands of files, and others must not wait for that. */
+  /**
+   * Queues a change. Link folders are removed after the batch, because one may hold thousands of files and would delay
+   * the other changes.
+   */
   async #changeNames(work: QueuedChange["work"]): Promise<void> {
     let unlinked: readonly BlobId[] = [];
     await this.#enqueue(async () => {
@@ -360,7 +383,7 @@ export class Shard {
 
   async #runBatches(): Promise<void> {
     const { failStop } = this.#options;
-    await Promise.resolve(); // calls of the same moment share the first round
+    await Promise.resolve(); // lets calls from the same tick share the first batch
     while (this.#waiting.length > 0) {
       const batch = this.#waiting.splice(0);
       try {
@@ -379,7 +402,7 @@ export class Shard {
   async #sync(): Promise<void> {
     const { disk, failStop, metrics } = this.#options;
     const directory = this.#directory;
-    invariant(directory !== undefined, () => `${this.#options.path} is not there, and its names have changed`);
+    invariant(directory !== undefined, () => `cannot sync ${this.#options.path}: the directory does not exist`);
     await failStop.guard("syncing a directory", () => disk.syncDirectory(directory));
     metrics.directorySyncs.inc();
   }
@@ -389,5 +412,5 @@ function blobIdsIn(names: readonly string[]): BlobId[] {
   return names.map(parseBlobId).filter((blobId) => blobId !== undefined);
 }
 
-/** These bytes are not read: what is only looked at for being removed is no news. */
+/** Ignores read failures: damage in a header that is read only for garbage collection is not worth reporting. */
 function onFailure(): void {}
