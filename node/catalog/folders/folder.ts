@@ -1,11 +1,11 @@
 /**
- * The settings of a folder, which are one row. A folder is a prefix of names, usually with `/` at its end. A bucket is a
- * top-level folder, and exists while it has a row, a row below it, or a file.
+ * Defines and encodes the row that holds a folder's rules, publication and bucket settings. A folder is a name prefix,
+ * usually ending in `/`. A bucket is a top-level folder, and exists while it has a file or a folder row at or below it.
  *
  *   2D clientId prefix    rules, publication, bucket settings
- *   2E clientId bucket    the prefixes with rows in that bucket; with an empty bucket, those without a `/`
+ *   2E clientId bucket    the bucket's prefixes that have rows; the bucket "" lists prefixes without a `/`
  *
- * `decide` reads single rows only, so the second table is how it finds the folders over a name.
+ * `decide` can only read single rows, so it uses the second table to find the folders that contain a name.
  */
 import type { LogIndex } from "../../base/ids.ts";
 import { decodeFields, encodeFields, flagOf, listOf, textOf } from "../codec/fields.ts";
@@ -17,7 +17,7 @@ import type { WallMs } from "../model/types.ts";
 import { type PublicationSettings, publicationFields } from "../tables/publications.ts";
 import { type Rules, ruleFields } from "../tables/rules.ts";
 
-/** What blocks a bucket from becoming public, by S3's names. */
+/** The names of S3's Block Public Access settings. */
 export const publicBlocks = [
   "BlockPublicAcls",
   "IgnorePublicAcls",
@@ -32,13 +32,13 @@ export type Ownership = (typeof ownerships)[number];
 /** Amazon's limit for a CORS configuration. */
 export const maxCorsLength = 65_536;
 
-/** What S3 keeps for a bucket besides its rules and its publication. */
+/** A bucket's S3 settings, other than its rules and its publication. */
 export interface BucketSettings {
   readonly tags?: Readonly<Record<string, string>> | undefined;
   /** The CORS rules as JSON; only the S3 API reads them. */
   readonly cors?: string | undefined;
   readonly ownership?: Ownership | undefined;
-  /** Empty where a configuration was put that blocks nothing. */
+  /** Empty if the client stored a configuration that blocks nothing. */
   readonly blocks?: readonly PublicBlock[] | undefined;
   /** Versioning was suspended without ever being enabled. That changes nothing but the status that S3 reports. */
   readonly isSuspended?: true | undefined;
@@ -49,14 +49,14 @@ export interface Folder {
   readonly prefix: string;
   readonly rules?: Rules | undefined;
   readonly publication?: PublicationSettings | undefined;
-  /** The entry that turned public ACLs on; left out if that was before level 4. See `public-access.ts`. */
+  /** The log entry that enabled public ACLs; omitted if that was before level 4. See `public-access.ts`. */
   readonly aclEpoch?: LogIndex | undefined;
-  /** Set where the bucket was created, or given settings, by S3. */
+  /** Set if the bucket was created or configured through S3. */
   readonly createdAt?: WallMs | undefined;
   readonly settings?: BucketSettings | undefined;
-  /** How far back the history was complete when `keepFormerMs` was set. See `history-completeness.ts`. */
+  /** The time from which the history was complete when `keepFormerMs` was set. See `history-completeness.ts`. */
   readonly historySince?: WallMs | undefined;
-  /** The entry since which nothing has arrived in a bucket that is about to be deleted. */
+  /** Set while the bucket is about to be deleted: nothing has been written to it since this log entry. */
   readonly unchangedSince?: LogIndex | undefined;
 }
 
@@ -76,7 +76,7 @@ const settingDefinitions: Definitions<BucketSettings> = {
   isSuspended: { number: 5, level, ...verbatim(flagOf) },
 };
 
-/** A value that consists of optional fields, as one field of a row or a command. */
+/** Encodes an object of optional fields as a single field of a row or a command. */
 export function nested<T extends object>(fields: OptionalFields<T>) {
   return { level, write: (value: T) => fields.list(value), read: (value: unknown) => fields.readList(value) };
 }
@@ -94,7 +94,7 @@ const folderFields = new OptionalFields<Omit<Folder, "prefix">>({
   historySince: { number: 7, level, ...integer },
 });
 
-/** Undefined: nothing is set, so the folder has no row. */
+/** Returns undefined if nothing is set, in which case the folder has no row. */
 export function encodeFolder(folder: Folder): Uint8Array | undefined {
   const fields = folderFields.list(folder);
   return fields.length === 0 ? undefined : encodeFields(fields);
@@ -112,12 +112,12 @@ export function decodePrefixes(value: Uint8Array): readonly string[] {
   );
 }
 
-/** The top-level folder that a name or prefix lies in, with its `/`; empty if it has no `/`. */
+/** The top-level folder of a name or prefix, including its `/`; empty if the name has no `/`. */
 export function bucketOf(name: string): string {
   return name.slice(0, name.indexOf("/") + 1);
 }
 
-/** `before` with `change`, in which null removes a field; undefined if no field is left. */
+/** Applies `change` to `before`; null removes a field. Returns undefined if no field is left. */
 export function applyPatch<T extends object>(before: T | undefined, change: OrNull<T>): T | undefined {
   const given = Object.entries(change).filter(([, value]) => value !== undefined);
   const fields = Object.entries({ ...before, ...Object.fromEntries(given) }).filter(([, value]) => value !== null);

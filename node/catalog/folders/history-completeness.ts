@@ -1,10 +1,13 @@
-/** How far back the history of a name is complete. A rule that keeps it longer does not bring back what had expired. */
+/**
+ * Tracks how far back a name's version history is complete. The retention rule alone cannot tell, because extending it
+ * does not bring back versions that have already expired.
+ */
 import type { WallMs } from "../model/types.ts";
 import type { Folder } from "./folder.ts";
 
 const retentionMsOf = (folder: Folder | undefined): number | undefined => folder?.rules?.keepFormerMs;
 
-/** The innermost folder over a name that says how long its history is kept. */
+/** The innermost folder that contains the name and sets a history retention. */
 function retentionFolderOf(folders: Iterable<Folder>, name: string): Folder | undefined {
   let innermost: Folder | undefined;
   for (const row of folders)
@@ -17,13 +20,16 @@ function retentionFolderOf(folders: Iterable<Folder>, name: string): Folder | un
   return innermost;
 }
 
-/** What ended before this time may have left no trace under the name. */
+/** The time from which the name's history is complete. Versions that ended earlier may have left no trace. */
 export function historyCompleteSince(folders: Iterable<Folder>, name: string, nowMs: WallMs): WallMs {
   const innermost = retentionFolderOf(folders, name);
   return Math.max(nowMs - (retentionMsOf(innermost) ?? 0), innermost?.historySince ?? 0);
 }
 
-/** The rows to write for a change of rules at `at`. `before`: all folders over the changed ones, and these themselves. */
+/**
+ * Returns the folder rows to write for a rule change at time `at`, with `historySince` updated. `before` holds the old
+ * state of the changed folders and of all folders that contain them.
+ */
 export function withHistorySince(before: readonly Folder[], changed: readonly Folder[], at: WallMs): readonly Folder[] {
   const byPrefix = (folders: readonly Folder[]) => new Map(folders.map((row) => [row.prefix, row]));
   const [old, written, after] = [byPrefix(before), byPrefix(changed), byPrefix([...before, ...changed])];
@@ -36,7 +42,8 @@ export function withHistorySince(before: readonly Folder[], changed: readonly Fo
       folder,
       retentionMsOf(folder) === undefined ? undefined : historyCompleteSince(before, folder.prefix, at),
     );
-  // A folder whose rule is removed may have no row left, so the folder that takes over records the gap.
+  // A folder whose rule is removed may have no row left, so the enclosing folder whose rule applies next records the
+  // gap.
   for (const { prefix } of retentionChanged.filter((row) => retentionMsOf(row) === undefined)) {
     const successor = retentionFolderOf(after.values(), prefix);
     const since = historyCompleteSince(before, prefix, at);

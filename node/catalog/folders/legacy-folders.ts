@@ -1,6 +1,6 @@
 /**
- * The settings of folders as level 3 stores them, read as `Folder`s: one row with all rules of a client, one with all its
- * publications, and for each bucket the metadata of an empty marker file.
+ * Reads folder settings stored in the level 3 format and presents them as `Folder`s. Level 3 has one row with all of a
+ * client's rules and one with all its publications, and keeps bucket settings in the metadata of an empty marker file.
  */
 import type { ClientId } from "../../base/ids.ts";
 import { decodeFields, integerOf, listOf } from "../codec/fields.ts";
@@ -14,7 +14,7 @@ import { readClient, readFile, readLevel } from "../tables/read-rows.ts";
 import { type FolderRules, type Rules, readRules } from "../tables/rules.ts";
 import { type BucketSettings, bucketOf, type Folder, ownerships, publicBlocks } from "./folder.ts";
 
-/** Where the marker file has each setting, among its user metadata. */
+/** The user metadata keys under which the marker file stores each setting. */
 export const markerFields = {
   cors: "cors-rules",
   ownership: "setting-ownershipcontrols",
@@ -22,12 +22,15 @@ export const markerFields = {
   isSuspended: "setting-versioning",
 } as const;
 
-/** Whether the catalog may still have settings or versions in the form of level 3. */
+/** Whether the catalog may still have settings or versions in the level 3 format. */
 export function hasLegacyRows(view: CatalogView): boolean {
   return !hasFolderAndVersionRows(readLevel(view)) || view.get(migrationKey) !== undefined;
 }
 
-/** The folders of one bucket; without one, those of all buckets that have a rule or a publication. In the order of their bytes. */
+/**
+ * The folders of `bucket`, or of all buckets with a rule or a publication if `bucket` is omitted. Sorted by prefix
+ * bytes.
+ */
 export function legacyFolders(view: CatalogView, clientId: ClientId, bucket?: string): readonly Folder[] {
   const found = new Map<string, Folder>();
   const isWanted = ({ folder }: { readonly folder: string }) => bucket === undefined || bucketOf(folder) === bucket;
@@ -36,7 +39,8 @@ export function legacyFolders(view: CatalogView, clientId: ClientId, bucket?: st
   const publications = readPublications(view, clientId).filter(isWanted);
   const folderRules = readRules(view, readClient(view, clientId)).filter(isWanted);
   for (const { folder, ...rules } of folderRules) add(folder, { rules });
-  // Level 3 has no rule for this, since its delete markers go with their versions.
+  // Level 3 has no `expiresLoneMarkers` rule, because it removes delete markers together with their versions. Derive
+  // the rule from the lifecycle configuration.
   for (const { asks, told } of folderRules
     .filter(({ lifecycle }) => lifecycle?.includes("DeleteMarker"))
     .flatMap(lifecycleOf))
@@ -46,7 +50,7 @@ export function legacyFolders(view: CatalogView, clientId: ClientId, bucket?: st
   for (const prefix of new Set(bucket === undefined ? [...found.keys()].map(bucketOf) : [bucket])) {
     const fromMarker = bucketFromMarkerFile(view, clientId, prefix);
     if (fromMarker !== undefined) add(prefix, fromMarker);
-    // Publications had a copy of the blocks, which outlived the marker file.
+    // Level 3 copies the public access blocks into publications, and that copy can outlive the marker file.
     const copied = publications.flatMap(({ folder, blocks = [] }) => (bucketOf(folder) === prefix ? blocks : []));
     const blocks = publicBlocks.filter(
       (block) => copied.includes(block) || fromMarker?.settings?.blocks?.includes(block),
@@ -58,13 +62,15 @@ export function legacyFolders(view: CatalogView, clientId: ClientId, bucket?: st
   );
 }
 
-/** A rule of a lifecycle configuration as level 3 stores it; without `asks` it is disabled. */
+/** A lifecycle rule as level 3 stores it in JSON. */
 interface StoredLifecycleRule {
+  /** The folder rules that the lifecycle rule translates to; omitted if it is disabled. */
   readonly asks?: FolderRules;
+  /** The rule as the client sent it, with S3's field names. */
   readonly told?: { readonly Expiration?: { readonly ExpiredObjectDeleteMarker?: string } };
 }
 
-/** The log takes any text for a configuration, so one that does not parse has no rules. */
+/** Parses the stored lifecycle configuration. The log accepts any text there, so invalid JSON yields no rules. */
 export function lifecycleOf({ lifecycle }: Rules = {}): readonly StoredLifecycleRule[] {
   if (lifecycle === undefined) return [];
   try {
@@ -75,21 +81,25 @@ export function lifecycleOf({ lifecycle }: Rules = {}): readonly StoredLifecycle
   }
 }
 
-/** What the marker file of a bucket says; undefined if it has none. */
+/** Reads a bucket's settings from its marker file; undefined if it has no marker file. */
 export function bucketFromMarkerFile(view: CatalogView, clientId: ClientId, bucket: string): Folder | undefined {
   const file = bucket === "" ? undefined : readFile(view, clientId, bucket as FileName);
   if (file === undefined || originOf(file).version > migrationStartIndex(view)) return undefined;
   return { prefix: bucket, createdAt: file.createdAt, settings: settingsIn(file.attributes) };
 }
 
-/** The entry that began the migration. What is deposited after it under a bucket's name is an ordinary file. */
+/**
+ * The index of the entry that started the migration. A file deposited later under a bucket's name is an ordinary file.
+ */
 function migrationStartIndex(view: CatalogView): number {
   const value = view.get(migrationKey);
   const [index] = value === undefined ? [] : decodeFields(value, "catalog-damaged", "the migration", listOf);
   return index === undefined ? Number.POSITIVE_INFINITY : integerOf(index);
 }
 
-/** A client could write anything under these names, so what does not parse is left out. */
+/**
+ * Parses the settings in a marker file. A client could write anything under these keys, so invalid values are ignored.
+ */
 function settingsIn({ tags, metadata = {} }: FileAttributes = {}): BucketSettings | undefined {
   const blocks = metadata[markerFields.blocks];
   const settings = {

@@ -1,9 +1,10 @@
 /**
- * May an anonymous reader see this? Every read, list, website and badge asks here.
+ * Decides what anonymous readers may read and list. All public reads, lists, websites and badges use these checks.
  *
- * A file is public by the patterns of a published folder, or by its own ACL. An ACL counts only in the *epoch* in which it was
- * set: the time from the entry that turned the bucket's public ACLs on until the bucket is unpublished. So neither publishing the
- * bucket again nor moving the file into another one revives it.
+ * A file is public if it matches a pattern of its published folder, or if its own ACL is public. An ACL is valid only
+ * in the *epoch* in which it was set: from the log entry that enabled the bucket's public ACLs until the bucket is
+ * unpublished. So an old ACL does not become valid again when the bucket is republished or the file is moved to another
+ * bucket.
  */
 import type { ClientId, LogIndex } from "../../base/ids.ts";
 import { matchesWildcard } from "../../base/wildcard.ts";
@@ -14,20 +15,22 @@ import { readClient } from "../tables/read-rows.ts";
 import { type BucketSettings, bucketOf, type Folder } from "./folder.ts";
 import { publishedFolder, readFolder } from "./read-folders.ts";
 
-/** What everyone may do with the files of one folder, after the bucket's blocks and ownership. */
+/**
+ * What anonymous readers may do in one folder, after applying the bucket's public access blocks and ownership setting.
+ */
 export interface PublicAccess extends Pick<PublicationSettings, "name" | "indexPage" | "errorPage"> {
   readonly folder: string;
-  /** Patterns of names in the folder. */
+  /** Patterns of the readable names, relative to the folder. */
   readonly reads: readonly string[];
-  /** The epoch whose ACLs count; undefined: none do. */
+  /** The epoch whose ACLs are valid; undefined if none are. */
   readonly aclEpoch: number | undefined;
-  /** What the names in the folder begin with that everyone may list. */
+  /** The prefixes that everyone may list, relative to the folder. */
   readonly lists: readonly string[];
 }
 
 type AclFields = Pick<FileRecord, "attributes" | "aclEpoch">;
 
-/** Undefined: no client has published a folder by this name, or its client is disabled. */
+/** Resolves a public name. Returns undefined if no folder is published under it, or if its client is disabled. */
 export function publicAccess(
   view: CatalogView,
   name: PublicName,
@@ -39,7 +42,7 @@ export function publicAccess(
   return access && { client, access };
 }
 
-/** Undefined: the folder is not published. */
+/** The public access to a folder; undefined if the folder is not published. */
 export function accessTo(view: CatalogView, clientId: ClientId, folder: Folder): PublicAccess | undefined {
   const { publication, prefix } = folder;
   if (publication === undefined) return undefined;
@@ -63,7 +66,7 @@ export function hasAcls({ ownership }: BucketSettings = {}): boolean {
   return ownership !== "BucketOwnerEnforced";
 }
 
-/** Whether everyone may read what is under this name in the folder, whatever it is. */
+/** Whether the folder's patterns make this relative name public, regardless of any file's ACL. */
 export function matchesPublicReads({ reads }: PublicAccess, name: string): boolean {
   return reads.some((pattern) => matchesWildcard(pattern, name));
 }
@@ -72,12 +75,12 @@ export function mayRead(access: PublicAccess, file: AclFields & Pick<FileRecord,
   return matchesPublicReads(access, file.name.slice(access.folder.length)) || isPublicIn(access.aclEpoch, file);
 }
 
-/** Whether everyone may list all names in the folder that begin so. */
+/** Whether everyone may list all names in the folder that start with `prefix`. */
 export function mayList({ lists }: PublicAccess, prefix: string): boolean {
   return lists.some((start) => prefix.startsWith(start));
 }
 
-/** The epoch of the bucket that a name lies in; undefined where public ACLs are not turned on. */
+/** The ACL epoch of the name's bucket; undefined if public ACLs are not enabled there. */
 export function aclEpochAt(view: CatalogView, clientId: ClientId, name: string): number | undefined {
   return epochOf(readFolder(view, clientId, bucketOf(name)));
 }
@@ -87,7 +90,10 @@ export function hasPublicAcl(view: CatalogView, clientId: ClientId, name: string
   return file.attributes?.isPublic === true && isPublicIn(aclEpochAt(view, clientId, name), file);
 }
 
-/** Whether a version that is moved or restored to `name` has a public ACL there. One that its bucket overrides is left behind. */
+/**
+ * Whether a version keeps its public ACL when it is moved or restored to `name`. An ACL that the bucket overrides is
+ * dropped.
+ */
 export function staysPublic(view: CatalogView, source: FileRecord, name: string): boolean {
   const { clientId } = source;
   const epochInForce = (fileName: string) => {
@@ -98,14 +104,17 @@ export function staysPublic(view: CatalogView, source: FileRecord, name: string)
   return isPublicIn(epochInForce(originalName(source.name) ?? source.name), source) && epochInForce(name) !== undefined;
 }
 
-/** What to store with a file whose ACL the entry `index` makes public. No epoch begins with that entry, so it stands for none. */
+/**
+ * The epoch to store with a file that the entry at `index` makes public. If the bucket has no epoch, returns `index`,
+ * which matches no epoch because none starts at that entry.
+ */
 export function epochForAcl(view: CatalogView, index: LogIndex, clientId: ClientId, name: string): number {
   return aclEpochAt(view, clientId, name) ?? index;
 }
 
 /**
- * Whether a folder's publication may show anything whose name begins with `prefix`, which lies below the folder. The ACLs of
- * single files are left out: finding them takes a scan, which is the proposer's job.
+ * Whether a folder's publication may expose any name that starts with `prefix`, a prefix inside the folder. The ACLs of
+ * single files are ignored: finding them takes a scan, which is the proposer's job.
  */
 export function exposes({ prefix: folder, publication }: Folder, prefix: string): boolean {
   if (publication === undefined || !prefix.startsWith(folder)) return false;
@@ -117,7 +126,7 @@ export function exposes({ prefix: folder, publication }: Folder, prefix: string)
   return isListedByAcl === true || lists.some(overlaps) || reads.some(mayMatch);
 }
 
-/** Buckets and files from before level 4 store none, and share the epoch 0. */
+/** Buckets and files from before level 4 store no epoch, and share epoch 0. */
 function epochOf(folder: Folder | undefined): number | undefined {
   return folder?.publication?.readsMarked === true ? (folder.aclEpoch ?? 0) : undefined;
 }

@@ -1,4 +1,7 @@
-/** Reads the settings of folders, at any level and during the migration to level 4. Everything here can throw `catalog-damaged`. */
+/**
+ * Reads folder settings and resolves the rules for a file name, at any cluster level and during the migration to level
+ * 4. Every function can throw `catalog-damaged`.
+ */
 import type { ClientId } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
 import { isHidden, type PublicName } from "../model/names.ts";
@@ -14,19 +17,19 @@ const pageRows = 256;
 const folders = new DecodeCache<Folder>();
 const indexes = new DecodeCache<readonly string[]>();
 
-/** The stored row alone. */
+/** Reads only the folder's own row, without falling back to the level 3 format. */
 export function readFolderRow(view: CatalogView, clientId: ClientId, prefix: string): Folder | undefined {
   const value = view.get(folderKey(clientId, prefix));
   return value === undefined ? undefined : folders.getOrDecode(value, () => decodeFolder(prefix, value));
 }
 
-/** The prefixes with rows in a bucket, in the order of their bytes. */
+/** The bucket's prefixes that have a folder row, in byte order. */
 export function readPrefixes(view: CatalogView, clientId: ClientId, bucket: string): readonly string[] {
   const value = view.get(folderIndexKey(clientId, bucket));
   return value === undefined ? [] : indexes.getOrDecode(value, () => decodePrefixes(value));
 }
 
-/** The configured folders of a bucket that `isWanted` chooses, the bucket's own first. */
+/** The bucket's configured folders that pass `isWanted`, starting with the bucket itself. */
 export function foldersIn(
   view: CatalogView,
   clientId: ClientId,
@@ -56,12 +59,12 @@ export function publishedFolder(
   return folder && { clientId, folder };
 }
 
-/** The rules that hold for a file of this name. */
+/** The effective rules for a file of this name. */
 export function rulesOf(view: CatalogView, { clientId, name }: Pick<FileRecord, "clientId" | "name">): FileRules {
   return rulesOfClient(view, readClient(view, clientId), name);
 }
 
-/** The same where the client's row was read already. A client without settings costs no further read. */
+/** Like `rulesOf`, for a client that is already loaded. A client without settings needs no further reads. */
 export function rulesOfClient(view: CatalogView, client: ClientRecord | undefined, name: string): FileRules {
   if (client?.folders === undefined || isHidden(name)) return rulesFor(readRules(view, client), name);
   const { clientId } = client;
@@ -75,7 +78,7 @@ export function rulesOfClient(view: CatalogView, client: ClientRecord | undefine
   return rulesFor(enclosing, name);
 }
 
-/** All configured folders of a client, in the order of their prefixes; a bucket that only a marker file stands for is left out. */
+/** All configured folders of a client, sorted by prefix. Buckets that have only a marker file are omitted. */
 export async function allFolders(catalog: CatalogReader, clientId: ClientId): Promise<readonly Folder[]> {
   if (readClient(catalog, clientId)?.folders === undefined) return legacyFolders(catalog, clientId);
   const found: Folder[] = [];
@@ -88,23 +91,26 @@ export async function allFolders(catalog: CatalogReader, clientId: ClientId): Pr
   }
 }
 
-/** The rules among some folders. */
+/** Extracts the rules from the given folders. */
 export function rulesIn(rows: readonly Folder[]): readonly FolderRules[] {
   return rows.flatMap(({ prefix, rules }) => (rules === undefined ? [] : { folder: prefix, ...rules }));
 }
 
-/** Up to `limit` buckets that have rows, begin with `prefix` and follow `after`, each with its `/`. */
+/**
+ * Lists up to `limit` buckets that have folder rows, start with `prefix` and sort after `after`. Each name ends with
+ * `/`.
+ */
 export async function configuredBuckets(
   catalog: CatalogReader,
   clientId: ClientId,
   { prefix, after, limit }: { readonly prefix: string; readonly after: string | undefined; readonly limit: number },
 ): Promise<readonly string[]> {
-  // The empty bucket stands for the folders that lie in none.
+  // Starting after "" skips the index row of the folders that are in no bucket.
   const rows = await catalog.range({ ...folderIndexRange(clientId, prefix, after ?? ""), limit });
   return rows.map(({ key }) => textAfterClient(key));
 }
 
-/** Whether the bucket exists by its settings, whatever files it has. */
+/** Whether the bucket has settings, and so exists even without files. */
 export function isConfigured(view: CatalogView, clientId: ClientId, bucket: string): boolean {
   if (readPrefixes(view, clientId, bucket).length > 0) return true;
   return hasLegacyRows(view) && bucketFromMarkerFile(view, clientId, bucket) !== undefined;

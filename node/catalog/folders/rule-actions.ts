@@ -1,24 +1,28 @@
+/**
+ * Works out which action a folder's rules require for a file at a given time: deleting it, or changing its replica
+ * count.
+ */
+
 import type { ReplicaCount } from "../../base/ids.ts";
 import { ageStartOf } from "../model/record-updates.ts";
 import type { FileRecord, WallMs } from "../model/types.ts";
 import type { Rules } from "../tables/rules.ts";
 
-/** What its folder's rules ask for a file. */
 export type RuleAction =
   | { readonly type: "remove" }
   | { readonly type: "recount"; readonly replicas: ReplicaCount }
-  /** The same, but for a count that was asked for, or may have been: it stays. */
+  /** The rules call for another replica count, but the client requested (or may have requested) the current one. */
   | { readonly type: "keep" };
 
 const dayMs = 86_400_000;
 
-/** When a file is so old: whole days end with the next midnight (UTC), as in S3. */
+/** When a file reaches the age `ageMs`. An age in whole days is rounded up to the next midnight UTC, as in S3. */
 export function dueAt(fromMs: WallMs, ageMs: number): WallMs {
   const dueMs = fromMs + ageMs;
   return ageMs > 0 && ageMs % dayMs === 0 ? Math.ceil(dueMs / dayMs) * dayMs : dueMs;
 }
 
-/** What is due at `nowMs`; undefined: nothing. `maxReplicas`: as many as there can be now. */
+/** The action due at `nowMs`, if any. `maxReplicas` is the highest replica count that the cluster currently allows. */
 export function dueRuleAction(
   { removeAfterMs = 0, later, replicas }: Rules,
   file: Pick<FileRecord, "name" | "blob" | "replicas" | "hasDefaultCount" | "modifiedAt" | "updatedAt" | "renewedAt">,
@@ -31,7 +35,10 @@ export function dueRuleAction(
   return file.hasDefaultCount === true ? { type: "recount", replicas: wanted } : { type: "keep" };
 }
 
-/** Up to level 3 an empty file `photos/` is the bucket itself, and the migration leaves such files. They never expire. */
+/**
+ * Up to level 3, an empty file such as `photos/` represents the bucket. The migration keeps these files, and they never
+ * expire.
+ */
 function isBucketMarker({ name, blob }: Pick<FileRecord, "name" | "blob">): boolean {
   return blob.sizeBytes === 0 && name.indexOf("/") === name.length - 1;
 }

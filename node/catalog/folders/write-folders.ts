@@ -1,3 +1,8 @@
+/**
+ * Writes folder rows (level 4). All folder changes go through this file, which keeps the bucket indexes, the public
+ * names and the client's folder count consistent with the rows.
+ */
+
 import type { ClientId, LogIndex } from "../../base/ids.ts";
 import { encodeFields } from "../codec/fields.ts";
 import type { Draft } from "../tables/draft.ts";
@@ -11,10 +16,7 @@ export function putFolder(draft: Draft, index: LogIndex, clientId: ClientId, fol
   putFolders(draft, index, clientId, [folder]);
 }
 
-/**
- * Writes the rows of folders, and removes those in which nothing is set. Folders change only here, which keeps the buckets'
- * indexes, the public names and the client's count in step with the rows. Each index is written once.
- */
+/** Writes the folders' rows, and deletes the rows in which nothing is set. Each bucket's index is written once. */
 export function putFolders(draft: Draft, index: LogIndex, clientId: ClientId, folders: readonly Folder[]): void {
   const client = readClient(draft, clientId);
   if (client === undefined) return;
@@ -39,7 +41,7 @@ export function putFolders(draft: Draft, index: LogIndex, clientId: ClientId, fo
     );
 }
 
-/** Returns by how much the number of rows has grown; undefined if there was no row and is none. */
+/** Returns the change in the number of rows; undefined if the row exists neither before nor after. */
 function putRow(draft: Draft, clientId: ClientId, folder: Folder): number | undefined {
   const { prefix, publication } = folder;
   const before = readFolderRow(draft, clientId, prefix);
@@ -51,7 +53,10 @@ function putRow(draft: Draft, clientId: ClientId, folder: Folder): number | unde
   return Number(value !== undefined) - Number(before !== undefined);
 }
 
-/** A file, a delete marker or a setting arrives under this name, which calls off a deletion of its bucket that is being prepared. */
+/**
+ * Cancels a pending deletion of the name's bucket. Call it when a file, delete marker or setting is written under the
+ * name.
+ */
 export function cancelBucketDeletion(draft: Draft, index: LogIndex, clientId: ClientId, name: string): void {
   const bucket = bucketBeingDeleted(draft, clientId, name);
   if (bucket !== undefined) putFolder(draft, index, clientId, { ...bucket, unchangedSince: undefined });

@@ -1,16 +1,21 @@
+/**
+ * Encodes and reads the stored response of a batch command, so that a retried request gets the same results (see
+ * `stored-responses.ts`). Only each file's name and effect are stored.
+ */
+
 import type { LogIndex } from "../../base/ids.ts";
 import { choiceOf, decodeFields, type Fields, fieldsOf, listOf, textOf } from "../codec/fields.ts";
 import { maxStoredNameLength } from "../model/names.ts";
 import type { BatchResult, CatalogView } from "../model/types.ts";
 import { findStoredResponse } from "./response-rows.ts";
 
-/** What came of one file. One that was refused is not among them, and its command is decided anew. */
+/** What a batch did to one file. Refusals are not stored, so a retry runs those commands again. */
 const effects = ["created", "replaced", "replicas-changed", "unchanged", "edited", "done"] as const;
 export type BatchEffect = (typeof effects)[number];
 
 /**
- * The answers to a batch, for clients that repeat a request (`stored-responses.ts`): names and effects in turn. There may be hundreds, so they
- * say no more; the record is in the catalog, unless the file was changed since.
+ * Encodes the results as alternating names and effects. A batch may have hundreds of results, so records are omitted;
+ * they can be read from the catalog unless the file has changed since.
  */
 export function batchResponseFields(results: readonly BatchResult[]): Fields {
   const fields: unknown[] = [];
@@ -22,11 +27,14 @@ export function batchResponseFields(results: readonly BatchResult[]): Fields {
   return fields;
 }
 
-/** By the names that the commands had; undefined if they were not kept. @throws {DepositoError} `catalog-damaged` */
+/**
+ * Reads the effects of the batch at `index`, by file name; undefined if they are not stored.
+ * @throws {DepositoError} `catalog-damaged`
+ */
 export function readBatchResponse(view: CatalogView, index: LogIndex): ReadonlyMap<string, BatchEffect> | undefined {
   const value = findStoredResponse(view, index);
   if (value === undefined) return undefined;
-  return decodeFields(value, "catalog-damaged", "the answers to a batch", ([storedIndex, , ...rest]) => {
+  return decodeFields(value, "catalog-damaged", "the stored response of a batch", ([storedIndex, , ...rest]) => {
     if (storedIndex !== index) return undefined;
     const [list] = fieldsOf(rest, 1);
     const fields = listOf(list);

@@ -1,3 +1,8 @@
+/**
+ * An in-memory hash index over the journal of recent commands. It finds a command by its id without scanning the
+ * journal's rows, so that retries are detected quickly.
+ */
+
 import type { CommandId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { uuidSizeBytes, writeUuid } from "../codec/uuid-bytes.ts";
@@ -5,25 +10,28 @@ import { commandSlotOf } from "../tables/keys.ts";
 import { checkedRow, commandAt, newerOf, type RecentCommand, recordBytes } from "./command-rows.ts";
 import { commandRing, damagedRow, indexBytes } from "./ring.ts";
 
-/** A search names at least these first bytes of an id. */
+/** The number of leading id bytes that are hashed. A search must match at least this many. */
 const hashedBytes = 12;
 const bucketBits = 16;
 const rowBytes = commandRing.blockEntries * recordBytes;
 
 /**
- * Finds the commands of `commandRing` by their ids. It is derived from those rows alone, and takes 2 MB when the ring is full.
- * It is a chained hash table in typed arrays, because a Map of 65,536 strings would keep the garbage collector busy.
+ * The index is derived only from the rows of `commandRing`, and takes 2 MB when the ring is full. It is a chained hash
+ * table in typed arrays, because a Map of 65,536 strings would keep the garbage collector busy.
  */
 export class CommandIndex {
   /** Copies of the rows, by slot. */
   readonly #rows: (Buffer | undefined)[] = Array.from({ length: commandRing.slots });
   readonly #counts = new Uint8Array(commandRing.slots);
-  /** Records are numbered from 1 through all slots; 0 ends a chain. */
+  /** Records are numbered from 1 across all slots; 0 ends a chain. */
   readonly #heads = new Uint32Array(1 << bucketBits);
   readonly #next = new Uint32Array(commandRing.slots * commandRing.blockEntries + 1);
   readonly #wanted = Buffer.alloc(uuidSizeBytes);
 
-  /** Takes note of a write to the catalog, of any table. @throws {DepositoError} `catalog-damaged` */
+  /**
+   * Updates the index after a catalog write. Writes to other tables are ignored.
+   * @throws {DepositoError} `catalog-damaged`
+   */
   onWrite(key: Uint8Array, value: Uint8Array | undefined): void {
     const slot = commandSlotOf(key);
     if (slot === undefined) return;
@@ -44,9 +52,9 @@ export class CommandIndex {
     }
   }
 
-  /** The newest command whose id has the same first bytes: 12 of them at least. */
+  /** Finds the newest command whose id shares its first `prefixBytes` bytes (at least 12) with `id`. */
   find(id: CommandId, prefixBytes: number): RecentCommand | undefined {
-    invariant(prefixBytes >= hashedBytes, () => `a search by ${prefixBytes} bytes of an id`);
+    invariant(prefixBytes >= hashedBytes, () => `an id prefix of ${prefixBytes} bytes is too short to search by`);
     const wanted = this.#wanted;
     writeUuid(wanted, 0, id);
     let found: RecentCommand | undefined;

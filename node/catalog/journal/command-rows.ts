@@ -1,15 +1,15 @@
 /**
- * The records of recent commands.
+ * The binary layout of the rows that record recent commands, and a search within one row.
  *
- *   from level 4 on, in `commandRing`:                  index:u48  id:16  hasAnswerRow:1
- *   up to level 3, in the row of the id's first bits:   index:u48  id:16                    newest first
+ *   from level 4 on, in `commandRing`:                       index:u48  id:16  hasResponseRow:1
+ *   up to level 3, in the row chosen by the id's first bits: index:u48  id:16                      newest first
  */
 import type { CommandId, LogIndex } from "../../base/ids.ts";
 import { uuidSizeBytes, uuidText, uuidToBytes } from "../codec/uuid-bytes.ts";
 import { asBuffer } from "../tables/key-space.ts";
 import { damagedRow, indexAt, indexBytes } from "./ring.ts";
 
-/** A command, and the entry that decided it. */
+/** A command's id and the index of the log entry at which it was applied. */
 export interface RecentCommand {
   readonly index: LogIndex;
   readonly id: CommandId;
@@ -33,7 +33,10 @@ export function newerOf(one: RecentCommand | undefined, other: RecentCommand | u
   return one === undefined || (other !== undefined && other.index > one.index) ? other : one;
 }
 
-/** The newest command of a row whose id has the same first bytes. @throws {DepositoError} `catalog-damaged` */
+/**
+ * Finds the newest command in a row whose id shares its first `prefixBytes` bytes with `id`.
+ * @throws {DepositoError} `catalog-damaged`
+ */
 export function findInRow(
   value: Uint8Array | undefined,
   bytesPerRecord: number,

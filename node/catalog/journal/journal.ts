@@ -1,3 +1,8 @@
+/**
+ * Records the id and stored response of each applied command, so that a duplicate in the log is skipped and a retried
+ * request gets its original response. `applyEntries` creates one `Journal` for each batch of entries.
+ */
+
 import type { CommandId, LogIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { uuidSizeBytes, writeUuid } from "../codec/uuid-bytes.ts";
@@ -14,21 +19,21 @@ import { appendResponse, maxJournalledBytes, removeResponseRow } from "./respons
 import { commandRing, indexAt, indexBytes, RingWriter, responseRing } from "./ring.ts";
 
 /**
- * Records the commands of one apply, and their answers, in the format of the cluster's level. The last row of a ring is a row like
- * any other, so digests, snapshots and backups need not know of the journal.
+ * Writes in the format of the cluster's level. A ring's last, partly filled row is an ordinary catalog row, so digests,
+ * snapshots and backups need no special handling for the journal.
  */
 export class Journal {
-  /** Where the commands of earlier applies are found. */
+  /** The view in which commands from earlier batches are looked up. */
   #view: CatalogView;
   readonly #draft: Draft;
   readonly #windowEntries: number;
   readonly #commands: RingWriter;
   readonly #responses: RingWriter;
-  /** The view's index lacks the commands of this apply. */
+  /** The commands of this batch, which the view's index does not have yet. */
   readonly #added = new Map<CommandId, LogIndex>();
   #hasRings: boolean;
 
-  /** `draft` lies on `view`. */
+  /** `draft` must be an overlay on `view`. */
   constructor(view: CatalogView, draft: Draft, windowEntries: number) {
     invariant(windowEntries <= commandWindowEntries, () => `a window of ${windowEntries} entries exceeds the rings`);
     this.#view = view;
@@ -39,17 +44,18 @@ export class Journal {
     this.#hasRings = hasJournal(draft.cluster.level);
   }
 
-  /** Whether the command was decided; false when it was not, or so long ago that it is forgotten. */
+  /** Whether the command was already applied. False if that was so long ago that its id is forgotten. */
   has(id: CommandId): boolean {
     if (!this.#hasRings) return findLegacyCommand(this.#draft, id, uuidSizeBytes) !== undefined;
     const index = this.#added.get(id) ?? findInJournal(this.#view, id, uuidSizeBytes)?.index;
     if (index === undefined) return false;
-    // This apply may have replaced its row. A node that cut the log into other batches has forgotten it then, and so must this one.
+    // This batch may have overwritten the command's row. A node that split the log into different batches has then
+    // forgotten the command, so this node must forget it too.
     this.#commands.flush();
     return commandRing.rowOf(this.#draft, index) !== undefined;
   }
 
-  /** Records a command that was just decided, with its encoded answer if it keeps one. */
+  /** Records a command that was just applied, with its encoded response if it stores one. */
   add(command: RecentCommand, response: Uint8Array | undefined): void {
     if (!this.#hasRings && hasJournal(this.#draft.cluster.level)) this.#migrate();
     const hasResponseRow = response !== undefined && (!this.#hasRings || response.length > maxJournalledBytes);
@@ -59,7 +65,7 @@ export class Journal {
     else if (response !== undefined) appendResponse(this.#responses, command.index, response);
   }
 
-  /** Makes the draft show all that was added. */
+  /** Writes all added commands and responses to the draft. */
   flush(): void {
     this.#commands.flush();
     this.#responses.flush();
@@ -72,7 +78,10 @@ export class Journal {
     this.#added.set(id, index);
   }
 
-  /** The entry that raises the level moves the ids. Answers stay in their rows until their commands are forgotten. */
+  /**
+   * Moves the command ids into the ring, at the entry that raises the level. Responses stay in their own rows until
+   * their commands are forgotten.
+   */
   #migrate(): void {
     this.#hasRings = true;
     drainLegacyCommands(this.#draft, (index, row, idAt) => {
@@ -81,7 +90,7 @@ export class Journal {
       record[responseFlagOffset] = 1;
     });
     this.#commands.flush();
-    // The store's index gets these rows only after this apply.
+    // The store's index sees these rows only after this batch is written, so build a temporary index.
     const commands = new CommandIndex();
     for (let slot = 0; slot < commandRing.slots; slot++) {
       const key = commandRing.keyOf(slot);

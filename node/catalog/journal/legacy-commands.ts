@@ -1,6 +1,6 @@
 /**
- * Recent commands up to level 3: a hash table of rows, with each command in the row of its id's first bits. A new command removes
- * those of its row that have left the window.
+ * Stores the ids of recent commands in the format used up to level 3: a hash table of rows, where an id's first bits
+ * select its row. Adding a command drops the commands in that row that are older than the window.
  */
 import type { CommandId, LogIndex } from "../../base/ids.ts";
 import { writeUuid } from "../codec/uuid-bytes.ts";
@@ -15,7 +15,7 @@ export function findLegacyCommand(view: CatalogView, id: CommandId, prefixBytes:
   return findInRow(view.get(commandKey(id)), legacyRecordBytes, id, prefixBytes);
 }
 
-/** Remembers the command at `index` for `windowEntries` at least. */
+/** Remembers the command for at least `windowEntries` log entries. */
 export function addLegacyCommand(draft: Overlay, { index, id }: RecentCommand, windowEntries: number): void {
   const key = commandKey(id);
   const before = checkedRow(draft.get(key) ?? Buffer.of(), legacyRecordBytes);
@@ -29,7 +29,10 @@ export function addLegacyCommand(draft: Overlay, { index, id }: RecentCommand, w
   draft.write(key, row);
 }
 
-/** Removes all rows, and calls `visit` in log order with each command of the window: its index, and where its id is. */
+/**
+ * Deletes all rows, and calls `visit` in log order for each command in the window, with its index, its row and the
+ * offset of its id.
+ */
 export function drainLegacyCommands(draft: Overlay, visit: (index: LogIndex, row: Buffer, idAt: number) => void): void {
   const commands: { readonly index: LogIndex; readonly row: Buffer; readonly at: number }[] = [];
   for (let number = 0; number < commandRows; number++) {

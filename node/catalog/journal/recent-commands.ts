@@ -1,4 +1,7 @@
-/** The window of recent commands, by which a retry is recognised. `journal/` writes it. */
+/**
+ * Looks up recently applied commands by id, which is how retries and duplicates are detected. It reads the rows that
+ * `journal.ts` writes, at any cluster level.
+ */
 import type { CommandId, LogIndex } from "../../base/ids.ts";
 import { uuidSizeBytes } from "../codec/uuid-bytes.ts";
 import type { Proposal } from "../commands/command-types.ts";
@@ -19,17 +22,17 @@ import {
 import { findLegacyCommand } from "./legacy-commands.ts";
 import { commandRing } from "./ring.ts";
 
-/** Whether the command was decided; false when it was not, or so long ago that it may be forgotten. */
+/** Whether the command was applied. May be false if that was longer ago than the window. */
 export function isRecentCommand(view: CatalogView, id: CommandId): boolean {
   return indexOfCommand(view, id) !== undefined;
 }
 
-/** Where the command was decided; undefined when it was not, or so long ago that it may be forgotten. */
+/** The log index at which the command was applied; undefined if it was not applied or has been forgotten. */
 export function indexOfCommand(view: CatalogView, id: CommandId): LogIndex | undefined {
   return findCommandByPrefix(view, id, uuidSizeBytes)?.index;
 }
 
-/** The newest command whose id has the same first bytes: 12 of them at least. */
+/** Finds the newest command whose id shares its first `prefixBytes` bytes (at least 12) with `id`. */
 export function findCommandByPrefix(view: CatalogView, id: CommandId, prefixBytes: number): RecentCommand | undefined {
   return hasJournal(readLevel(view)) ? findInJournal(view, id, prefixBytes) : findLegacyCommand(view, id, prefixBytes);
 }
@@ -43,7 +46,9 @@ export function findInJournal(view: CatalogView, id: CommandId, prefixBytes: num
   return found;
 }
 
-/** Where another node's catalog has a command that was decided between `from` and `through`; fetches as few rows as it can. */
+/**
+ * Looks up a command applied between `from` and `through` in another node's catalog, fetching as few rows as possible.
+ */
 export async function fetchIndexOfCommand(
   { id, from, through }: { readonly id: CommandId; readonly from: LogIndex; readonly through: LogIndex },
   fetchRow: (key: Uint8Array) => Promise<Uint8Array | undefined>,
@@ -58,7 +63,7 @@ export async function fetchIndexOfCommand(
   return undefined;
 }
 
-/** The last command that was decided; undefined when there was none. */
+/** The most recently applied command; undefined if there is none. */
 export async function newestCommand(catalog: CatalogReader): Promise<RecentCommand | undefined> {
   let newest: RecentCommand | undefined;
   for (const { key, value } of await catalog.range({ ...recentCommandsRange, limit: commandRows })) {
@@ -70,8 +75,9 @@ export async function newestCommand(catalog: CatalogReader): Promise<RecentComma
 }
 
 /**
- * Refuses a proposal so old that a duplicate of it may be forgotten already. It was first appended after its `basis`,
- * so for a whole window after that every duplicate is recognised. A basis at or after the entry itself is malformed.
+ * Refuses a proposal so old that an earlier copy of it may already be forgotten. A proposal is first appended after its
+ * `basis`, so every duplicate within one window of the basis is detected. A basis at or after the entry itself is
+ * malformed.
  */
 export function refuseExpired(
   { basis }: Pick<Proposal, "basis">,
@@ -80,5 +86,5 @@ export function refuseExpired(
 ): Outcome | undefined {
   const ageEntries = index - basis;
   if (ageEntries >= 1 && ageEntries <= windowEntries) return undefined;
-  return refuse("expired", `entry ${index} is proposed on the basis of ${basis}: propose it anew`);
+  return refuse("expired", `entry ${index} is outside the window of its proposal's basis ${basis}; propose it again`);
 }

@@ -1,8 +1,8 @@
 /**
- * Where the answers of recent commands are stored.
+ * Writes, finds and removes the rows that hold the stored responses of recent commands.
  *
- *   from level 4 on, in `responseRing`:    index:u48  length:u16  answer
- *   long ones, and all up to level 3:    a row of their own, under `responseKey`
+ *   from level 4 on, in `responseRing`:       index:u48  length:u16  response
+ *   long responses, and all up to level 3:    one row each, under `responseKey`
  */
 import type { LogIndex } from "../../base/ids.ts";
 import { decodeFields, integerOf } from "../codec/fields.ts";
@@ -14,7 +14,10 @@ import { damagedRow, indexAt, indexBytes, type RingWriter, responseRing } from "
 const lengthBytes = 2;
 const headerBytes = indexBytes + lengthBytes;
 
-/** A longer answer, such as that of a batch, would be hashed and written again with each later one of its block. */
+/**
+ * A longer response, such as a batch's, gets its own row. In the ring it would be hashed and rewritten with every later
+ * response in its block.
+ */
 export const maxJournalledBytes = 1024;
 
 export function appendResponse(responses: RingWriter, index: LogIndex, response: Uint8Array): void {
@@ -24,7 +27,8 @@ export function appendResponse(responses: RingWriter, index: LogIndex, response:
 }
 
 /**
- * The encoded answer of the entry at `index`. A row of its own may be that of another entry: the index is its first field.
+ * Finds the encoded response of the entry at `index`. A separate row may belong to another entry, so the caller must
+ * check the index in its first field.
  * @throws {DepositoError} `catalog-damaged`
  */
 export function findStoredResponse(view: CatalogView, index: LogIndex): Uint8Array | undefined {
@@ -38,11 +42,14 @@ export function findStoredResponse(view: CatalogView, index: LogIndex): Uint8Arr
   return view.get(responseKey(index));
 }
 
-/** Removes the row of an answer, unless that of a later entry has replaced it. @throws {DepositoError} `catalog-damaged` */
+/**
+ * Removes a response's separate row, unless a later entry has overwritten it.
+ * @throws {DepositoError} `catalog-damaged`
+ */
 export function removeResponseRow(draft: Overlay, index: LogIndex): void {
   const key = responseKey(index);
   const value = draft.get(key);
   if (value === undefined) return;
-  if (decodeFields(value, "catalog-damaged", "an answer", ([at]) => integerOf(at)) <= index)
+  if (decodeFields(value, "catalog-damaged", "a stored response", ([at]) => integerOf(at)) <= index)
     draft.write(key, undefined);
 }

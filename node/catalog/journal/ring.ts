@@ -1,6 +1,7 @@
 /**
- * A table of the journal. Each row holds the records of one block of consecutive log entries, in log order, and each record
- * begins with the index of its entry. A block replaces the one that is a whole ring older, so the table is bounded.
+ * A ring buffer stored in catalog rows, used by the journal for recent command ids and their responses. Each row holds
+ * the records of one block of consecutive log entries, in log order, and each record starts with its entry's index. A
+ * new block overwrites the block that is one full ring older, which bounds the table's size.
  *
  *   table  block % slots:u16   ──►   index:u48 …   index:u48 …
  */
@@ -14,7 +15,9 @@ import type { Overlay } from "../tables/overlay.ts";
 
 export const indexBytes = 6;
 
-/** The window and one of the largest blocks, because the first command of a block removes all of the old one. */
+/**
+ * The window plus one block of the largest size, because a new block's first command overwrites the whole old block.
+ */
 const ringEntries = commandWindowEntries + 64;
 
 export class Ring {
@@ -36,7 +39,10 @@ export class Ring {
     return ringKey(this.#table, block % this.slots);
   }
 
-  /** The row of the block of `index`; undefined if it has none, or was replaced. @throws {DepositoError} `catalog-damaged` */
+  /**
+   * Reads the row of the block that contains `index`; undefined if it does not exist or was overwritten.
+   * @throws {DepositoError} `catalog-damaged`
+   */
   rowOf(view: CatalogView, index: LogIndex): Buffer | undefined {
     const block = this.blockOf(index);
     const value = view.get(this.keyOf(block));
@@ -46,22 +52,22 @@ export class Ring {
   }
 }
 
-/** A node reads all of these rows at its start, so they are few. */
+/** The blocks are large because a node reads all of these rows at startup. */
 export const commandRing = new Ring(table.commandJournal, 64);
-/** Every apply hashes the last row again, and answers are ten times as long as ids, so these blocks are shorter. */
+/** These blocks are smaller, because every batch rehashes the last row and responses are ten times as long as ids. */
 export const responseRing = new Ring(table.responseJournal, 16);
 
-/** The index of the record that begins at `offset`. @throws {DepositoError} `catalog-damaged` */
+/** Reads the log index of the record at `offset`. @throws {DepositoError} `catalog-damaged` */
 export function indexAt(row: Buffer, offset: number): LogIndex {
   if (offset + indexBytes > row.length) throw damagedRow();
   return logIndex(row.readUIntBE(offset, indexBytes));
 }
 
 export function damagedRow(): DepositoError {
-  return new DepositoError("catalog-damaged", "a row of recent commands ends in the middle of one");
+  return new DepositoError("catalog-damaged", "a row of recent commands ends in the middle of a record");
 }
 
-/** Appends records in log order, and writes each row once for all of them. */
+/** Appends records in log order, and buffers them so that each row is written once. */
 export class RingWriter {
   readonly #ring: Ring;
   readonly #draft: Overlay;
@@ -69,14 +75,14 @@ export class RingWriter {
   #block: number | undefined;
   #parts: Uint8Array[] = [];
 
-  /** `onReplaced` is called with each row that leaves the ring. */
+  /** `onReplaced` is called with each row that is overwritten. */
   constructor(ring: Ring, draft: Overlay, onReplaced?: (row: Buffer) => void) {
     this.#ring = ring;
     this.#draft = draft;
     this.#onReplaced = onReplaced;
   }
 
-  /** Returns a new record, of which the caller fills the `sizeBytes` after the index. */
+  /** Appends a record and returns its buffer. The caller fills the `sizeBytes` that follow the index. */
   append(index: LogIndex, sizeBytes: number): Buffer {
     const block = this.#ring.blockOf(index);
     if (block !== this.#block) this.#open(block);
@@ -86,7 +92,7 @@ export class RingWriter {
     return record;
   }
 
-  /** Makes the draft show all records that were appended. */
+  /** Writes all appended records to the draft. */
   flush(): void {
     if (this.#block === undefined) return;
     this.#draft.write(this.#ring.keyOf(this.#block), Buffer.concat(this.#parts));

@@ -1,8 +1,8 @@
 /**
- * The answers to recent commands, for clients that repeat a request: it counts once, and gets its first answer again,
- * whatever has happened to the file since. They are kept for commands that ask for it, as long as their ids are known
- * (`recent-commands.ts`), and take some hundred bytes each, less than 100 MB together. Commands that were refused for a
- * passing reason are decided anew.
+ * Encodes and reads the stored responses that make requests idempotent: a retry takes no second effect and gets the
+ * original response, even if the file has changed since. A response is stored if its command asks for that, and is kept
+ * as long as the command's id (`recent-commands.ts`). Each takes a few hundred bytes, less than 100 MB in total.
+ * Transient refusals are not stored, so a retry runs the command again.
  */
 import type { LogIndex } from "../../base/ids.ts";
 import {
@@ -21,14 +21,20 @@ import { fileOf } from "../tables/row-codec.ts";
 import { batchResponseFields } from "./batch-responses.ts";
 import { findStoredResponse } from "./response-rows.ts";
 
-/** The final answer to a command. */
+/** An outcome that is stored and returned to retries. */
 export type FinalOutcome = Extract<Outcome, { readonly type: "done" | "deposited" | "edited" }> | Refused;
 type BatchOutcome = Extract<Outcome, { readonly type: "batch" }>;
 type Refused = Extract<Outcome, { readonly type: "refused" }>;
 
 const finalTypes: readonly FinalOutcome["type"][] = ["done", "deposited", "edited", "refused"];
 const storedTypes: readonly (FinalOutcome | BatchOutcome)["type"][] = [...finalTypes, "batch"];
-/** Refusals that depend on the request, and not on the state of the group. */
+/**
+ * The refusals that are stored, because they depend on the request and not on the state of the cluster.
+ *
+ * Their `detail` text is stored too, so it is part of the catalog's digest. Never change the text of a refusal with one
+ * of these codes anywhere in `node/catalog/`: nodes on different releases would write different rows for the same log
+ * entry, and their digests would diverge.
+ */
 const finalRefusals: readonly RefusalCode[] = ["precondition-failed", "file-not-found"];
 const depositOutcomes: readonly DepositOutcome[] = ["created", "replaced", "replicas-changed", "unchanged"];
 
@@ -36,7 +42,7 @@ export function isFinalOutcome(outcome: Outcome): outcome is FinalOutcome | Batc
   return outcome.type === "refused" ? finalRefusals.includes(outcome.code) : outcome.type !== "bytes-needed";
 }
 
-/** `rowOf` is `encodeFile`, or gives the same in less time. */
+/** `rowOf` is `encodeFile`, or a cached equivalent. */
 export function encodeStoredResponse(
   index: LogIndex,
   outcome: FinalOutcome | BatchOutcome,
@@ -61,8 +67,8 @@ export function encodeStoredResponse(
 }
 
 /**
- * The fields that doors answer. Others, such as the sizes of 10,000 parts, would make each answer as large as the
- * file's own row.
+ * The attributes that the APIs return in a response. Others, such as the sizes of 10,000 parts, would make each stored
+ * response as large as the file's own row.
  */
 const responseAttributes: readonly (keyof FileAttributes)[] = ["s3Tag", "checksum", ...recordAttributes];
 
@@ -74,8 +80,8 @@ function trimForResponse(record: FileRecord): FileRecord {
 }
 
 /**
- * The answer to the command at `index` on this file; undefined if it was not kept. @throws {DepositoError}
- * `catalog-damaged`
+ * Reads the response of the command at `index`, which changed the given file; undefined if it is not stored.
+ * @throws {DepositoError} `catalog-damaged`
  */
 export function readStoredResponse(
   view: CatalogView,
@@ -84,20 +90,20 @@ export function readStoredResponse(
 ): FinalOutcome | undefined {
   const value = findStoredResponse(view, index);
   if (value === undefined) return undefined;
-  return decodeFields(value, "catalog-damaged", "an answer", ([storedIndex, type, ...fields]) =>
+  return decodeFields(value, "catalog-damaged", "a stored response", ([storedIndex, type, ...fields]) =>
     integerOf(storedIndex) === index
       ? outcomeOf(choiceOf(type, finalTypes), fields, (record) => fileOf(clientId, name, record))
       : undefined,
   );
 }
 
-/** Whether the command at `index` was done, and has kept that answer. @throws {DepositoError} `catalog-damaged` */
+/** Whether the command at `index` has the stored response `done`. @throws {DepositoError} `catalog-damaged` */
 export function wasDone(view: CatalogView, index: LogIndex): boolean {
   const value = findStoredResponse(view, index);
   if (value === undefined) return false;
   const isDone = ([storedIndex, type]: Fields) =>
     integerOf(storedIndex) === index && choiceOf(type, storedTypes) === "done";
-  return decodeFields(value, "catalog-damaged", "an answer", isDone);
+  return decodeFields(value, "catalog-damaged", "a stored response", isDone);
 }
 
 function outcomeOf(type: FinalOutcome["type"], fields: Fields, recordOf: (value: unknown) => FileRecord): FinalOutcome {

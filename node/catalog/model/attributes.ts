@@ -1,11 +1,14 @@
-/** Attributes that a client stores with a file, besides its media type. */
+/**
+ * Encodes, merges and compares the attributes that a client stores with a file: S3 headers, user metadata, tags,
+ * checksums and locks. Each attribute has a fixed field number and the cluster level that introduced it.
+ */
 import { isDeepStrictEqual } from "node:util";
 import { booleanOf, choiceOf, type Fields, fieldsOf, integerOf, listOf, malformed, textOf } from "../codec/fields.ts";
 import { choice, rowOf, verbatim } from "../codec/layouts.ts";
 import { OptionalFields } from "../codec/optional-fields.ts";
 import { maxAttributeLength, maxFileParts } from "./limits.ts";
 import { type Checksum, checksumAlgorithms, type FileAttributes, type Retention, retentionModes } from "./types.ts";
-/** The last moment that has a date. */
+/** The latest time that a JavaScript `Date` can represent. */
 export const maxDateMs = 8.64e15;
 const laterAlgorithms: readonly Checksum["algorithm"][] = ["sha512", "md5"];
 const checksumScopes = ["bytes", "parts"] as const;
@@ -26,7 +29,7 @@ export const fileAttributes = new OptionalFields<FileAttributes>({
   expires: text(8, 2),
   metadata: stringMap(9, 2),
   tags: stringMap(10, 2),
-  // As a number, for it takes a third of the room.
+  // Stored as a number, which takes a third of the space of the text.
   sourceModifiedAt: { number: 11, level: 3, write: timeField, read: timeOf },
   sourceMode: text(12, 3),
   partChecksums: text(13, 2),
@@ -36,7 +39,7 @@ export const fileAttributes = new OptionalFields<FileAttributes>({
   isHeld: { number: 17, level: 3, write: (value) => value, read: booleanOf },
 });
 
-/** Those that the file's record itself shows, in lists and in the answers to repeated requests, too. */
+/** The attributes that the API shows in a file's record, including in lists and in stored responses. */
 export const recordAttributes = [
   "description",
   "sourceModifiedAt",
@@ -51,7 +54,7 @@ export function attributesOf(value: unknown): FileAttributes {
   return fileAttributes.readList(value);
 }
 
-/** `previous` with `changes`, without empty attributes; undefined if none are left. */
+/** Merges `changes` into `previous` and drops empty attributes. Returns undefined if none are left. */
 export function withAttributes(
   previous: FileAttributes | undefined,
   changes: FileAttributes | undefined,
@@ -64,15 +67,15 @@ export function withAttributes(
   return kept.length === names.length ? merged : Object.fromEntries(kept.map((name) => [name, merged[name]]));
 }
 
-/** Whether there are attributes, all of them among `names`, and none empty. */
+/** Whether there is at least one attribute, and every attribute is listed in `names` and is not empty. */
 export function hasOnly(attributes: FileAttributes, names: readonly (keyof FileAttributes)[]): boolean {
   const present = Object.keys(attributes) as (keyof FileAttributes)[];
   return present.length > 0 && present.every((name) => names.includes(name) && !isEmpty(attributes[name]));
 }
 
 /**
- * Without what a group of this level does not know and need not keep: removals of what none of its files has, and what is said of
- * the client's own file, which nodes of an older release pass over, too.
+ * Drops the changes that a cluster at `level` does not support and can safely ignore: removals of attributes that no
+ * file can have yet, and the `source…` attributes, which older releases also ignore.
  */
 export function withoutUnsupported(changes: FileAttributes, level: number): FileAttributes {
   const isKept = ([name, value]: readonly [string, unknown]) =>
@@ -88,7 +91,7 @@ const managementAttributes: readonly (keyof FileAttributes)[] = [
   ...recordAttributes,
 ];
 
-/** Whether readers of the file get the same. What is for those who manage files does not matter. */
+/** Whether a download returns the same attributes for both. The `managementAttributes` are ignored. */
 export function isSameForReaders(one: FileAttributes | undefined, other: FileAttributes | undefined): boolean {
   const blanked = Object.fromEntries(managementAttributes.map((name) => [name, undefined]));
   return isDeepStrictEqual({ ...one, ...blanked }, { ...other, ...blanked });
@@ -109,7 +112,7 @@ function text(number: number, level: number) {
   return { number, level, write: (value: string) => value, read };
 }
 
-/** A table as names and values in turn, because the encoding of a map would depend on the decoder. */
+/** Encodes a string map as alternating names and values, because the encoding of a map would depend on the decoder. */
 function stringMap(number: number, level: number) {
   return {
     number,
@@ -124,7 +127,7 @@ function stringMap(number: number, level: number) {
   };
 }
 
-/** The sizes as runs of (size, count), because all parts but the last usually have one size. */
+/** Run-length encodes the sizes as (size, count) pairs, because all parts but the last usually have the same size. */
 function runsOf(sizes: readonly number[]): readonly number[] {
   const runs: number[] = [];
   for (const size of sizes) {
@@ -167,10 +170,10 @@ function untilOf(value: unknown): number {
   return until;
 }
 
-/** The time that was read last. A deposit writes it again at once, and parsing takes long. */
+/** Caches the last decoded time. A deposit encodes it again right away, and parsing a date is slow. */
 let lastTime = { text: "", ms: 0 };
 
-/** Empty: the former one is removed. */
+/** Decodes a time to RFC 3339. An empty string means that the attribute is to be removed. */
 function timeOf(value: unknown): string {
   if (value === "") return value;
   const time = new Date(typeof value === "number" ? value : Number.NaN);

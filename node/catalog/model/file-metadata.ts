@@ -1,11 +1,16 @@
+/**
+ * The metadata that a client sets on a file (replica count, content type and attributes), with helpers to compare and
+ * merge it. It is passed as one object from the APIs to the catalog and back.
+ */
+
 import { isDeepStrictEqual } from "node:util";
 import type { ReplicaCount } from "../../base/ids.ts";
 import { recordAttributes, withAttributes } from "./attributes.ts";
 import type { FileAttributes, FileRecord, Mutable } from "./types.ts";
 
 /**
- * What a client says of a file besides its name and its bytes, passed on whole from the doors to the row and back. What is new
- * in it is one of the attributes (`attributes.ts`). Left out: it stays, or is what a new file usually has.
+ * A file's metadata as a request gives it. An omitted field keeps its value, or gets the default for a new file. New
+ * kinds of metadata belong in the attributes (`attributes.ts`).
  */
 export interface FileMetadata<Count extends number = number> {
   readonly replicas?: Count | undefined;
@@ -13,11 +18,11 @@ export interface FileMetadata<Count extends number = number> {
   readonly attributes?: FileAttributes | undefined;
 }
 
-/** Whether a request with these terms may have made the record. */
+/** Whether a request with this metadata could have produced the record. */
 export function matchesMetadata(record: FileRecord, { replicas, contentType, attributes = {} }: FileMetadata): boolean {
   const isSame = (name: keyof FileAttributes) =>
     attributes[name] === undefined || isDeepStrictEqual(attributes[name] || undefined, record.attributes?.[name]);
-  // Of the attributes, answers keep these.
+  // Only the `recordAttributes` are compared, because a stored response does not keep all attributes.
   return (
     (replicas ?? record.replicas) === record.replicas &&
     (contentType ?? record.contentType) === record.contentType &&
@@ -25,10 +30,10 @@ export function matchesMetadata(record: FileRecord, { replicas, contentType, att
   );
 }
 
-/** The same as a file has it. */
+/** A file's metadata as its record stores it. */
 export type StoredMetadata = Pick<FileRecord, "replicas" | "hasDefaultCount" | "contentType" | "attributes">;
 
-/** The terms alone, out of what has more. */
+/** Copies only the metadata fields from a larger object. */
 export function pickMetadata<T extends FileMetadata>({
   replicas,
   contentType,
@@ -37,14 +42,14 @@ export function pickMetadata<T extends FileMetadata>({
   return { replicas, contentType, ...(attributes === undefined ? {} : { attributes }) };
 }
 
-/** A file's count, and whether it was asked for. */
+/** A file's replica count, and whether that count is a default or was requested. */
 export type StoredReplicaCount = Pick<FileRecord, "replicas" | "hasDefaultCount">;
 
 export function pickReplicaCount({ replicas, hasDefaultCount }: StoredReplicaCount): StoredReplicaCount {
   return hasDefaultCount === true ? { replicas, hasDefaultCount } : { replicas };
 }
 
-/** `existing` with what the terms of a command say; an empty attribute removes the former one. */
+/** Applies a command's metadata to `existing`. An empty attribute removes the existing one. */
 export function mergeMetadata(existing: StoredMetadata, metadata: FileMetadata<ReplicaCount>): StoredMetadata {
   const attributes = withAttributes(existing.attributes, metadata.attributes);
   const changed: Mutable<StoredMetadata> = {

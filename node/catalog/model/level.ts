@@ -1,76 +1,98 @@
 /**
- * The level of a group: the rules by which its log is decided. It is in the catalog, and is raised by a command.
+ * The cluster level is a feature version: it selects the rules by which log entries are applied. It is stored in the
+ * catalog and raised by a command.
  *
- *   level   is that of                                brings
- *   1       data without a level: the first release   its rules, as they are
- *   2, 3    the later releases                        the rules of `featureLevels` that say so
- *   4       this build, not released                  likewise
+ *   level   used by                               rules
+ *   1       the first release (stores no level)   the original rules
+ *   2, 3    later releases                        plus those that `featureLevels` lists for the level
+ *   4       this build, not released              plus those that `featureLevels` lists for the level
  *
- * Every node decides an entry by the level of the group at that entry, and never by its own build: so nodes that had
- * applied different parts of the log when they were upgraded still come to the same catalog. The rules of a released
- * level never change; a new rule gets a name here, and a new level.
+ * A node applies each entry by the cluster's level at that entry, never by its own build. Nodes that are upgraded at
+ * different positions in the log therefore still reach the same catalog. The rules of a released level never change; a
+ * new rule gets a name here and a new level.
  */
 import { DepositoError } from "../../base/errors.ts";
 
 export const firstLevel = 1;
-/** The level of this build: that of new groups if all their seeds know it, and the one that the leader raises others to. */
+/**
+ * The highest level that this build supports. A new cluster starts at this level if all its seeds support it, and the
+ * leader raises older clusters to it.
+ */
 export const currentLevel = 4;
 
+/** The level at which each rule or feature takes effect. */
 const featureLevels = {
-  /** A node that is being removed keeps its replicas until silent nodes, too, have theirs. */
+  /** A node that is being removed keeps its replicas until the nodes that are marked `away` also have theirs. */
   silentNodesKeepReplicas: 2,
-  /** A file's S3 tag satisfies preconditions as well as that of its bytes. */
+  /** A precondition may match a file's S3 ETag as well as its content tag (the SHA-256). */
   s3TagInPreconditions: 2,
-  /** `Last-Modified` stays when only the replica count changes. */
+  /** `Last-Modified` is unchanged when only the replica count changes. */
   separateModifiedTime: 2,
-  /** A file whose only replica was given up keeps that row until another holder can be named. */
+  /** A file whose only replica is on a lost node keeps that holder until another one can be assigned. */
   keepLastHolder: 2,
-  /** Of replicas beyond the count, those on nodes that are up stay first, in the most zones. */
+  /**
+   * When surplus replicas are dropped, those on reachable nodes are kept first, spread over as many zones as possible.
+   */
   zoneAwareTrimming: 3,
   /** A node can be added while another one is being removed. */
   addDuringRemoval: 3,
-  /** The preconditions of an edit may name the file's bytes, as its record does. */
+  /** An edit's precondition may match the file's content tag as well as its record tag. */
   contentTagInEdits: 3,
-  /** A deposit of the bytes that are there, but for S3, which says all of an object at once, leaves the attributes that it does not name. */
+  /**
+   * A deposit of identical bytes keeps the attributes that it does not set. An S3 upload still replaces them all,
+   * because it describes the whole object.
+   */
   redepositKeepsAttributes: 3,
-  /** A deposit lies on the nodes that have just taken it, also where the same bytes came by another one meanwhile: their nodes may be down. */
+  /**
+   * A deposit keeps the copies that it has just written, even if a concurrent deposit stored the same bytes first. The
+   * nodes with the other deposit's copies may be down.
+   */
   keepFreshCopies: 3,
-  /** Doors order repeated requests again that were refused for what only the door took for granted; older releases answer that. */
+  /**
+   * If a request with an idempotency key is refused only because its coordinator read stale state, the coordinator
+   * proposes it again. Older releases return the stored refusal instead.
+   */
   retryStaleRefusals: 3,
-  /** There are batches: changes of many files in one entry. */
+  /** One log entry can hold a batch of changes to many files. */
   batchCommands: 3,
-  /** The ids of a request's commands tell what else the request said, such as its conditions. */
+  /** A request's command ids include a fingerprint of its other fields, such as its preconditions. */
   requestFingerprints: 3,
-  /** The answers to an operator's changes of the members can be kept. */
+  /** Responses to an operator's membership changes can be stored, which makes retries idempotent. */
   idempotentMemberChanges: 3,
-  /** Files tell whether their count was asked for, so that rules leave it. */
+  /** A record notes whether its replica count is a default, so that folder rules leave a requested count alone. */
   defaultCountFlag: 3,
-  /** Files tell when the same bytes were last deposited again: by that, rules count their age. */
+  /** A record notes when identical bytes were last deposited again. Folder rules count the file's age from then. */
   renewalTime: 3,
-  /** Whatever else of a file changes, its bytes keep the version and the time of their deposit. */
+  /** A record keeps the version and time at which its bytes were deposited (`origin`) when its other fields change. */
   versionOrigin: 3,
-  /** Each folder has a row, and each name a history with delete markers and moves. The rules before that are in `released/`. */
+  /**
+   * Each configured folder has its own row, and each name has a version history with delete markers and moves. The
+   * earlier rules are in `apply/legacy/`.
+   */
   folderAndVersionRows: 4,
-  /** A holder may keep a blob as hard links to the files of its parts, which older releases cannot read. */
+  /** A holder may store a blob as hard links to the files of its parts. Older releases cannot read such blobs. */
   linkedBlobs: 4,
-  /** Changes of files may carry a second, earlier time, by which locks and ages are judged. */
+  /** A command on a file may carry a second, earlier time, which decides whether locks and ages have expired. */
   expiryTime: 4,
-  /** Recent commands and their answers are stored in log order, many to a row (`journal/`). */
+  /** Recent commands and their responses are stored in log order, many to a row (`journal/`). */
   commandJournal: 4,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;
 
-/** Checks that this build knows the level. @throws {DepositoError} `data-directory-foreign`: only a newer build does. */
+/**
+ * Returns `level` if this build supports it.
+ * @throws {DepositoError} `data-directory-foreign` if the level needs a newer build.
+ */
 export function requireKnownLevel(level: number): number {
   if (level <= currentLevel) return level;
   throw new DepositoError(
     "data-directory-foreign",
-    `the data is of a newer deposito: level ${level}, and this one knows levels up to ${currentLevel}; start a newer one`,
+    `the data was written by a newer deposito: it has level ${level}, and this build supports levels up to ${currentLevel}; start a newer release`,
   );
 }
 
-/** Whether `feature` holds in a group of this level. */
+/** Whether `feature` is enabled in a cluster at this level. */
 export function hasFeature(level: number, feature: Feature): boolean {
   return level >= featureLevels[feature];
 }

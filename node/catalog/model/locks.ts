@@ -1,28 +1,29 @@
 /**
- * Locks of S3: until its retention is over, and while it is held, nothing ends the bytes of a file. The log refuses every command that
- * would, whoever orders it. What is replaced or removed becomes a former version, whatever the rules of its folder say.
+ * The checks behind S3 Object Lock. A version cannot be destroyed during its retention period or while it is under
+ * legal hold: such commands are refused when they are applied, whoever proposed them. A locked file that is replaced or
+ * deleted becomes a noncurrent version, regardless of its folder's rules.
  */
 import { refuse } from "./preconditions.ts";
 import type { FileAttributes, FileRecord, Outcome, WallMs } from "./types.ts";
 
 type Lockable = Pick<FileRecord, "attributes">;
-/** The times of a change of a file; see `expiryAt` in `command-types.ts`. */
+/** The timestamps of a command that changes a file; see `expiryAt` in `command-types.ts`. */
 export interface CommandTime {
   readonly at: WallMs;
   readonly expiryAt?: WallMs | undefined;
 }
 
-/** The time by which a command judges whether a lock or an age has run out. */
+/** The time that a command uses to decide whether a lock or an age limit has expired. */
 export function expiryTime({ at, expiryAt = at }: CommandTime): WallMs {
   return expiryAt;
 }
 
-/** When something is asked, and whether by who may shorten a retention of the mode `governance`. */
+/** The time of a request, and whether the requester may bypass a retention in `governance` mode. */
 export interface LockRequest extends CommandTime {
   readonly bypassesGovernance?: true | undefined;
 }
 
-/** 0: it is not locked; infinite: until it is not held any more. */
+/** When the lock expires: 0 if the file has no lock, and infinity while it is under legal hold. */
 export function lockedUntil({ attributes }: Lockable): WallMs {
   return attributes?.isHeld === true ? Number.POSITIVE_INFINITY : (attributes?.retention?.until ?? 0);
 }
@@ -31,16 +32,18 @@ export function isLocked(file: Lockable, at: WallMs): boolean {
   return lockedUntil(file) > at;
 }
 
-/** For what would end the bytes. */
+/** Returns a refusal if a lock forbids this request to destroy the version. */
 export function refuseByLock(file: Lockable, request: LockRequest): Outcome | undefined {
   const { isHeld, retention } = file.attributes ?? {};
   if (!isLocked(file, expiryTime(request))) return undefined;
-  if (isHeld === true) return refuse("forbidden", "this version is under legal hold: end that first");
+  if (isHeld === true) return refuse("forbidden", "this version is under legal hold: remove the hold first");
   if (request.bypassesGovernance === true && retention?.mode === "governance") return undefined;
   return refuse("forbidden", `this version is locked until ${new Date(lockedUntil(file)).toISOString()}`);
 }
 
-/** A retention may always become longer. Another mode is another retention. */
+/**
+ * Returns a refusal if `change` would shorten an active retention or change its mode. Extending it is always allowed.
+ */
 export function refuseShorterLock(
   { attributes }: Lockable,
   change: FileAttributes | undefined,

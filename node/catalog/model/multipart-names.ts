@@ -1,12 +1,15 @@
+/**
+ * The names of the hidden files that make up an unfinished S3 multipart upload: one for the upload and one for each
+ * part. Any coordinator finds them by these names, and so does the leader when it aborts old uploads.
+ */
+
 import { type FileName, hiddenName } from "./names.ts";
 import type { FileRecord } from "./types.ts";
 
-// An upload in parts by S3 is made of hidden files, which every door finds by their names, and the leader, which ends old ones.
-
-/** One for each upload, with what was said when it began. */
+/** Holds one file for each upload, with the metadata given when the upload was created. */
 export const uploadsFolder = hiddenName("s3/uploads/");
 export const partsFolder = hiddenName("s3/parts/");
-/** Among the metadata of the upload's own file. */
+/** The metadata key under which the upload's file stores the name of the target file. */
 const targetNameKey = "for";
 
 export function uploadName(id: string): FileName {
@@ -17,17 +20,20 @@ export function partName(id: string, part: number): FileName {
   return `${partsFolder}${id}/${String(part).padStart(5, "0")}` as FileName;
 }
 
-/** The file of the upload that a part belongs to. */
+/** The name of the upload that a part belongs to. */
 export function uploadOfPart({ name }: Pick<FileRecord, "name">): FileName {
   return uploadName(name.slice(partsFolder.length, name.lastIndexOf("/")));
 }
 
-/** What the upload's own file has, so that the rules for the file that it is to become are found. */
+/** The attributes that store the target name in the upload's file, so that the target's folder rules can be found. */
 export function targetNameAttributes(name: string): NonNullable<FileRecord["attributes"]> {
   return { metadata: { [targetNameKey]: name } };
 }
 
-/** Empty for an upload that a node of an earlier release began: only the rules for all files hold for it. */
+/**
+ * The name of the file being uploaded. Empty if an earlier release created the upload; then only the rules for all
+ * files apply.
+ */
 export function uploadTargetName({ attributes }: Pick<FileRecord, "attributes">): string {
   return attributes?.metadata?.[targetNameKey] ?? "";
 }

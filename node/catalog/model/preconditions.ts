@@ -1,24 +1,32 @@
+/**
+ * Builds entity tags, evaluates `If-Match` and `If-None-Match` against them, and creates the refusals that commands
+ * return. The details of `precondition-failed` and `file-not-found` refusals are stored in the catalog and must never
+ * change; see `finalRefusals` in `journal/stored-responses.ts`.
+ */
+
 import type { Sha256, Version } from "../../base/ids.ts";
 import type { Match, Preconditions } from "../commands/command-types.ts";
 import { hasFeature } from "./level.ts";
 import type { FileRecord, Outcome, RefusalCode } from "./types.ts";
 
-/** The tag of a file: its bytes. Quoted, as in the `ETag` field. */
+/** A file's content tag: its SHA-256, quoted as in the `ETag` header. */
 export function fileTag(sha256: Sha256): string {
   return `"${sha256}"`;
 }
 
-/** The entity tag of a file in S3. Without an MD5 it has a dash, which tells S3's clients that it is none. */
+/**
+ * A file's ETag in S3. If the MD5 is unknown, the tag contains a dash, which tells S3 clients that it is not an MD5.
+ */
 export function s3Tag({ attributes, blob }: Pick<FileRecord, "attributes" | "blob">): string {
   return `"${attributes?.s3Tag ?? `${blob.sha256.slice(0, 32)}-1`}"`;
 }
 
-/** The entity tag of a record, which changes with every edit, even of the count. */
+/** The entity tag of a record. It changes with every edit, even one that only changes the replica count. */
 export function recordTag(version: Version): string {
   return `"v${version}"`;
 }
 
-/** The same for the file of a name; `existing` is undefined if there is none. */
+/** Checks preconditions against a file's content tag or S3 ETag. `existing` is undefined if the file does not exist. */
 export function refuseByFile(
   preconditions: Preconditions,
   existing: FileRecord | undefined,
@@ -29,7 +37,7 @@ export function refuseByFile(
   return refuseByPreconditions(preconditions, fileTag(existing.blob.sha256), alias);
 }
 
-/** The same for the record of a file, which names the file's tag, too. */
+/** Checks preconditions against a record's tag, or against the content tag that the record shows. */
 export function refuseByRecord(
   preconditions: Preconditions,
   { version, blob }: Pick<FileRecord, "version" | "blob">,
@@ -40,9 +48,9 @@ export function refuseByRecord(
 }
 
 /**
- * Refuses with `precondition-failed` when `If-Match` or `If-None-Match` does not hold; undefined when both do.
- * `tag` is the file's tag, undefined without a file; `alias` is another tag of it. Tags are compared with their quotes
- * (RFC 9110 §13.1): a weak one (`W/"…"`) never satisfies `If-Match`, and counts like a strong one for `If-None-Match`.
+ * Returns a `precondition-failed` refusal if `If-Match` or `If-None-Match` fails, and undefined if both pass. `tag` is
+ * undefined if the file does not exist; `alias` is a second tag that also matches. Tags are compared with their quotes
+ * (RFC 9110 §13.1): a weak tag (`W/"…"`) never satisfies `If-Match`, and counts as a strong one for `If-None-Match`.
  */
 export function refuseByPreconditions(
   preconditions: Preconditions,
@@ -67,9 +75,9 @@ export function refuseMissingFile(): Outcome {
   return refuse("file-not-found", "there is no file of this name");
 }
 
-/** For a command that was made for level 3, and is decided after the level was raised. */
+/** Refuses a command that was built for level 3 but is applied after the level was raised. */
 export function refuseOutdatedCommand(): Outcome {
-  return refuse("no-quorum", "the cluster was upgraded during this request: ask again");
+  return refuse("no-quorum", "the cluster was upgraded during this request; retry the request");
 }
 
 function matches(match: Match, tag: string | undefined): boolean {

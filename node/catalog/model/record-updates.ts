@@ -1,3 +1,8 @@
+/**
+ * Computes a file's new record after a metadata edit or a rename, and reads the timestamps that a record stores only
+ * when they differ from `updatedAt`.
+ */
+
 import { isDeepStrictEqual } from "node:util";
 import { type LogIndex, version } from "../../base/ids.ts";
 import { isSameForReaders } from "./attributes.ts";
@@ -6,10 +11,13 @@ import { hasFeature } from "./level.ts";
 import { type FileName, originalName } from "./names.ts";
 import type { FileRecord, Origin, WallMs } from "./types.ts";
 
-/** So often can a file go back and forth before it forgets the first times. */
+/** How many earlier periods a record remembers for a version that is restored repeatedly. The oldest are dropped. */
 const maxEarlierPeriods = 16;
 
-/** The file with other terms, or another name; the same record if nothing changes, unless a new version is asked for. The caller updates the holders. */
+/**
+ * Returns the record with new metadata or a new name. If nothing changes and no new version is requested, returns
+ * `existing` itself. The caller updates the holders.
+ */
 export function updateRecord(
   existing: FileRecord,
   metadata: StoredMetadata,
@@ -24,7 +32,7 @@ export function updateRecord(
   const { name = existing.name } = change;
   const isUnchangedForReaders =
     !change.isNewVersion &&
-    name === existing.name && // under another name a reader may have had a file that is newer than this one
+    name === existing.name && // under the new name, a reader may have cached a newer file
     metadata.contentType === existing.contentType &&
     isSameForReaders(metadata.attributes, existing.attributes);
   const {
@@ -50,7 +58,10 @@ export function updateRecord(
   };
 }
 
-/** What a file tells of its past. Under another name it has none, unless it is a former version that comes back. */
+/**
+ * The history fields for the updated record. A rename drops them, unless it restores a noncurrent version to its
+ * original name.
+ */
 function historyFieldsOf(existing: FileRecord, name: FileName): Pick<FileRecord, "origin" | "earlier" | "ended"> {
   const { earlier = [], ended } = existing;
   const origin = originOf(existing);
@@ -60,22 +71,22 @@ function historyFieldsOf(existing: FileRecord, name: FileName): Pick<FileRecord,
   return { earlier: [...earlier, { from: origin.at, to: ended.at, how: ended.how }].slice(-maxEarlierPeriods) };
 }
 
-/** The count that a file has anyway was asked for, which is no change to anybody. */
+/** Marks the file's current replica count as requested. Clients see no change, so the version stays the same. */
 function withExplicitCount({ hasDefaultCount: _, ...existing }: FileRecord): FileRecord {
   return existing;
 }
 
-/** The change that brought the bytes under this name. Its version names them among all that the name has had. */
+/** The change that stored these bytes under this name. Its version identifies them in the name's history. */
 export function originOf({ origin, version, updatedAt }: Pick<FileRecord, "origin" | "version" | "updatedAt">): Origin {
   return origin ?? { version, at: updatedAt };
 }
 
-/** From when on the age of a file counts for the rules of its folder. */
+/** The time from which folder rules count a file's age. */
 export function ageStartOf(file: Pick<FileRecord, "modifiedAt" | "updatedAt" | "renewedAt">): WallMs {
   return Math.max(modifiedAtOf(file), file.renewedAt ?? 0);
 }
 
-/** When the content for readers last changed: the bytes, their media type or their attributes, but not the replica count. */
+/** When the file last changed for readers: its bytes, content type or attributes, but not its replica count. */
 export function modifiedAtOf({ modifiedAt, updatedAt }: Pick<FileRecord, "modifiedAt" | "updatedAt">): WallMs {
   return modifiedAt ?? updatedAt;
 }

@@ -1,3 +1,8 @@
+/**
+ * A short fingerprint of a client's secret. A command carries it to name the secret that authenticated the request, so
+ * that the catalog can check that the secret is still valid when the command is applied.
+ */
+
 import type { Brand, Sha256 } from "../../base/ids.ts";
 import { HexBytes } from "../codec/field-writer.ts";
 import { malformed } from "../codec/fields.ts";
@@ -11,12 +16,12 @@ export function secretFingerprint(secretHash: Sha256): SecretFingerprint {
   return secretHash.slice(0, 2 * fingerprintBytes) as SecretFingerprint;
 }
 
-/** The mark among the optional fields of a command. */
+/** Encodes a command's optional `provenBy` field: the fingerprint of the secret that authenticated the request. */
 export const provenByField = {
   level: 1,
   write: (fingerprint: SecretFingerprint) => new HexBytes(fingerprint),
   read: (value: unknown): SecretFingerprint => {
-    if (!Buffer.isBuffer(value) || value.length !== fingerprintBytes) throw malformed("the mark of a secret", value);
+    if (!Buffer.isBuffer(value) || value.length !== fingerprintBytes) throw malformed("a secret's fingerprint", value);
     return value.toString("hex") as SecretFingerprint;
   },
 } as const;

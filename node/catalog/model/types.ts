@@ -1,3 +1,8 @@
+/**
+ * The catalog's data types: clients, files, replicas, members, totals and the outcomes of commands. It also declares
+ * `CatalogView` and `CatalogReader`, the interfaces through which the catalog is read.
+ */
+
 import type { ErrorCode } from "../../base/errors.ts";
 import type {
   BlobId,
@@ -15,34 +20,37 @@ import type {
 import type { Configuration } from "../../raft/types.ts";
 import type { FileName } from "./names.ts";
 
-/** Milliseconds since 1970, from the proposer's wall clock: for people, never for decisions. */
+/**
+ * Milliseconds since 1970, from the proposer's wall clock. Clocks differ, so the log index orders events, not this
+ * time.
+ */
 export type WallMs = number;
 
-/** Terms of a client that operators or nodes set. */
+/** The optional fields of a client's record, set by operators or by nodes. */
 export interface ClientSettings {
-  /** A client that is disabled is refused like an unknown one; its files stay. */
+  /** A disabled client is refused like an unknown one. Its files are kept. */
   readonly isDisabled?: true | undefined;
-  /** The most that its files may have together, each counted once. */
+  /** The maximum total size of the client's files, counting each file once regardless of its replicas. */
   readonly quotaBytes?: number | undefined;
-  /** The secret itself, sealed with a key that only nodes have, for checking signatures. */
+  /** The secret, encrypted with a key that only nodes have. It is needed to verify signatures. */
   readonly sealedSecret?: Uint8Array | undefined;
-  /** When its first key was last used, to the hour. */
+  /** When the client's own secret was last used, to the hour. */
   readonly usedAt?: WallMs | undefined;
-  /** Up to level 3: set while any of its folders has rules (`rules.ts`), which then have a row. */
+  /** Up to level 3: set while the client has a row of folder rules (`rules.ts`). */
   readonly hasRules?: true | undefined;
-  /** Its former versions, which are in no other counter. */
+  /** The totals of the client's noncurrent versions, which `files`, `bytes` and `replicaBytes` exclude. */
   readonly noncurrent?: NoncurrentTotals | undefined;
-  /** The bytes of those among them that S3 lists, which are never evicted and so count for the quota. */
+  /** The size of the noncurrent versions that S3 lists. They are never evicted, so they count towards the quota. */
   readonly versionBytes?: number | undefined;
-  /** Up to when level 3 evicted deleted files without a trace: which names they had is not known. */
+  /** Deleted files up to this time may have been evicted at level 3, which kept no record of their names. */
   readonly evictedUpTo?: WallMs | undefined;
-  /** Set once it has had a folder with a row (`folders/folder.ts`). */
+  /** Set once the client has had a folder row (`folders/folder.ts`). */
   readonly folders?: FolderTotals | undefined;
 }
 
 export interface FolderTotals {
   readonly count: number;
-  /** The last entry that changed one. */
+  /** The last log entry that changed one of the client's folders. */
   readonly changedBy: LogIndex;
 }
 
@@ -51,7 +59,7 @@ export interface NoncurrentTotals {
   readonly bytes: number;
 }
 
-/** A depositor. */
+/** A client: an account that owns files. */
 export interface ClientRecord extends ClientSettings {
   readonly clientId: ClientId;
   /** sha256 of the secret, which has 256 bits of entropy: a slow hash would add nothing. */
@@ -64,27 +72,30 @@ export interface ClientRecord extends ClientSettings {
   readonly createdAt: WallMs;
 }
 
-/** Why a replica is to be made, in the order of urgency: one was lost, the count was raised, or the disks are uneven. */
+/**
+ * Why a replica must be created, most urgent first: one was lost, the replica count was raised, or disk usage is
+ * uneven.
+ */
 export type ReplicaLane = "repair" | "change" | "rebalance";
 
-/** A node that has a replica of a file's bytes, or is to make one. */
+/** A node that has a replica of a file, or is assigned to create one. */
 export type Holder =
   | {
       readonly node: NodeId;
       readonly state: "present";
       readonly staged: Staged;
-      /** Whether it is surplus once as many others as are wanted are present. */
+      /** The replica is being moved to another node, and is dropped once enough others are present. */
       readonly yielding: boolean;
     }
   | {
       readonly node: NodeId;
       readonly state: "missing";
       readonly lane: ReplicaLane;
-      /** This node had it, and found it damaged or gone. */
+      /** The node had the replica, and found it damaged or gone. */
       readonly damaged: boolean;
     };
 
-/** The facts of one blob; `sha256` and `sizeBytes` are of the plain bytes. */
+/** Identifies a blob. `sha256` and `sizeBytes` describe the plain bytes. */
 export interface BlobInfo {
   readonly blobId: BlobId;
   readonly sizeBytes: number;
@@ -98,57 +109,70 @@ export interface FileRecord {
   readonly blob: BlobInfo;
   readonly contentType: string;
   readonly replicas: ReplicaCount;
-  /** No other count was asked for; left out: one was, or that is not known. Rules of folders change only the usual ones. */
+  /**
+   * Set if the replica count is a default; omitted if the client requested it, or if that is unknown. Folder rules
+   * change only default counts.
+   */
   readonly hasDefaultCount?: true | undefined;
   readonly version: Version;
   readonly createdAt: WallMs;
-  /** Never earlier than the former one, although the clocks of doors differ. */
+  /** Never decreases, even though the coordinators' clocks differ. */
   readonly updatedAt: WallMs;
-  /** When the content for readers last changed, if that was before `updatedAt`; see `modifiedAtOf`. */
+  /** When the file last changed for readers, if that was before `updatedAt`; see `modifiedAtOf`. */
   readonly modifiedAt?: WallMs | undefined;
   readonly attributes?: FileAttributes | undefined;
-  /** When the same bytes were deposited again, where a rule goes by the age of files. */
+  /** When identical bytes were last deposited again. Set where a folder rule depends on the age of files. */
   readonly renewedAt?: WallMs | undefined;
-  /** Left out where the record has not changed since; see `originOf`. */
+  /** The change that stored these bytes. Omitted if the record has not changed since; see `originOf`. */
   readonly origin?: Origin | undefined;
-  /** Up to level 3: when these very bytes were the file before, where they were brought back since. */
+  /** Up to level 3: the earlier periods in which a restored version was current. */
   readonly earlier?: readonly CurrentPeriod[] | undefined;
   /**
-   * How S3 names this content among the versions of its name: by an id `own` to it, which is that of its blob, or as the `null` version, which was
-   * there before versions were switched on. That is `over` where another took its place, or it was deleted, after they were switched off again. S3
-   * does not show it then, nor a former version of which this is left out.
+   * The version's id in S3.
+   *
+   * - `own`: it has its own id, which is its blob id.
+   * - `null`: it is S3's `null` version, written while versioning was not enabled.
+   * - `over`: it was the `null` version, and was replaced or deleted while versioning was suspended.
+   *
+   * S3 lists neither `over` versions nor noncurrent versions that omit this field.
    */
   readonly s3Version?: "own" | "null" | "over" | undefined;
-  /** Of a noncurrent version (`versions/history-entries.ts`). */
+  /** Set only on a noncurrent version: how and when it stopped being current (`versions/history-entries.ts`). */
   readonly ended?: VersionEnd | undefined;
-  /** Since when its name has had a file without a break; a current version leaves it out if that is `createdAt`. */
+  /**
+   * Since when a file has existed under this name without interruption. A current version omits it if it equals
+   * `createdAt`.
+   */
   readonly namedAt?: WallMs | undefined;
-  /** The epoch in which its ACL was made public (`public-access.ts`). */
+  /** The ACL epoch in which the file was made public (`public-access.ts`). */
   readonly aclEpoch?: number | undefined;
-  /** In placement order. There may be more than `replicas`: some keep theirs until others have one (`holders.ts`). */
+  /**
+   * In placement order. There may be more than `replicas`, because a node keeps its replica until its replacement has
+   * one (`holders.ts`).
+   */
   readonly holders: readonly Holder[];
 }
 
-/** The change that brought a file's bytes under its name. */
+/** The change that stored a file's bytes under its name. */
 export interface Origin {
   readonly version: Version;
   readonly at: WallMs;
 }
 
-/** A time in which some bytes were the file, without its end. */
+/** A period in which a version was current, excluding `to`. */
 export interface CurrentPeriod {
   readonly from: WallMs;
   readonly to: WallMs;
   readonly how: VersionEnd["how"];
 }
 
-/** How a file became a former version. */
+/** How and when a version became noncurrent. */
 export interface VersionEnd {
   readonly how: "replaced" | "removed";
   readonly at: WallMs;
 }
 
-/** The bytes of a file, and which nodes have them, in placement order: the row `blobs/<blobId>`. */
+/** The row `blobs/<blobId>`: a blob, its file, and the nodes that have a replica, in placement order. */
 export interface BlobRow {
   readonly blob: BlobInfo;
   readonly clientId: ClientId;
@@ -156,18 +180,19 @@ export interface BlobRow {
   readonly present: readonly NodeId[];
 }
 
-/** A node's task, to make a replica or to delete it: the row `tasks/<node>/<blobId>`. */
+/** The row `tasks/<node>/<blobId>`: a node's task to create or delete a replica. */
 export type TaskRow = ReplicaInfo & TaskState;
 
-/** A replica, present or not, from either table. */
+/** A replica in any state, read from the blob table or the task table. */
 export type Replica = TaskRow | (ReplicaInfo & { readonly state: "present" });
 
+/** `doomed`: the node must delete the replica (a pending deletion). `missing`: the node must create it. */
 export type TaskState = { readonly state: "doomed" } | { readonly state: "missing"; readonly lane: ReplicaLane };
 
 interface ReplicaInfo {
   readonly node: NodeId;
   readonly blob: BlobInfo;
-  /** The file whose bytes these are, or were when `doomed`. */
+  /** The file that the blob belongs to, or belonged to if the replica is pending deletion. */
   readonly clientId: ClientId;
   readonly name: FileName;
 }
@@ -175,7 +200,9 @@ interface ReplicaInfo {
 /** The last accepted replica report of a node. */
 export interface LastReport {
   readonly node: NodeId;
+  /** The node's membership epoch when it sent the report; see `MemberRecord.life`. */
   readonly life: LogIndex;
+  /** The report's sequence number. A report with a lower number is stale. */
   readonly position: number;
 }
 
@@ -196,45 +223,58 @@ export interface MemberInfo {
 }
 
 /**
- * `draining`: its replicas are being made on other nodes; it goes on voting, gets no new ones, and stays until removed.
- * `leaving`: it is being removed; it gets no new replicas, and its membership ends once others have those it has.
- * `lost`: likewise, and its replicas are given up, even those that no other node has.
+ * The state of a cluster member.
+ *
+ * - `draining`: its replicas are being copied to other nodes. It gets no new ones, but keeps voting until it is
+ * removed.
+ * - `leaving`: it is being removed. It gets no new replicas, and its membership ends once other nodes have its
+ * replicas.
+ * - `lost`: it is being removed, and its replicas are given up, even those that no other node has.
  */
 export type MemberState = "member" | "draining" | "leaving" | "lost";
 
-/** A node as the group knows it. */
+/** A node as the catalog records it. */
 export interface MemberRecord extends MemberInfo {
   readonly state: MemberState;
-  /** Silent for so long that its replicas are made on others; those that it still has count again when it returns. */
+  /**
+   * The node has been unreachable for so long that its replicas are recreated elsewhere. Those that it still has count
+   * again when it returns.
+   */
   readonly away: boolean;
-  /** The entry that added it, 1 for a founder. With the id it names this one membership: a removed id may be added again. */
+  /**
+   * The membership epoch: the index of the log entry that added the node, or 1 for a founder. It tells memberships
+   * apart, because a removed id may be added again.
+   */
   readonly life: LogIndex;
-  /** Copies this node staged at or before this number can no longer be named by a command. */
+  /** Commands cannot refer to copies that this node staged at or before this sequence number. */
   readonly collectionFence: Staged;
 }
 
-/** The members and the level (`level.ts`) of the group. */
+/** The cluster's members and level (`level.ts`). */
 export interface ClusterState {
   readonly members: readonly MemberRecord[];
   readonly level: number;
 }
 
-/** The position of a command that is decided. */
+/** Where in the log a command is applied. */
 export interface DecisionContext {
-  /** Its place in the log. */
+  /** The index of the command's log entry. */
   readonly index: LogIndex;
-  /** The one applied up to there. */
+  /** The Raft configuration applied up to that index. */
   readonly configuration: Configuration;
 }
 
-/** Who proved a command. The log finds that by the key, so no proposer can forget it. */
+/**
+ * The limits of the key that authenticated a command. They are looked up when the command is applied, so a proposer
+ * cannot omit them.
+ */
 export interface Actor {
-  /** A key with any limit: it never causes an eviction. */
+  /** The key is restricted to a folder, a right or a time. Such a key never causes an eviction. */
   readonly isLimited: boolean;
   readonly mayOnlyAdd: boolean;
 }
 
-/** Where in the log, and by whom, a file is changed. */
+/** The log index and the actor of a change to a file. */
 export interface FileContext {
   readonly index: LogIndex;
   readonly actor: Actor;
@@ -242,20 +282,20 @@ export interface FileContext {
 
 /** The result of `decide`: replicated data, the same on every node. */
 export type Outcome =
-  /** `marker`: the delete marker of S3 that a removal has left. */
+  /** `marker` is the S3 delete marker that a removal created. */
   | { readonly type: "done"; readonly marker?: DeleteMarker; readonly entries?: RemovedEntry }
   | { readonly type: "deposited"; readonly how: DepositOutcome; readonly record: FileRecord }
   | { readonly type: "edited"; readonly record: FileRecord }
-  /** The file does not have identical bytes, so the door must store them. */
+  /** No file with identical bytes exists under the name, so the coordinator must store the bytes. */
   | { readonly type: "bytes-needed" }
-  /** One for each command of a batch, in their order. */
+  /** One result for each command of a batch, in order. */
   | { readonly type: "batch"; readonly results: readonly BatchResult[] }
-  /** `code` is a slug of the contract, or why the door must start over. */
+  /** `code` is an error slug of the API, or a reason why the coordinator must start over. */
   | { readonly type: "refused"; readonly code: RefusalCode; readonly detail: string };
 
-/** What came of one command of a batch. */
+/** The outcome of one command in a batch. */
 export interface BatchResult {
-  /** That the command names. */
+  /** The file name that the command gave. */
   readonly name: FileName;
   readonly outcome: Outcome;
 }
@@ -267,18 +307,19 @@ export type RefusalCode =
   | Extract<ErrorCode, "forbidden" | "no-quorum">
   | Extract<ErrorCode, "not-enough-space">
   | Extract<ErrorCode, "node-busy" | "node-not-found" | "already-a-member" | "last-voter">
-  | "behind-fence" // a named copy may be collected already: deposit again
-  | "too-few-copies" // the count was raised while the bytes were on their way: deposit again
-  | "expired"; // so many entries lie between basis and index that a duplicate could not be told: propose anew
+  | "behind-fence" // a copy may have been garbage-collected already: deposit again
+  | "too-few-copies" // the replica count was raised during the upload: deposit again
+  | "expired"; // the proposal is too old for a duplicate to be detected: propose it again
 
 /** The replicas and tasks of one node. */
 export interface NodeTotals {
   readonly present: number;
   readonly missing: number;
+  /** The number of pending deletions. */
   readonly doomed: number;
-  /** Of the present ones. */
+  /** The size of the present replicas. */
   readonly bytes: number;
-  /** The bytes of the missing ones. */
+  /** The size of the missing replicas. */
   readonly missingBytes: number;
 }
 
@@ -292,65 +333,70 @@ export interface ClientTotals {
   readonly versionBytes?: number | undefined;
 }
 
-/** Totals over all files, and over the replicas of each node that has any; kept as the log is applied. */
+/** Totals over all files, and over the replicas of each node that has any. They are updated as the log is applied. */
 export interface CatalogTotals extends FileTotals {
-  /** Those of all files that are former versions; left out where there are none. */
+  /** The share of the totals that is noncurrent versions; omitted if there are none. */
   readonly noncurrent?: NoncurrentTotals | undefined;
   readonly nodes: ReadonlyMap<NodeId, NodeTotals>;
 }
 
-/** Totals over all files. Replicas on nodes that are away are present. */
+/** Totals over all files. Replicas on nodes that are marked `away` count as present. */
 export interface FileTotals {
   readonly files: number;
   readonly bytes: number;
-  /** Replicas over all files. */
+  /** The sum of the replica counts of all files. */
   readonly wanted: number;
   readonly present: number;
   readonly missing: number;
-  /** Missing ones whose node had them, and found them damaged or gone. */
+  /** Missing replicas that their node once had, and found damaged or gone. */
   readonly damaged: number;
   /** Wanted replicas without a holder, because there are too few nodes. */
   readonly unplaced: number;
-  /** Files with fewer present replicas than they want. */
+  /** Files with fewer present replicas than their replica count. */
   readonly short: number;
-  /** Files that want several replicas and have one. */
+  /** Files that should have several replicas but have only one. */
   readonly single: number;
   /** Files without a present replica. */
   readonly none: number;
-  /** Present replicas beyond what their files want: those that stay until others are made are among them. */
+  /** Present replicas beyond their file's replica count, including those kept until a replacement exists. */
   readonly surplus: number;
 }
 
-/** The founding roster: what every node of a new group starts its catalog from, at index 1 of term 1. */
+/** The initial state from which every node of a new cluster builds its catalog, at index 1 of term 1. */
 export interface Founding {
   readonly clusterId: ClusterId;
   readonly clusterName: string;
   readonly members: readonly MemberInfo[];
-  /** By which rules it begins to decide (`level.ts`); a backup brings its own. */
+  /** The cluster's initial level (`level.ts`). A restored backup keeps its own level. */
   readonly level: number;
 }
 
-/** One change of the catalog: a put, or a removal when `value` is undefined. */
+/** One write to the catalog: a put, or a delete if `value` is undefined. */
 export interface Write {
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;
-  /** Set if there cannot be such a row yet, which saves a lookup. */
+  /** Set if the row is known not to exist yet, which saves a lookup. */
   readonly isNew?: boolean;
   /** `keyText(key)`, if the writer has it. */
   readonly text?: string | undefined;
 }
 
-/** Point reads of the catalog, synchronous: the store answers from LevelDB's cache, tests from a map. */
+/**
+ * Synchronous point reads of the catalog. The store serves them from LevelDB's cache, and tests serve them from a map.
+ */
 export interface CatalogView {
   /** `text`: `keyText(key)`, if the caller has it. */
   get(key: Uint8Array, text?: string): Uint8Array | undefined;
-  /** A node's own catalog has this index. In a view without it, such as a snapshot, a search for a command reads a thousand rows. */
+  /**
+   * The in-memory index of recent commands, which a node's live catalog has. In a view without it, such as a snapshot,
+   * finding a command reads a thousand rows.
+   */
   readonly commands?:
     | { find(id: CommandId, firstBytes: number): { readonly index: LogIndex; readonly id: CommandId } | undefined }
     | undefined;
 }
 
-/** A consistent view with ranges, in key order by bytes, for lists, reconciliation and snapshots. */
+/** A consistent view that also supports range scans in byte order, for lists, reconciliation and snapshots. */
 export interface CatalogReader extends CatalogView {
   /** Keys in `(after, before)` or `[from, before)`; at most `limit` rows. */
   range(bounds: {
@@ -360,7 +406,7 @@ export interface CatalogReader extends CatalogView {
   }): Promise<readonly { readonly key: Uint8Array; readonly value: Uint8Array }[]>;
 }
 
-/** For the audit log: the version that `remove-entry` has removed, and the one that has become current in its place. */
+/** For the audit log: the version that `remove-entry` removed, and the version that became current instead. */
 export interface RemovedEntry {
   readonly removed: FileRecord | undefined;
   readonly current: FileRecord | undefined;
@@ -369,7 +415,7 @@ export interface RemovedEntry {
 /** For objects that are built field by field, where spreads would be slow. */
 export type Mutable<T> = { -readonly [Name in keyof T]: T[Name] };
 
-/** Texts are as the client gave them. None of them is empty in a record. */
+/** A file's optional metadata. Strings are stored as the client gave them, and are never empty in a record. */
 export interface FileAttributes {
   /**
    * The `ETag` of S3 without quotes: the MD5 of the bytes, or the MD5 of the parts' MD5s, a dash, and the number of
@@ -378,9 +424,9 @@ export interface FileAttributes {
   readonly s3Tag?: string | undefined;
   /** A checksum of the client's choice. */
   readonly checksum?: Checksum | undefined;
-  /** The bytes of each part in which the file was deposited. */
+  /** The size of each part in which the file was uploaded. */
   readonly partSizes?: readonly number[] | undefined;
-  /** The concatenated checksums of those parts in Base64; left out if they are too long. */
+  /** The concatenated checksums of the parts, in Base64; omitted if they are too long. */
   readonly partChecksums?: string | undefined;
   readonly cacheControl?: string | undefined;
   readonly contentDisposition?: string | undefined;
@@ -390,54 +436,61 @@ export interface FileAttributes {
   /** Names in lower case, without `x-amz-meta-`. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
   readonly tags?: Readonly<Record<string, string>> | undefined;
-  /** The modification time of the client's own file: RFC 3339, UTC, with milliseconds. */
+  /** The modification time of the client's local file: RFC 3339, UTC, with milliseconds. */
   readonly sourceModifiedAt?: string | undefined;
-  /** The permissions of the client's own file, in four octal digits. */
+  /** The permissions of the client's local file, as four octal digits. */
   readonly sourceMode?: string | undefined;
-  /** For people. */
+  /** Free text for people to read. */
   readonly description?: string | undefined;
-  /** Everyone may read the file, where the folder that it lies in has a public name. False only takes it away. */
+  /**
+   * Anyone may read the file, if its folder has a public name. False appears only in changes, where it clears the flag.
+   */
   readonly isPublic?: boolean | undefined;
-  /** Until then nothing ends these bytes; see `locks.ts`. */
+  /** The version cannot be destroyed until the retention expires; see `locks.ts`. */
   readonly retention?: Retention | undefined;
-  /** Nothing ends these bytes while this is set. */
+  /** Legal hold: the version cannot be destroyed while this is set. */
   readonly isHeld?: boolean | undefined;
 }
 
 export interface Retention {
   readonly mode: (typeof retentionModes)[number];
-  /** Milliseconds since 1970; 0 takes the retention away. */
+  /** Milliseconds since 1970; 0 removes the retention. */
   readonly until: number;
 }
-/** Who may do everything can shorten the first one. */
+/** A key with full access can shorten a `governance` retention, but not a `compliance` one. */
 export const retentionModes = ["governance", "compliance"] as const;
 
 export interface Checksum {
   readonly algorithm: (typeof checksumAlgorithms)[number];
   /** In Base64. */
   readonly value: string;
-  /** Of all bytes, or of the checksums of the parts. */
+  /** Whether the checksum covers all bytes or the checksums of the parts. */
   readonly of: "bytes" | "parts";
 }
 
-/** A place here is the algorithm's number in the encoding, for ever: new ones come last, and need a level. */
+/**
+ * The array index is the algorithm's stored number and must never change. New algorithms go last and need a new level.
+ */
 export const checksumAlgorithms = ["crc32", "crc32c", "crc64nvme", "sha1", "sha256", "sha512", "md5"] as const;
 
+/** The fields that delete markers and moves in a version history share. */
 export interface EventBase {
   readonly clientId: ClientId;
   readonly name: FileName;
   readonly position: Version;
   readonly id: BlobId;
   readonly at: WallMs;
-  /** Since when the name had had a file without a known break, up to `at`; undefined if it had none. */
+  /**
+   * Since when a file had existed under the name without a known interruption, up to `at`; undefined if none existed.
+   */
   readonly namedAt: WallMs | undefined;
-  /** As of a version; for a move it only chooses the rule by which it expires. */
+  /** See `FileRecord.s3Version`. For a move, it only selects the rule by which the entry expires. */
   readonly s3Version: FileRecord["s3Version"];
 }
 
-/** From `at` on the name had no file. */
+/** Records that no file existed under the name from `at` on. */
 export interface DeleteMarker extends EventBase {
   readonly type: "marker";
-  /** Set where the file was not deleted but moved, which S3 cannot tell apart. */
+  /** Set if the file was moved, not deleted. S3 shows both as a deletion. */
   readonly movedTo: FileName | undefined;
 }

@@ -1,14 +1,16 @@
 /**
- * Which nodes hold a file's replicas after a change of its count, its replicas or its nodes. Replicas are added before
- * others are dropped: a present one goes only when enough others, on nodes that stay, are present.
+ * Computes which nodes hold a file's replicas after its replica count, its replicas or the cluster's members change.
+ * New replicas are added before old ones are dropped: a present replica is dropped only when enough others are present
+ * on nodes that stay in the cluster.
  *
- *   its node is            counts towards the wanted    keeps a present one until        and a missing one until
- *   member, there          yes                          it is surplus                    it is surplus
- *   member, away           no                           as many others as are wanted     another node is named
- *   member, it yields      no                           as many others as are wanted     –
- *   draining               no                           as many others as are wanted     another node is named
- *   leaving                no                           likewise, or one on each node    a node is named wherever there is one
- *   lost                   no                           the file is settled              likewise
+ *   holder's node       counts towards   a present replica is kept until       a missing replica is kept until
+ *                       the count
+ *   member, reachable   yes              it is surplus                         it is surplus
+ *   member, away        no               enough others are present             another node is assigned
+ *   member, yielding    no               enough others are present             –
+ *   draining            no               enough others are present             another node is assigned
+ *   leaving             no               the same, or every node has one       all possible nodes are assigned
+ *   lost                no               the file's holders are reconciled     all possible nodes are assigned
  */
 import type { NodeId } from "../../base/ids.ts";
 import { hasFeature } from "../model/level.ts";
@@ -16,11 +18,16 @@ import type { ClusterState, FileRecord, Holder, MemberRecord, ReplicaLane } from
 import { isAvailable, placementMembers, storingMembers } from "./members.ts";
 import { spreadOverZones } from "./zones.ts";
 
+/**
+ * `counted`: counts towards the replica count. `beside`: away, yielding or draining. `parting`: leaving. `gone`: lost
+ * or removed.
+ */
 type HolderStatus = "counted" | "beside" | "parting" | "gone";
 
 /**
- * `holders` without surplus ones: missing ones go first, then present ones in zones that have others, then the last. Where `ranking`
- * names some that are present, the others may be down: they go before these, and do not count for others that wait to go.
+ * Drops surplus holders: first missing replicas, then present ones that share a zone with another, then those at the
+ * end of the list. If `ranking` includes some present holders, the other holders may be down. Those are dropped first,
+ * and do not count as replacements for holders that are waiting to be dropped.
  */
 export function trimHolders(
   holders: readonly Holder[],
@@ -51,7 +58,7 @@ export function trimHolders(
   });
 }
 
-/** Those on nodes that are up; all, where nothing is known of them. */
+/** The present holders that `ranking` shows to be reachable, or all holders if it includes none of them. */
 function knownUp(holders: readonly Holder[], ranking: readonly NodeId[]): readonly Holder[] {
   const named = holders.filter(({ node, state }) => state === "present" && ranking.includes(node));
   return named.length > 0 ? named : holders;
@@ -75,8 +82,8 @@ function byKeepPriority(
 }
 
 /**
- * `holders` with further ones up to `wanted`: first those that yield stop doing so, then nodes are added by `ranking`,
- * then any others.
+ * Adds holders until `wanted` are counted. It first cancels moves of yielding holders, then adds nodes from `ranking`,
+ * then any other nodes.
  */
 export function growHolders(
   holders: readonly Holder[],
@@ -107,8 +114,9 @@ export function growHolders(
 }
 
 /**
- * The holders that a file should have now, without lost nodes. Missing replicas go to nodes of `ranking`, and only then
- * to those that were asked before, which may be down. Of what is surplus, those stay that `ranking` names (`trimHolders`).
+ * The holders that a file should have, without lost nodes. Missing replicas are assigned to the nodes in `ranking`
+ * first, and only then to the nodes assigned before, which may be down. When there is a surplus, holders in `ranking`
+ * are kept (`trimHolders`).
  */
 export function reconcileHolders(
   { holders, replicas }: Pick<FileRecord, "holders" | "replicas">,
@@ -124,7 +132,7 @@ export function reconcileHolders(
     const previous = missing.find(({ node }) => node === holder.node);
     return previous === undefined ? holder : withRepairPriority(previous, lane);
   });
-  // Others take the place of those that could make one and are not named.
+  // A counted holder that was not assigned again has been replaced. `trimHolders` decides about the uncounted ones.
   const waiting = missing.filter(
     (previous) =>
       holderStatusOf(previous, members) !== "counted" && !assigned.some(({ node }) => node === previous.node),
@@ -132,12 +140,15 @@ export function reconcileHolders(
   return trimHolders([...assigned, ...waiting], replicas, cluster, ranking);
 }
 
-/** The same holders, none of which yields to another: a move that is under way ends. */
+/** Cancels any replica move in progress by clearing `yielding` on all holders. */
 export function withoutMoves(holders: readonly Holder[]): readonly Holder[] {
   return holders.map((holder) => (isYielding(holder) ? { ...holder, yielding: false } : holder));
 }
 
-/** The holders after `from` begins to yield to `to`; undefined if the file lacks replicas, or `from` has none. */
+/**
+ * Starts moving a replica from `from` to `to` and returns the new holders. Returns undefined if the move is not
+ * possible, for example because the file lacks replicas or `from` has none.
+ */
 export function moveHolder(
   { holders, replicas }: Pick<FileRecord, "holders" | "replicas">,
   { from, to }: { readonly from: NodeId; readonly to: NodeId },
@@ -162,7 +173,7 @@ export function countPresent(holders: readonly Holder[]): number {
   return holders.reduce((count, { state }) => (state === "present" ? count + 1 : count), 0);
 }
 
-/** Whether a node that is up has a replica, as far as the group knows. */
+/** Whether an available node has a replica, according to the catalog. */
 export function isReadable(holders: readonly Holder[], members: readonly MemberRecord[]): boolean {
   const isOnAvailableNode = ({ node }: Holder) => members.some((member) => member.id === node && isAvailable(member));
   return holders.some((holder) => holder.state === "present" && isOnAvailableNode(holder));
@@ -187,13 +198,13 @@ function isYielding(holder: Holder): holder is Extract<Holder, { state: "present
   return holder.state === "present" && holder.yielding;
 }
 
-/** Whether nodes that are up have as many replicas as are wanted. */
+/** Whether the nodes that are not `away` have at least `replicas` present replicas. */
 function isFullyReplicated(holders: readonly Holder[], replicas: number, members: readonly MemberRecord[]): boolean {
   const available = holders.filter(({ node }) => members.some(({ id, away }) => id === node && !away));
   return countPresent(available) >= replicas;
 }
 
-/** The holder with its replica in the lane of repair, if that is wanted and the replica is missing: repair comes first. */
+/** Moves a missing replica to the repair lane if `lane` is `repair`, because repairs have priority. */
 function withRepairPriority(holder: Holder, lane: ReplicaLane): Holder {
   return holder.state === "missing" && lane === "repair" ? { ...holder, lane } : holder;
 }

@@ -1,15 +1,16 @@
 /**
- * The members of the group, and how the Raft configuration still differs from them.
+ * Queries over the cluster's members: which ones can take replicas, and where the Raft configuration still differs from
+ * the member list.
  *
  *            add-member                      remove-member               forget-member
  *   no row ────────────► member: learner ──► voter ────────► leaving: learner ────────► no row
  *                        (`storage` stays one)               its replicas move to others
  *                             │    ▲                                │
- *                drain-member │    │ cancelled                      │ likewise, and it votes on
+ *                drain-member │    │ cancelled                      │ the same, but it keeps voting
  *                             └────┴───────► draining ──────────────┘
  *
- * A member that is silent for long is `away`, besides its other state, until it returns. The catalog decides, and the
- * leader changes the Raft configuration accordingly.
+ * A member that is unreachable for a long time is also marked `away` until it returns. The catalog is the source of
+ * truth, and the leader changes the Raft configuration to match it.
  */
 import type { LogIndex, NodeId } from "../../base/ids.ts";
 import { membersOf } from "../../raft/configuration.ts";
@@ -21,12 +22,15 @@ export function placementMembers(members: readonly MemberRecord[]): readonly Mem
   return members.filter(({ state, away }) => state === "member" && !away);
 }
 
-/** The members that limit a replica count: those that are away count, because they return or are removed. */
+/**
+ * The members whose number limits a replica count. Members marked `away` are included, because they either return or
+ * are removed.
+ */
 export function storingMembers(members: readonly MemberRecord[]): readonly MemberRecord[] {
   return members.filter(({ state }) => state === "member");
 }
 
-/** Whether a member's replicas can be read, as far as the group knows. */
+/** Whether a member's replicas can be read, according to the catalog. */
 export function isAvailable({ state, away }: Pick<MemberRecord, "state" | "away">): boolean {
   return state !== "lost" && !away;
 }
@@ -40,7 +44,10 @@ export function isStaying({ state }: Pick<MemberRecord, "state">): boolean {
   return state === "member" || state === "draining";
 }
 
-/** The member in this incarnation of its id; a command from or about another one is stale and changes nothing. */
+/**
+ * Finds the member with this id and membership epoch. A command from or about another epoch is stale and changes
+ * nothing.
+ */
 export function memberInEpoch(
   members: readonly MemberRecord[],
   node: NodeId,
@@ -49,7 +56,7 @@ export function memberInEpoch(
   return members.find((member) => member.id === node && member.life === epoch);
 }
 
-/** The place of a node in consensus; `moving` while a joint configuration takes it from one to another. */
+/** A node's role in the Raft configuration; `moving` while a joint configuration changes that role. */
 export type RaftSeat = "none" | "learner" | "moving" | "voter";
 
 export function seatOf(node: NodeId, configuration: Configuration): RaftSeat {
@@ -59,7 +66,9 @@ export function seatOf(node: NodeId, configuration: Configuration): RaftSeat {
   return membersOf(configuration).includes(node) ? "learner" : "none";
 }
 
-/** The nodes that are being added, promoted or removed: while there is one, most other changes may not begin. */
+/**
+ * The nodes that are being added, promoted or removed. While there are any, most other membership changes cannot start.
+ */
 export function nodesInTransition(members: readonly MemberRecord[], configuration: Configuration): readonly NodeId[] {
   const nodes = new Set([...members.map(({ id }) => id), ...membersOf(configuration)]);
   return [...nodes].filter((node) => {
@@ -68,7 +77,7 @@ export function nodesInTransition(members: readonly MemberRecord[], configuratio
   });
 }
 
-/** The seat that a staying node should have. */
+/** The Raft role that a staying member should have. */
 export function wantedSeat({ role }: Pick<MemberRecord, "role">): RaftSeat {
   return role === "voter" ? "voter" : "learner";
 }

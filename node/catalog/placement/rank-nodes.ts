@@ -1,10 +1,10 @@
 /**
- * Chooses the nodes for a file's replicas: rendezvous hashing weighted by free space, zones spread first.
+ * Chooses the nodes for a file's replicas: rendezvous hashing weighted by free space, spread over zones first.
  *
- *   each node's score: a hash of (key, its id), better with more free space ──► ranking within each zone
+ *   each node's score: a hash of (key, its id), higher with more free space ──► ranking within each zone
  *   repeatedly take the best node of the zone with the fewest taken         ──► the ranking
  *
- * The first k nodes are the choice for k replicas. A node that comes or goes moves no replica between two others.
+ * The first k nodes are the choice for k replicas. Adding or removing a node moves no replica between two others.
  */
 import { hash } from "node:crypto";
 import type { NodeId } from "../../base/ids.ts";
@@ -17,27 +17,27 @@ export interface Candidate {
   readonly zone: string;
   /** Free bytes; nodes without any come after all others. */
   readonly weight: number;
-  /** Whether this is the door, whose copy does not go over the network. */
+  /** Whether this node is the coordinator, whose copy does not cross the network. */
   readonly isCoordinator: boolean;
-  /** All of a lower tier come before those of a higher one; 0 if left out. */
+  /** Candidates in a lower tier rank before all those in a higher tier. Defaults to 0. */
   readonly tier?: number;
-  /** Whether the node makes this replica already: then it comes first in its zone. */
+  /** Whether the node is already creating this replica. If so, it ranks first in its zone. */
   readonly isAssigned?: boolean;
 }
 
-/** The door counts as no fuller than the rest down to this share of their mean free space. */
+/** The coordinator is preferred while it has at least this fraction of the other candidates' mean free space. */
 const coordinatorMinShare = 0.9;
 
 /**
- * All candidates, best first. Pure: the same key and candidates give the same ranking, in whatever order they are given.
- * Over many keys a node comes first in proportion to its weight (Thaler and Ravishankar's highest random weight, in the
- * weighted form −w / ln h); the door comes first while it is not fuller than the rest.
+ * Sorts the candidates, best first. The ranking depends only on the key and the candidates, not on their order. Over
+ * many keys, a node ranks first in proportion to its weight (Thaler and Ravishankar's highest random weight, in the
+ * weighted form −w / ln h). The coordinator ranks first unless it is fuller than the others.
  */
 export function rankNodes(options: {
   /** What is placed: a blob id, or client and name. */
   readonly key: string;
   readonly candidates: readonly Candidate[];
-  /** The zones of the replicas that stay, or are being made. */
+  /** The zones of the replicas that are kept or are being created. */
   readonly taken?: readonly string[];
 }): readonly NodeId[] {
   const { key, candidates, taken = [] } = options;
@@ -51,8 +51,8 @@ export function rankNodes(options: {
 }
 
 /**
- * Ranked nodes for further replicas beside those on `holding`: the first ranking did not know which of its nodes would
- * fail.
+ * Reorders `ranked` for additional replicas, given the zones of the nodes in `holding`. The original ranking could not
+ * know which of its nodes would fail.
  */
 export function rankAdditional(
   members: readonly Pick<MemberRecord, "id" | "zone">[],
@@ -76,7 +76,7 @@ function byScore(key: string, candidates: readonly Candidate[]): readonly Candid
     .map(({ candidate }) => candidate);
 }
 
-/** Two that are both infinite are equal. */
+/** Treats two infinite scores as equal; subtracting them would give NaN. */
 function compareScores(one: number, other: number): number {
   return one === other ? 0 : one - other;
 }

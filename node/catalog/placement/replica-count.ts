@@ -1,3 +1,8 @@
+/**
+ * The rules for a file's replica count: its allowed range, its default, the write quorum, and how the holders change
+ * when the count changes.
+ */
+
 import { type NodeId, parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { hasFeature } from "../model/level.ts";
@@ -6,7 +11,9 @@ import type { ClusterState, FileRecord, Holder, MemberRecord, Outcome } from "..
 import { growHolders, trimHolders, withoutMoves } from "./holders.ts";
 import { storingMembers } from "./members.ts";
 
-/** Refuses a count higher than the number of members that store: all that are not drained or leaving. */
+/**
+ * Refuses a count higher than the number of storing members, which excludes those that are draining or being removed.
+ */
 export function refuseByCount(
   replicas: ReplicaCount | undefined,
   members: readonly MemberRecord[],
@@ -16,11 +23,11 @@ export function refuseByCount(
   if (replicas <= max) return undefined;
   return refuse(
     "replicas-out-of-range",
-    `${replicas} replicas were asked for; 1 to ${max} are possible, the number of nodes that store`,
+    `${replicas} replicas were requested; 1 to ${max} are possible, the number of nodes that store replicas`,
   );
 }
 
-/** The count of a file that names none: the usual one, or the number of members if that is lower. */
+/** The count for a file that requests none: the default, capped at the number of storing members. */
 export function cappedReplicaCount(defaultReplicas: number, members: readonly MemberRecord[]): ReplicaCount {
   const count = parseReplicaCount(Math.min(defaultReplicas, storingMembers(members).length));
   invariant(count !== undefined, () => `no default count for ${members.length} members`);
@@ -32,7 +39,7 @@ export function writeQuorum(replicas: number, members: readonly MemberRecord[]):
   return Math.floor(Math.min(replicas, storingMembers(members).length) / 2) + 1;
 }
 
-/** The holders of a file whose count becomes `replicas`; as they are, if that is its count already. */
+/** The holders after the file's replica count changes to `replicas`; unchanged if the count is the same. */
 export function recountHolders(
   record: FileRecord,
   replicas: ReplicaCount,

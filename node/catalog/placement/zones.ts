@@ -1,8 +1,12 @@
 /**
- * Spreads replicas over zones. Nodes decide by this which replicas stay (`holders.ts`), so what it answers never changes.
+ * Orders nodes so that replicas are spread over zones. Every node uses this order to decide which replicas to keep when
+ * it applies the log (`holders.ts`), so its results must never change.
  */
 
-/** The same items in the order in which to take them: each time the first one of those zones that have the fewest taken. */
+/**
+ * Reorders the items by repeatedly taking the first item from a least-used zone. `taken` lists the zones already in
+ * use.
+ */
 export function spreadOverZones<Item extends { readonly zone: string }>(
   items: readonly Item[],
   taken: readonly string[] = [],

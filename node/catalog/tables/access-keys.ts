@@ -1,8 +1,9 @@
 /**
- * The keys of a client besides its first one, which is its own id and secret. What a key may do never changes: it is made, and removed.
+ * Encodes and reads the rows of access keys: the credentials that a client has in addition to its own id and secret. A
+ * key's permissions never change; a key can only be created and removed.
  *
- *   22 keyId            the key, found by what a request names
- *   24 clientId mark    its id, found by the secret that a command was proved with, and by the client
+ *   22 keyId                  the key, looked up by the id in a request
+ *   24 clientId fingerprint   the key's id, looked up by client, or by the secret that authenticated a command
  */
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
@@ -27,11 +28,11 @@ import type { CatalogView, WallMs } from "../model/types.ts";
 import { accessKeyKey, keyBySecretKey } from "./keys.ts";
 import { sealedSecretOf } from "./row-codec.ts";
 
-/** What a key may do with files, each also what those before it may. `add` is for new names only. */
+/** What a key may do with files. Each right includes those before it. `add` allows writes to new names only. */
 export const rights = ["read", "add", "write"] as const;
 export type Right = (typeof rights)[number];
 
-/** The id of a key; that of the first one is the client's. */
+/** The id of a key. A client's own id is the id of its first key. */
 export type KeyId = ClientId;
 
 export interface AccessKey {
@@ -40,18 +41,18 @@ export interface AccessKey {
   readonly secretHash: Sha256;
   readonly label: string | undefined;
   readonly can: Right;
-  /** What the names begin with that it opens, `/` at the end; empty: all. */
+  /** The prefix of the names that the key can access, ending in `/`; empty for all names. */
   readonly folder: string;
-  /** Compared with the clock of each door. */
+  /** When the key expires. Each coordinator compares this with its own clock. */
   readonly endsAt: WallMs | undefined;
   readonly createdAt: WallMs;
-  /** As that of a client. */
+  /** See `ClientSettings.sealedSecret`. */
   readonly sealedSecret?: Uint8Array | undefined;
-  /** As that of a client. */
+  /** When the key was last used, to the hour. */
   readonly usedAt?: WallMs | undefined;
 }
 
-/** Whether it may do all that the client may, and so also make keys. */
+/** Whether the key has all of the client's permissions, including the permission to create keys. */
 export function isFullAccess({ can, folder, endsAt }: Pick<AccessKey, "can" | "folder" | "endsAt">): boolean {
   return can === "write" && folder === "" && endsAt === undefined;
 }
@@ -66,7 +67,7 @@ export function readAccessKey(view: CatalogView, keyId: KeyId): AccessKey | unde
   return value === undefined ? undefined : decodeCache.getOrDecode(value, () => decodeAccessKey(keyId, value));
 }
 
-/** The client's key with this secret. */
+/** Looks up a client's key by the fingerprint of its secret. */
 export function readKeyBySecret(
   view: CatalogView,
   clientId: ClientId,

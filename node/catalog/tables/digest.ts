@@ -1,9 +1,14 @@
+/**
+ * Computes the catalog's digest, an incremental checksum over all rows. Nodes compare their digests at the same log
+ * index to detect catalogs that have diverged.
+ */
+
 import { hash } from "node:crypto";
 import { keyText, metaKey } from "./keys.ts";
 
 /**
- * The digest of a set of rows: the sum of their hashes, lane by lane. It does not depend on the order in which rows were
- * written, so nodes with the same rows have the same digest, and one row's change costs two hashes.
+ * The sum of the rows' hashes, in four 32-bit lanes. The sum does not depend on write order, so nodes with the same
+ * rows have the same digest, and updating a row costs two hashes.
  */
 export type Digest = readonly [number, number, number, number];
 
@@ -12,15 +17,15 @@ export const emptyDigest: Digest = [0, 0, 0, 0];
 
 const metaKeyText = keyText(metaKey);
 
-/** 32 hexadecimal digits. */
+/** Formats the digest as 32 hexadecimal digits. */
 export function digestHex(digest: Digest): string {
   return digest.map((lane) => lane.toString(16).padStart(8, "0")).join("");
 }
 
-/** Rows up to this size are put together here to be hashed. */
+/** A reusable buffer in which rows are assembled for hashing, if they fit. */
 const scratch = Buffer.allocUnsafeSlow(16 << 10);
 
-/** Adds up the digest of rows, from nothing or from where an earlier one stood. */
+/** Updates a digest as rows are added and removed, starting from an empty or a given digest. */
 export class DigestAccumulator {
   readonly #lanes: [number, number, number, number];
 
@@ -33,12 +38,12 @@ export class DigestAccumulator {
     return [lanes[0], lanes[1], lanes[2], lanes[3]];
   }
 
-  /** Takes a row in; false for the meta row, which holds the digest itself and is left out. */
+  /** Adds a row. Returns false for the meta row, which holds the digest itself and is skipped. */
   add(key: Uint8Array, value: Uint8Array): boolean {
     return this.#count(key, value, 1);
   }
 
-  /** Takes a row out that was in; false for the meta row. */
+  /** Removes a row that was added before. Returns false for the meta row. */
   remove(key: Uint8Array, value: Uint8Array): boolean {
     return this.#count(key, value, -1);
   }

@@ -1,3 +1,8 @@
+/**
+ * `Draft` collects the catalog writes of a batch of log entries before they are stored. Commands make their changes
+ * through it, and it keeps the derived rows (blobs, tasks, indexes) and the totals consistent with the file records.
+ */
+
 import type { BlobId, ClientId, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { encodeFields } from "../codec/fields.ts";
@@ -51,13 +56,13 @@ import { encodeRules, type FolderRules } from "./rules.ts";
 import { TotalsDelta } from "./totals.ts";
 import { expiryKey, nullVersionKey } from "./version-keys.ts";
 
-/** The value of a row that says all by its key. */
+/** The value of a row whose key holds all the information. */
 const emptyValue = encodeFields([]);
 
 /**
- * The changes of commands while they are decided; reads see them. Files change only through `changeFile`, which keeps
- * the invariants: the row of a file's blob has its present holders, each missing one has a task, a task without a
- * holder is a pending deletion, and counters and totals are the sums over the records.
+ * Pending changes, which reads already see. Files change only through `changeFile`, which maintains these invariants: a
+ * blob's row lists the file's present holders, each missing holder has a task, a task without a holder is a pending
+ * deletion, and counters and totals are the sums over the records.
  */
 export class Draft extends Overlay {
   readonly #tasks = new Map<string, TaskRow>();
@@ -67,19 +72,21 @@ export class Draft extends Overlay {
   #cluster: ClusterState | undefined;
   #lastFile: { readonly record: FileRecord; readonly row: Uint8Array } | undefined;
 
-  /** As it is at this command. */
+  /** The members and level as of the current command. */
   get cluster(): ClusterState {
     this.#cluster ??= readCluster(this);
     return this.#cluster;
   }
 
-  /** `encodeFile`; the record that a command has just written is not encoded again for its answer. */
+  /**
+   * `encodeFile` with a one-entry cache, so that a record just written is not encoded again for its stored response.
+   */
   fileRow(record: FileRecord): Uint8Array {
     if (this.#lastFile?.record !== record) this.#lastFile = { record, row: encodeFile(record) };
     return this.#lastFile.row;
   }
 
-  /** New tasks of nodes that are not done yet. */
+  /** The replica tasks that this draft created and that are still open. */
   get tasks(): readonly TaskRow[] {
     return [...this.#tasks.values()];
   }
@@ -94,7 +101,7 @@ export class Draft extends Overlay {
     this.write(rulesKey(clientId), undefined);
     this.putPublications(clientId, []);
     this.write(clientTombstoneKey(clientId), encodeClientTombstone(at));
-    // They would be written into its row after the batch.
+    // Otherwise the end of the batch would write these totals to the deleted row.
     this.totalsDelta.clients.delete(clientId);
   }
 
@@ -109,14 +116,14 @@ export class Draft extends Overlay {
     this.write(clientTombstoneKey(keyId), encodeClientTombstone(createdAt));
   }
 
-  /** Those of all its folders. */
+  /** Replaces the rules of all of the client's folders. */
   putRules(client: ClientRecord, rules: readonly FolderRules[]): void {
     const hasRules = rules.length > 0 ? true : undefined;
     this.write(rulesKey(client.clientId), hasRules && encodeRules(rules));
     if (hasRules !== client.hasRules) this.putClient({ ...client, hasRules });
   }
 
-  /** Those of all its folders. */
+  /** Replaces the publications of all of the client's folders. */
   putPublications(clientId: ClientId, publications: readonly Publication[]): void {
     for (const { name } of readPublications(this, clientId)) this.write(publicNameKey(name), undefined);
     for (const { name } of publications) this.write(publicNameKey(name), encodeKeyId(clientId));
@@ -138,12 +145,12 @@ export class Draft extends Overlay {
     this.putMembers(members.map((candidate) => (candidate === member ? { ...candidate, ...change } : candidate)));
   }
 
-  /** Undefined removes the report. */
+  /** Stores the node's last report, or removes it if `report` is undefined. */
   putLastReport(node: NodeId, report: LastReport | undefined): void {
     this.write(lastReportKey(node), report === undefined ? undefined : encodeLastReport(report));
   }
 
-  /** Sets a node's task for a replica, in place of a former one. */
+  /** Sets a node's task for a replica, replacing any existing task. */
   putTask(task: TaskRow): void {
     this.#changeReplica(readTask(this, task.node, task.blob.blobId), task);
   }
@@ -153,7 +160,10 @@ export class Draft extends Overlay {
     this.#deleteTask(task.node, task.blob.blobId);
   }
 
-  /** Replaces `before` by `after`, which may have another name; undefined is no file. Replicas that are not wanted any more become pending deletions. */
+  /**
+   * Replaces `before` with `after`, which may have another name; undefined means no file. Replicas that are not needed
+   * any more become pending deletions.
+   */
   changeFile(before: FileRecord | undefined, after: FileRecord | undefined): void {
     const { clientId, name } = eitherRecord(before, after);
     this.#updateNullVersionIndex(before, after);
@@ -178,7 +188,7 @@ export class Draft extends Overlay {
     if (isNoncurrentNull(after)) {
       if (!isNoncurrentNull(before)) this.write(nullVersionKeyOf(after), encodeNullVersionRow(originOf(after).version));
     } else if (isNoncurrentNull(before)) {
-      // Another one may have taken its place by this very command.
+      // The same command may already have made another version the `null` version.
       const known = readNoncurrentNull(this, before.clientId, originalNameOf(before));
       if (known?.name === before.name) this.write(nullVersionKeyOf(before), undefined);
     }
@@ -197,15 +207,15 @@ export class Draft extends Overlay {
     for (const previous of before.holders) {
       const { node } = previous;
       if (kept.some((holder) => holder.node === node)) continue;
-      // Even a missing one, because its node may be fetching the bytes now.
+      // A missing replica is deleted too, because its node may be fetching the bytes right now.
       const task: TaskRow = { ...blobRefOf(before), node, state: "doomed" };
-      row ??= encodeTask(task); // the key alone names the node
+      row ??= encodeTask(task); // the node is only in the key, so all tasks share the value
       this.#changeReplica(replicaOf(before, previous), task, row);
     }
   }
 
   #scheduleReplicas(before: FileRecord | undefined, after: FileRecord): void {
-    // A new blob comes with this command alone, so no node has a task for it yet.
+    // Only this command knows a new blob, so no node has a task for it yet.
     const isNewBlob = before?.blob.blobId !== after.blob.blobId;
     const known = isNewBlob ? [] : before.holders;
     for (const holder of after.holders) {
@@ -219,7 +229,7 @@ export class Draft extends Overlay {
     }
   }
 
-  /** Updates the task of a replica, which exists unless the replica is present. */
+  /** Updates a replica's task and totals. Every replica that is not present has a task. */
   #changeReplica(before: Replica | undefined, after: Replica, row?: Uint8Array): void {
     this.totalsDelta.countReplica(after, 1);
     this.totalsDelta.countReplica(before, -1);
@@ -236,11 +246,11 @@ export class Draft extends Overlay {
 
 function eitherRecord(before: FileRecord | undefined, after: FileRecord | undefined): FileRecord {
   const record = after ?? before;
-  invariant(record !== undefined, () => "a change from no file to no file");
+  invariant(record !== undefined, () => "changeFile was called with neither an old nor a new record");
   return record;
 }
 
-/** Whether it is a former version that S3 calls `null`. */
+/** Whether the record is a noncurrent version whose S3 version id is `null`. */
 function isNoncurrentNull(record: FileRecord | undefined): record is FileRecord {
   return record?.ended !== undefined && record.s3Version === "null";
 }

@@ -1,13 +1,15 @@
 /**
- * Catalogs of the first format have a row for each replica. What stands in the place of their rows:
+ * Converts a catalog from format 1, which has a row for each replica, to the current format, which has a row for each
+ * blob.
  *
- *   key                                 what it becomes
- *   30 clientId:16 name:UTF-8           the same, and the row of the file's blob
- *   40 node:ASCII 00 blobId:16          the same where the replica is to be made or deleted; nothing where it is present
- *   F0                                  the same, with the digest of the others, and its format
- *   all others                          the same
+ *   key                                 what the row becomes
+ *   30 clientId:16 name:UTF-8           unchanged, plus a row for the file's blob
+ *   40 node:ASCII 00 blobId:16          unchanged if the replica must be created or deleted; dropped if it is present
+ *   F0                                  unchanged, except for the new digest and format
+ *   all others                          unchanged
  *
- * Each row is looked at by itself, so a catalog becomes what it would be had its log been applied in this format from the start.
+ * Each row is converted independently, so the result is the same as if the whole log had been applied in the current
+ * format.
  */
 import { DepositoError } from "../../base/errors.ts";
 import { RowCursor } from "../codec/row-cursor.ts";
@@ -26,15 +28,18 @@ export function isFirstFormat(view: CatalogView): boolean {
   return readMeta(view).format < currentFormat;
 }
 
-/** Makes the rows of a whole catalog those of the present format, some at a time. */
+/** Converts a whole catalog to the current format, one batch of rows at a time. */
 export class FormatUpgrade {
   /**
-   * The rows to go through. Most of a catalog are rows of present replicas, which say nothing that the files do not: a node's are passed over
-   * where all are such.
+   * The key ranges to convert. Most rows describe present replicas and only repeat what the file rows hold, so the
+   * replica rows of a node without tasks are skipped.
    */
   readonly ranges: readonly KeyRange[];
   readonly #meta: CatalogMeta;
-  /** Of what is written: what was lost besides files and tasks shows as soon as nodes compare their catalogs. */
+  /**
+   * The digest of the rows written. If rows other than files and tasks were lost, comparing digests between nodes
+   * reveals it.
+   */
   readonly #digest = new DigestAccumulator();
   #files = 0;
   #tasks = 0;
@@ -45,7 +50,7 @@ export class FormatUpgrade {
     this.ranges = rangesWithTasksOf(nodes.map(([node]) => node));
   }
 
-  /** What is to be written for these. @throws {DepositoError} `catalog-damaged` */
+  /** Returns the writes that replace these rows. @throws {DepositoError} `catalog-damaged` */
   convert(source: readonly Row[]): readonly Write[] {
     const rows: Row[] = [];
     for (const row of source) {
@@ -60,40 +65,46 @@ export class FormatUpgrade {
     return rows;
   }
 
-  /** The row that completes the catalog, once all others were looked at. @throws {DepositoError} `catalog-damaged`: some are not there. */
+  /**
+   * The meta row, which completes the catalog after all other rows are converted.
+   * @throws {DepositoError} `catalog-damaged` if files or tasks are missing.
+   */
   get metaRow(): Write {
     const { files, nodes } = this.#meta.totals;
     const tasks = [...nodes.values()].reduce((sum, { missing, doomed }) => sum + missing + doomed, 0);
     if (this.#files !== files || this.#tasks !== tasks)
       throw new DepositoError(
         "catalog-damaged",
-        `of ${files} files and ${tasks} tasks there are ${this.#files} and ${this.#tasks}`,
+        `expected ${files} files and ${tasks} tasks, found ${this.#files} and ${this.#tasks}`,
       );
     return metaWrite({ ...this.#meta, digest: this.#digest.value, format: currentFormat });
   }
 }
 
-/** The row of a file's blob. @throws {DepositoError} `catalog-damaged` */
+/** Builds the blob row for a file row. @throws {DepositoError} `catalog-damaged` */
 function blobRowOf(row: Row): Row {
   try {
     return copyBlobRow(row);
   } catch {
-    const file = fileOfRow(row); // which also says what is wrong
+    const file = fileOfRow(row); // the full decoder gives a precise error for a damaged row
     return { key: blobKey(file.blob.blobId), value: encodeBlob(file) };
   }
 }
 
-/** What it says, the row of the file says in the same bytes: they are copied, not decoded. @throws what is written in another way */
+/**
+ * The fast path: copies the encoded fields from the file row without decoding them. Throws if the row has an unexpected
+ * encoding.
+ */
 function copyBlobRow({ key, value }: Row): Row {
   const file = Buffer.from(value.buffer, value.byteOffset, value.length);
   const cursor = new RowCursor(file);
   cursor.listLength();
   const blobIdAt = cursor.bytes(uuidSizeBytes);
   const infoStart = cursor.offset;
-  cursor.skipValue(); // its size
+  cursor.skipValue(); // the blob's size
   cursor.bytes(sha256SizeBytes);
   const infoEnd = cursor.offset;
-  for (let remaining = 5; remaining > 0; remaining -= 1) cursor.skipValue(); // from the media type to the times
+  for (let remaining = 5; remaining > 0; remaining -= 1) cursor.skipValue(); // from `contentType` to `updatedAt`
 
   const blob = Buffer.allocUnsafe(file.length + key.length + 8);
   let end = 0;
@@ -119,7 +130,7 @@ function copyBlobRow({ key, value }: Row): Row {
     }
     cursor.skipValue();
   }
-  if (nodes > 15) throw new Error("a longer list begins in another way");
+  if (nodes > 15) throw new Error("a list of more than 15 nodes needs a longer header");
   blob[nodesAt] = 0x90 + nodes;
   return { key: blobKeyFromBytes(file, blobIdAt), value: blob.subarray(0, end) };
 }

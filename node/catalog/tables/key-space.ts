@@ -1,34 +1,35 @@
 /**
- * The whole key space of the catalog. Keys sort by bytes, so each table is one range, in the order drawn here.
+ * The layout of all keys in the catalog. The first byte selects the table, and keys sort by bytes, so each table is one
+ * range, in the order shown here.
  *
  *   key                                 value                          one row for
- *   10                                  members                        the group
- *   14                                  level                          the group, from level 2 on
- *   16                                  index of the raise             a migration to level 4 that is not finished
- *   18 node:ASCII                       life, position               a node's last report about its own replicas
+ *   10                                  members                        the cluster
+ *   14                                  level                          the cluster, from level 2 on
+ *   16                                  index that raised the level    an unfinished migration to level 4
+ *   18 node:ASCII                       membership epoch, position     a node's last report about its own replicas
  *   20 clientId:16                      secret hash, label, counters   a client
- *   22 keyId:16                         client, secret hash, rights    a further key of a client
- *   24 clientId:16 mark:8               keyId                          the same, by its secret's mark
- *   26 clientId:16                      when                           a client or key that was removed: its id is never given again
- *   28 clientId:16                      folders and their rules        a client that has such, up to level 3
- *   2A clientId:16                      folders, public names …    a client that publishes folders, likewise
+ *   22 keyId:16                         client, secret hash, rights    an additional access key of a client
+ *   24 clientId:16 fingerprint:8        keyId                          an access key, by its secret's fingerprint
+ *   26 clientId:16                      time                           a removed client or key; its id is never reused
+ *   28 clientId:16                      folders and their rules        a client with folder rules, up to level 3
+ *   2A clientId:16                      folders, public names …        a client with published folders, up to level 3
  *   2C public name:ASCII                clientId, folder               a public name
- *   2D clientId:16 prefix:UTF-8         rules, publication, settings   a folder
- *   2E clientId:16 bucket:UTF-8         prefixes                       a bucket with such folders
+ *   2D clientId:16 prefix:UTF-8         rules, publication, settings   a configured folder
+ *   2E clientId:16 bucket:UTF-8         prefixes                       a bucket with configured folders
  *   30 clientId:16 name:UTF-8           blob, count, version, holders  a file
- *   32 clientId:16 name:UTF-8           version                    a name with a former version that S3 calls `null`
- *   33 clientId:16 name:UTF-8           two positions                  a name with delete markers of S3
- *   34 clientId:16 endedAt:6 id:16      nothing, or name and position  a noncurrent entry of a history
+ *   32 clientId:16 name:UTF-8           version                        a name with a noncurrent S3 `null` version
+ *   33 clientId:16 name:UTF-8           two positions                  a name with S3 delete markers
+ *   34 clientId:16 endedAt:6 id:16      nothing, or name and position  a noncurrent history entry (the expiry index)
  *   36 clientId:16 name 00 position:7 kind:1    id, time, …            a delete marker or a move
- *   40 node:ASCII 00 blobId:16          facts of the blob, task        a replica that its node is to make or to delete
- *   44 blobId:16                        facts, file, present holders   a blob that a file has
- *   50 part of commandId:2              index, id, …                   recent commands whose ids share it, up to level 3
+ *   40 node:ASCII 00 blobId:16          blob info, task                a replica that its node must create or delete
+ *   44 blobId:16                        info, file, present holders    a blob that belongs to a file
+ *   50 part of commandId:2              index, id, …                   recent commands with that part, up to level 3
  *   52 slot:2                           index, id, …                   the commands of 64 recent entries (`journal/`)
- *   58 index:4                          index, outcome                 a long answer, or one of level 3, by its entry's last bits
- *   5A slot:2                           index, outcome, …              the answers of 16 recent entries
+ *   58 index:4                          index, outcome                 a long or level 3 response, by low index bits
+ *   5A slot:2                           index, outcome, …              the stored responses of 16 recent entries
  *   F0                                  applied, digest, totals …      the catalog itself; last, and not in the digest
  *
- * Only `keys.ts` and `version-keys.ts` build keys or take them apart.
+ * Only `keys.ts` and `version-keys.ts` build or parse keys.
  */
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
@@ -67,7 +68,7 @@ export const table = {
   responseJournal: 0x5a,
   meta: 0xf0,
 };
-/** Where the two parts begin in the key of a file. */
+/** The offsets of the client id and the name in a file's key. */
 export const clientIdOffset = 1;
 export const fileNameOffset = clientIdOffset + uuidSizeBytes;
 
@@ -100,5 +101,5 @@ export function asBuffer(bytes: Uint8Array): Buffer {
 }
 
 export function damagedKey(key: Buffer, cause?: unknown): DepositoError {
-  return new DepositoError("catalog-damaged", `no key of the catalog: ${key.toString("hex")}`, { cause });
+  return new DepositoError("catalog-damaged", `invalid catalog key: ${key.toString("hex")}`, { cause });
 }

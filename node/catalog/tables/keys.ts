@@ -1,4 +1,7 @@
-/** Builds and parses the keys of the tables in `key-space.ts`, except those of histories. Keys may be shared, and are never changed. */
+/**
+ * Builds and parses the keys and key ranges of the tables in `key-space.ts`; those of version histories are in
+ * `version-keys.ts`. Callers must not modify a returned key, because it may be shared.
+ */
 import { isUtf8 } from "node:buffer";
 import { type BlobId, type ClientId, type CommandId, type LogIndex, type NodeId, parseNodeId } from "../../base/ids.ts";
 import { isUuidV4, uuidSizeBytes, uuidText, writeUuid } from "../codec/uuid-bytes.ts";
@@ -16,7 +19,7 @@ import {
   uuidKey,
 } from "./key-space.ts";
 
-/** The number of rows for the recent commands up to level 3, some eight in each. */
+/** The number of rows that hold the recent commands up to level 3, about eight commands in each. */
 export const commandRows = 8192;
 
 export const membersKey: Uint8Array = Buffer.of(table.members);
@@ -28,7 +31,10 @@ export function lastReportKey(node: NodeId): Uint8Array {
   return Buffer.from(`${String.fromCharCode(table.lastReport)}${node}`, "latin1");
 }
 
-/** A command uses the keys of its client and its file several times. An overlay recognises the same array without a lookup. */
+/**
+ * Caches the last client key and file key, which a command uses several times. `Overlay` recognises the same array
+ * without a lookup.
+ */
 let lastClient: { readonly clientId: ClientId; readonly key: Uint8Array } | undefined;
 let lastFile: { readonly clientId: ClientId; readonly name: FileName; readonly key: Uint8Array } | undefined;
 
@@ -86,7 +92,7 @@ export function folderIndexRange(clientId: ClientId, prefix: string, after: stri
   );
 }
 
-/** The prefix in a key of `folderRange` or `folderIndexRange`. */
+/** Extracts the folder prefix from a key in `folderRange` or `folderIndexRange`. */
 export function textAfterClient(key: Uint8Array): string {
   return asBuffer(key).toString("utf8", fileNameOffset);
 }
@@ -105,7 +111,7 @@ export function blobKey(blobId: BlobId): Uint8Array {
   return uuidKey(table.blob, blobId);
 }
 
-/** The same, out of the 16 bytes of the id from `offset` on. */
+/** Like `blobKey`, but copies the id's 16 bytes from `bytes` at `offset`. */
 export function blobKeyFromBytes(bytes: Buffer, offset: number): Uint8Array {
   const key = Buffer.allocUnsafe(1 + uuidSizeBytes);
   key[0] = table.blob;
@@ -133,7 +139,7 @@ export function commandSlotOf(key: Uint8Array): number | undefined {
   return key[0] === table.commandJournal && key.length === 3 ? asBuffer(key).readUInt16BE(1) : undefined;
 }
 
-/** The key of an answer, which replaces the one that is one window older: so their number is bounded. */
+/** The key of a stored response. Keys repeat after `commandWindowEntries` entries, which bounds the number of rows. */
 export function responseKey(index: LogIndex): Uint8Array {
   const key = Buffer.allocUnsafe(5);
   key[0] = table.response;
@@ -166,27 +172,27 @@ export function isMembersKey(key: Uint8Array): boolean {
   return key[0] === table.members;
 }
 
-/** The client of a key of the client table. @throws {DepositoError} `catalog-damaged` */
+/** Parses a key of the client table. @throws {DepositoError} `catalog-damaged` */
 export function parseClientKey(key: Uint8Array): ClientId {
   const bytes = asBuffer(key);
   if (bytes[0] !== table.client || bytes.length !== fileNameOffset || !isUuidV4(bytes, 1)) throw damagedKey(bytes);
   return uuidText(bytes, 1) as ClientId;
 }
 
-/** The id of a row of `accessKeyRange`. @throws {DepositoError} `catalog-damaged` */
+/** Parses a key of the access key table. @throws {DepositoError} `catalog-damaged` */
 export function parseAccessKeyKey(key: Uint8Array): ClientId {
   const bytes = asBuffer(key);
   if (bytes[0] !== table.accessKey || bytes.length !== fileNameOffset || !isUuidV4(bytes, 1)) throw damagedKey(bytes);
   return uuidText(bytes, 1) as ClientId;
 }
 
-/** The client and name of a key of the file table. @throws {DepositoError} `catalog-damaged` */
+/** Parses a key of the file table. @throws {DepositoError} `catalog-damaged` */
 export function parseFileKey(key: Uint8Array): { readonly clientId: ClientId; readonly name: FileName } {
   const name = parseFileKeyName(key);
   return { clientId: uuidText(key, 1) as ClientId, name };
 }
 
-/** The name alone of such a key. @throws {DepositoError} `catalog-damaged` */
+/** Parses only the name in a key of the file table. @throws {DepositoError} `catalog-damaged` */
 export function parseFileKeyName(key: Uint8Array): FileName {
   const bytes = asBuffer(key);
   const name = bytes.subarray(fileNameOffset);
@@ -198,7 +204,7 @@ export function parseFileKeyName(key: Uint8Array): FileName {
   }
 }
 
-/** The node and blob of a key of the task table. @throws {DepositoError} `catalog-damaged` */
+/** Parses a key of the task table. @throws {DepositoError} `catalog-damaged` */
 export function parseTaskKey(key: Uint8Array): { readonly node: NodeId; readonly blobId: BlobId } {
   const bytes = asBuffer(key);
   const blobOffset = bytes.length - uuidSizeBytes;
@@ -208,33 +214,33 @@ export function parseTaskKey(key: Uint8Array): { readonly node: NodeId; readonly
   return { node, blobId: uuidText(bytes, blobOffset) as BlobId };
 }
 
-/** The blob of a key of the blob table. @throws {DepositoError} `catalog-damaged` */
+/** Parses a key of the blob table. @throws {DepositoError} `catalog-damaged` */
 export function parseBlobKey(key: Uint8Array): BlobId {
   const bytes = asBuffer(key);
   if (bytes[0] !== table.blob || bytes.length !== 1 + uuidSizeBytes || !isUuidV4(bytes, 1)) throw damagedKey(bytes);
   return uuidText(bytes, 1) as BlobId;
 }
 
-/** All clients after `after`, or all. */
+/** The range of all clients, starting after `after` if given. */
 export function clientRange(after: ClientId | undefined): KeyRange {
   const fullRange = prefixRange(Buffer.of(table.client));
   return after === undefined ? fullRange : { ...fullRange, from: keyAfter(clientKey(after)) };
 }
 
-/** All further keys of all clients after `after`, or all. */
+/** The range of all clients' access keys, starting after `after` if given. */
 export function accessKeyRange(after: ClientId | undefined): KeyRange {
   const fullRange = prefixRange(Buffer.of(table.accessKey));
   return after === undefined ? fullRange : { ...fullRange, from: keyAfter(accessKeyKey(after)) };
 }
 
-/** Where the ids of a client's further keys are. */
+/** The range of the rows that hold the ids of one client's access keys. */
 export function keyBySecretRange(clientId: ClientId): KeyRange {
   return prefixRange(uuidKey(table.keyBySecret, clientId));
 }
 
 /**
- * The client's files whose name begins with `prefix` and comes after `after`, in the order of their names' bytes.
- * Neither needs to be a valid name: a prefix often ends with `/`. Hidden names are passed over, unless the prefix is one.
+ * The range of the client's files whose names start with `prefix` and sort after `after`, in byte order. Neither needs
+ * to be a valid name: a prefix often ends with `/`. Hidden names are skipped unless the prefix itself is hidden.
  */
 export function fileRange(clientId: ClientId, prefix: string, after: string | undefined): KeyRange {
   const { from: first, before } = prefixRange(fileKeyOf(clientId, prefix));
@@ -243,28 +249,31 @@ export function fileRange(clientId: ClientId, prefix: string, after: string | un
   return after === undefined ? range : rangeFrom(range, keyAfter(fileKeyOf(clientId, after)));
 }
 
-/** What of the range does not come before `next`. */
+/** The part of the range at or after `next`. */
 export function rangeFrom({ from, before }: KeyRange, next: Uint8Array): KeyRange {
   if (Buffer.compare(next, from) <= 0) return { from, before };
   return { from: Buffer.compare(next, before) < 0 ? next : before, before };
 }
 
-/** The first key after all the client's files whose name begins with `prefix`, where a grouped list continues. */
+/**
+ * The first key after all of the client's files whose names start with `prefix`. A list with a delimiter continues
+ * there.
+ */
 export function afterFilePrefix(clientId: ClientId, prefix: string): Uint8Array {
   return prefixRange(fileKeyOf(clientId, prefix)).before;
 }
 
-/** The tasks of `node`, from the blob after `after` on, up to the blob `through` if given. */
+/** The range of the node's tasks with blob ids in `(after, through]`. Both bounds are optional. */
 export function taskRange(node: NodeId, after: BlobId | undefined, through?: BlobId): KeyRange {
   return rangeBetween(prefixRange(taskPrefix(node)), (blobId) => taskKey(node, blobId), after, through);
 }
 
-/** The blobs that files have, from the one after `after` on, up to `through` where given. */
+/** The range of the blob rows with ids in `(after, through]`. Both bounds are optional. */
 export function blobRange(after: BlobId | undefined, through?: BlobId): KeyRange {
   return rangeBetween(prefixRange(Buffer.of(table.blob)), blobKey, after, through);
 }
 
-/** All files of all clients after the key `after`, or all. */
+/** The range of all clients' files, starting after the key `after` if given. */
 export function allFilesRange(after: Uint8Array | undefined): KeyRange {
   const fullRange = prefixRange(Buffer.of(table.file));
   return after === undefined ? fullRange : { ...fullRange, from: keyAfter(after) };
@@ -273,13 +282,13 @@ export function allFilesRange(after: Uint8Array | undefined): KeyRange {
 /** The rows of the recent commands from level 4 on. */
 export const commandJournalRange: KeyRange = prefixRange(Buffer.of(table.commandJournal));
 
-/** The same at any level. */
+/** The rows of the recent commands at any level. */
 export const recentCommandsRange: KeyRange = { from: Buffer.of(table.command), before: commandJournalRange.before };
 
 /** Every row of the catalog, its meta row included. */
 export const allRowsRange: KeyRange = { from: Buffer.of(0x00), before: Buffer.of(0xff) };
 
-/** Every row but the tasks of nodes that are not among `nodes`, as ranges in their order. */
+/** Sorted ranges that cover every row except the tasks of nodes that are not in `nodes`. */
 export function rangesWithTasksOf(nodes: readonly NodeId[]): readonly KeyRange[] {
   const tasks = prefixRange(Buffer.of(table.task));
   return [
@@ -289,7 +298,7 @@ export function rangesWithTasksOf(nodes: readonly NodeId[]): readonly KeyRange[]
   ];
 }
 
-/** The key as a map's key: one character per byte. */
+/** Converts a key to a string with one character per byte, for use in a `Map`. */
 export function keyText(key: Uint8Array): string {
   return asBuffer(key).toString("latin1");
 }
@@ -298,7 +307,7 @@ function fileKeyOf(clientId: ClientId, name: string): Buffer {
   return textKey(table.file, clientId, name);
 }
 
-/** Node ids never contain 00, so no node's rows lie between another's. */
+/** Node ids never contain the byte 00, so the rows of different nodes never interleave. */
 function taskPrefix(node: NodeId): Buffer {
   return Buffer.from(`${String.fromCharCode(table.task)}${node}\0`, "latin1");
 }

@@ -1,3 +1,8 @@
+/**
+ * A file record that decodes its row lazily. Lists read thousands of rows and show only a few fields of each, so the
+ * expensive fields are decoded on first access, and some are available as raw bytes.
+ */
+
 import type { BlobId, ClientId, ReplicaCount, Sha256, Version } from "../../base/ids.ts";
 import { guardAgainstSpread } from "../../base/spread-guard.ts";
 import { type ByteSlice, isBoolean, RowCursor } from "../codec/row-cursor.ts";
@@ -24,19 +29,18 @@ import { decodeFile, encodeFile, fileExtras } from "./row-codec.ts";
 const sha256SizeBytes = 32;
 
 /**
- * A file from its row, for lists, which read thousands and show little of each: fields that take long to decode are
- * decoded at access. `name` is given if the key was decoded already.
+ * Wraps a file row in a lazily decoded record. Pass `name` if the key is already decoded.
  * @throws {DepositoError} `catalog-damaged`
  */
 export function listedFile(clientId: ClientId, { key, value }: Row, name?: FileName): FileRecord {
   try {
     return new ListedFile(clientId, { key: asBuffer(key), value: asBuffer(value) }, name);
   } catch {
-    return decodeFile(clientId, name ?? parseFileKeyName(key), value); // which also says what is wrong
+    return decodeFile(clientId, name ?? parseFileKeyName(key), value); // gives a precise error for a damaged row
   }
 }
 
-/** Converts any record to one as lists have it. */
+/** Converts any record to a `ListedFile`. */
 export function asListed(record: FileRecord): ListedFile {
   if (record instanceof ListedFile) return record;
   const { clientId, name } = record;
@@ -59,13 +63,13 @@ const readAlgorithm = (cursor: RowCursor): Checksum["algorithm"] | undefined =>
 const hasDefaultCountField = (cursor: RowCursor): boolean => fileExtras.find("hasDefaultCount", cursor);
 const hasHistoryFields = (cursor: RowCursor): boolean =>
   fileExtras.hasAny(["origin", "earlier", "ended", "renewedAt", "s3Version", "namedAt"], cursor);
-/** The list of optional fields that most files have: their count is the usual one. */
+/** The encoded optional fields of most files: only `hasDefaultCount`. */
 const onlyDefaultCount = Buffer.of(0x92, 3, 0xc3);
 
-/** The buffer for placement keys. */
+/** A reusable buffer for building `placementKey`. */
 let scratch = Buffer.allocUnsafeSlow(1024);
 
-/** A record that decodes its fields at access, and also returns some of them undecoded. */
+/** A record that decodes its fields on access, and also exposes some of them as raw bytes. */
 export class ListedFile implements FileRecord {
   readonly clientId: ClientId;
   readonly sizeBytes: number;
@@ -81,7 +85,7 @@ export class ListedFile implements FileRecord {
   readonly #replicasOffset: number;
   readonly #holdersOffset: number;
   readonly #extrasOffset: number;
-  /** Nothing else is among the optional fields. */
+  /** Whether `hasDefaultCount` is the only optional field. */
   readonly #hasOnlyDefaultCount: boolean;
   #name: FileName | undefined;
   #record: FileRecord | undefined;
@@ -89,7 +93,7 @@ export class ListedFile implements FileRecord {
   constructor(clientId: ClientId, { key, value }: { readonly key: Buffer; readonly value: Buffer }, name?: FileName) {
     const cursor = new RowCursor(value);
     const length = cursor.listLength();
-    if (length !== 9 && length !== 10) throw new Error("a row of another kind");
+    if (length !== 9 && length !== 10) throw new Error("the file row has an unexpected number of fields");
     this.clientId = clientId;
     this.#key = key;
     this.#name = name;
@@ -106,7 +110,8 @@ export class ListedFile implements FileRecord {
     this.updatedAt = cursor.integer();
     this.#holdersOffset = cursor.offset;
     cursor.skipValue();
-    if ((length === 9) !== (cursor.offset === value.length)) throw new Error("a row of another length");
+    if ((length === 9) !== (cursor.offset === value.length))
+      throw new Error("the file row's length does not match its fields");
     this.#hasOnlyDefaultCount =
       value.length - cursor.offset === onlyDefaultCount.length && value[cursor.offset + 1] === onlyDefaultCount[1];
     this.#extrasOffset = this.#hasOnlyDefaultCount ? value.length : cursor.offset;
@@ -170,7 +175,7 @@ export class ListedFile implements FileRecord {
     return this.#decoded.aclEpoch;
   }
 
-  /** Whether there are attributes that its record shows. */
+  /** Whether the file has any of the `shownAttributes`. */
   get hasRecordAttributes(): boolean {
     return this.#optional(hasRecordAttributes) ?? false;
   }
@@ -213,7 +218,7 @@ export class ListedFile implements FileRecord {
       const from = cursor.offset;
       cursor.skipValue();
       cursor.skipValue();
-      // For a present replica a unique number, which is left out; for a missing one whether it was found damaged.
+      // The third field is skipped for a present replica (a unique number), and kept for a missing one (`damaged`).
       const detailOffset = cursor.offset;
       cursor.skipValue();
       const to = isBoolean(row[detailOffset]) ? cursor.offset : detailOffset;

@@ -1,4 +1,7 @@
-/** The encoding of the member list in the catalog, and of a node's description of itself in commands. */
+/**
+ * Encodes and decodes the catalog's list of cluster members, and the `MemberInfo` with which a node describes itself in
+ * commands.
+ */
 import {
   addressOf,
   booleanOf,

@@ -1,3 +1,8 @@
+/**
+ * Encodes and reads the catalog's meta row: the cluster's identity, the last applied log entry, the Raft configuration,
+ * the digest and the totals.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { type ClusterId, type NodeId, term } from "../../base/ids.ts";
 import type { Configuration, LogPosition } from "../../raft/types.ts";
@@ -19,11 +24,14 @@ import type { CatalogTotals, CatalogView, NodeTotals, NoncurrentTotals, Write } 
 import type { Digest } from "./digest.ts";
 import { metaKey } from "./keys.ts";
 
-/** Of the rows that this build writes. The first release had none: its catalogs get this one at their first start (`format-upgrade.ts`). */
+/**
+ * The row format that this build writes. The first release stored no format number; its catalogs are converted at
+ * startup (`format-upgrade.ts`).
+ */
 export const currentFormat = 2;
 const firstFormat = 1;
 
-/** Facts about the whole catalog: one row, written with every apply. */
+/** The contents of the meta row, which is written with every batch of applied entries. */
 export interface CatalogMeta {
   readonly clusterId: ClusterId;
   readonly clusterName: string;
@@ -34,19 +42,19 @@ export interface CatalogMeta {
   /** The digest of all rows except this one. */
   readonly digest: Digest;
   readonly totals: CatalogTotals;
-  /** How its rows are written. */
+  /** The version of the row format. */
   readonly format: number;
 }
 
 /**
- * @throws {DepositoError} `catalog-damaged`, also when there is none: every founded catalog has one;
- *   `data-directory-foreign`: only a newer build knows its format.
+ * @throws {DepositoError} `catalog-damaged` if the row is damaged or missing (every founded catalog has one);
+ * `data-directory-foreign` if its format needs a newer build.
  */
 export function readMeta(view: CatalogView): CatalogMeta {
   const value = view.get(metaKey);
   if (value === undefined) throw new DepositoError("catalog-damaged", "the catalog has no meta row");
   return decodeFields(value, "catalog-damaged", "the meta row", (fields) => {
-    // First, because a newer format may have other fields.
+    // Check the format first, because a newer format may have other fields.
     const [format, noncurrent] = [
       requireKnownFormat(integerOf(fields[rowLength] ?? firstFormat)),
       fields[rowLength + 1],
@@ -75,7 +83,7 @@ function requireKnownFormat(format: number): number {
   if (format <= currentFormat) return format;
   throw new DepositoError(
     "data-directory-foreign",
-    `the data is of a newer deposito: format ${format}, and this one knows formats up to ${currentFormat}; start a newer one`,
+    `the data was written by a newer deposito: it has format ${format}, and this build supports formats up to ${currentFormat}; start a newer release`,
   );
 }
 
@@ -88,7 +96,7 @@ const noncurrentTotalsField = rowOf<NoncurrentTotals>({ files: integer, bytes: i
 const totals = { present: integer, missing: integer, doomed: integer, bytes: integer, missingBytes: integer };
 const nodeTotalsField = rowOf<NodeTotals & { readonly node: NodeId }>({ node, ...totals });
 const nodesField: Field<ReadonlyMap<NodeId, NodeTotals>> = {
-  // In one order, however entries were cut into batches.
+  // Sorted, so that the row does not depend on how the entries were split into batches.
   write: (nodes) =>
     [...nodes.keys()].sort().map((id) => {
       const { present, missing, doomed, bytes, missingBytes } = nodes.get(id) as NodeTotals;

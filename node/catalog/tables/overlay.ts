@@ -1,10 +1,15 @@
+/**
+ * An in-memory write buffer on top of a read-only catalog view. `Draft` extends it to collect the changes of a batch of
+ * log entries.
+ */
+
 import type { CatalogView, Write } from "../model/types.ts";
 import { keyText } from "./keys.ts";
 
 /** A changed row; at most one of `before` and `value` is undefined. */
 export interface ChangedRow {
   readonly key: Uint8Array;
-  /** The value in the view below. */
+  /** The value in the underlying view. */
   readonly before: Uint8Array | undefined;
   readonly value: Uint8Array | undefined;
 }
@@ -15,14 +20,14 @@ interface OverlaidRow extends ChangedRow, Write {
   value: Uint8Array | undefined;
 }
 
-/** Changes on top of a view that is left as it is; reads see them, and each row below is read at most once. */
+/** Reads see the buffered writes. The underlying view is never modified, and each of its rows is read at most once. */
 export class Overlay implements CatalogView {
   readonly #view: CatalogView;
   readonly #rows = new Map<string, OverlaidRow>();
   /** The row that was used last in each table. */
   readonly #latest = new Map<number | undefined, OverlaidRow>();
 
-  /** How often a row was written. */
+  /** The number of calls to `write`. */
   writeCount = 0;
 
   constructor(view: CatalogView) {
@@ -33,7 +38,10 @@ export class Overlay implements CatalogView {
     return this.#row(key, false).value;
   }
 
-  /** Undefined removes the row. `isNew`: there can be none below, which saves a look. Returns the key as a map's key. */
+  /**
+   * Writes a row, or removes it if `value` is undefined. Set `isNew` if the underlying view cannot have the row, which
+   * saves a read. Returns `keyText(key)`.
+   */
   write(key: Uint8Array, value: Uint8Array | undefined, isNew = false): string {
     const row = this.#row(key, isNew);
     this.writeCount += 1;
@@ -41,7 +49,7 @@ export class Overlay implements CatalogView {
     return row.text;
   }
 
-  /** Each row whose value differs now from the one below, once. */
+  /** The rows whose values differ from the underlying view, each listed once. */
   changes(): readonly (ChangedRow & Write)[] {
     return [...this.#rows.values()].filter(({ before, value }) => !sameValue(before, value));
   }
@@ -62,7 +70,7 @@ export class Overlay implements CatalogView {
   }
 }
 
-/** Whether two rows are the same, or both missing. */
+/** Whether two values are equal, or both undefined. */
 export function sameValue(a: Uint8Array | undefined, b: Uint8Array | undefined): boolean {
   if (a === b) return true;
   return a !== undefined && b !== undefined && Buffer.compare(a, b) === 0;

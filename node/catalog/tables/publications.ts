@@ -1,5 +1,6 @@
 /**
- * The folders that clients show to everyone, each under a public name, which only one client has.
+ * Encodes and reads publications: the settings that open a client's folder to anonymous readers under a public name. A
+ * public name belongs to only one client.
  *
  *   2A clientId      [[folder, its publication], …]     up to level 3; later it is part of each folder's row
  *   2C public name   clientId, and from level 4 on the folder
@@ -31,36 +32,36 @@ import { maxNameBytes, type PublicName } from "../model/names.ts";
 import type { CatalogView } from "../model/types.ts";
 import { publicationsKey, publicNameKey } from "./keys.ts";
 
-/** What everyone may do in a folder. The names in it are without the folder's own. */
+/** What anonymous readers may do in a folder. File names and prefixes are relative to the folder. */
 export interface PublicationSettings {
   readonly name: PublicName;
   /** The files that everyone may read, as patterns with at most one `*`. */
   readonly reads?: readonly string[] | undefined;
-  /** Everyone may read the files that are public by themselves. */
+  /** Everyone may read the files that have the `isPublic` attribute. */
   readonly readsMarked?: true | undefined;
-  /** What the names begin with that everyone may list. */
+  /** The prefixes that everyone may list. */
   readonly lists?: readonly string[] | undefined;
-  /** All names may be listed, since S3's ACL of the bucket says so. */
+  /** The bucket's S3 ACL allows everyone to list all names. */
   readonly isListedByAcl?: true | undefined;
-  /** What is shown of a folder, such as `index.html`. */
+  /** The file served for a folder, such as `index.html`. */
   readonly indexPage?: string | undefined;
-  /** What is shown where there is no file, such as `404.html`. */
+  /** The file served when the requested file does not exist, such as `404.html`. */
   readonly errorPage?: string | undefined;
-  /** S3's bucket policy that says what `reads` and `lists` do, as it was written. */
+  /** The original text of the S3 bucket policy that `reads` and `lists` express. */
   readonly policy?: string | undefined;
-  /** What S3's settings of the bucket keep from being public, by their names. */
+  /** The names of the bucket's S3 Block Public Access settings that are turned on. */
   readonly blocks?: readonly string[] | undefined;
 }
 export interface Publication extends PublicationSettings {
-  /** With `/` at its end. */
+  /** Ends with `/`. */
   readonly folder: string;
 }
-/** Without a name the folder is not public any more. */
+/** A patch in which null removes a field. Removing `name` unpublishes the folder. */
 export type PublicationChange = OrNull<PublicationSettings>;
 
 const namePattern = /^(?!\d+\.\d+\.\d+\.\d+$)(?!.*(?:\.\.|-\.|\.-))[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
 
-/** Undefined: it cannot be a public name, nor the name of a bucket. */
+/** Returns undefined if the text is not valid as a public name or a bucket name. */
 export function parsePublicName(text: string): PublicName | undefined {
   return namePattern.test(text) ? (text as PublicName) : undefined;
 }
@@ -78,32 +79,32 @@ const definitions: Definitions<PublicationSettings> = {
   errorPage: { number: 6, ...text(maxNameBytes) },
   policy: { number: 7, ...text(maxAttributeLength) },
   readsMarked: { number: 8, ...flag },
-  blocks: { number: 10, ...prefixes }, // a command has another field 9
+  blocks: { number: 10, ...prefixes }, // commands use number 9 for another field
 };
 export const publicationFields = new OptionalFields(definitions);
-/** As a command has them. */
+/** The same fields in a command, where each may also be null. */
 export const publicationChangeFields = orNull(definitions);
 
 const decodeCache = new DecodeCache<readonly Publication[]>();
 
-/** Those of a client, in the order of their folders. @throws {DepositoError} `catalog-damaged` */
+/** Reads a client's publications, sorted by folder. @throws {DepositoError} `catalog-damaged` */
 export function readPublications(view: CatalogView, clientId: ClientId): readonly Publication[] {
   const value = view.get(publicationsKey(clientId));
   return value === undefined ? [] : decodeCache.getOrDecode(value, () => decodePublications(value));
 }
 
-/** Whose folder has a public name. @throws likewise */
+/** Returns the client that owns a public name. @throws {DepositoError} `catalog-damaged` */
 export function readPublicNameOwner(view: CatalogView, name: PublicName): ClientId | undefined {
   return readPublicName(view, name)?.clientId;
 }
 
 export interface PublicNameRow {
   readonly clientId: ClientId;
-  /** Undefined in a row of level 3. */
+  /** Undefined in a row written at level 3. */
   readonly folder: string | undefined;
 }
 
-/** @throws likewise */
+/** @throws {DepositoError} `catalog-damaged` */
 export function readPublicName(view: CatalogView, name: PublicName): PublicNameRow | undefined {
   const value = view.get(publicNameKey(name));
   if (value === undefined) return undefined;
@@ -131,7 +132,9 @@ export function decodePublications(value: Uint8Array): readonly Publication[] {
   );
 }
 
-/** `publications` with the change of one folder. Where nothing is public any more, its name is free again. */
+/**
+ * Applies a change to one folder's publication. A publication that exposes nothing is dropped, which frees its name.
+ */
 export function patchPublications(
   publications: readonly Publication[],
   folder: string,

@@ -1,3 +1,8 @@
+/**
+ * Typed reads of the catalog's clients, files, blobs, tasks and members. A point read returns undefined if the row does
+ * not exist. Every function throws `catalog-damaged` if a row does not decode.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, ClientId, NodeId } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
@@ -40,7 +45,7 @@ import {
 } from "./row-codec.ts";
 import { nullVersionKey } from "./version-keys.ts";
 
-/** A row as a range read gives it. */
+/** A row as returned by a range scan. */
 export interface Row {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -51,7 +56,6 @@ const files = new DecodeCache<FileRecord>();
 const memberLists = new DecodeCache<readonly MemberRecord[]>();
 const levels = new DecodeCache<{ readonly level: number }>();
 
-/** Each read below gives undefined when there is no such row. @throws {DepositoError} `catalog-damaged` when it does not decode. */
 export function readClient(view: CatalogView, clientId: ClientId): ClientRecord | undefined {
   const value = view.get(clientKey(clientId));
   return value === undefined ? undefined : clients.getOrDecode(value, () => decodeClient(clientId, value));
@@ -62,18 +66,18 @@ export function readFile(view: CatalogView, clientId: ClientId, name: FileName):
   return value === undefined ? undefined : fileOfValue(clientId, name, value);
 }
 
-/** The former version of a name that S3 calls `null`: there is one at most. */
+/** Reads the noncurrent version whose S3 version id is `null`. A name has at most one. */
 export function readNoncurrentNull(view: CatalogView, clientId: ClientId, name: FileName): FileRecord | undefined {
   const value = view.get(nullVersionKey(clientId, name));
   return value === undefined ? undefined : readFile(view, clientId, noncurrentName(name, decodeNullVersionRow(value)));
 }
 
-/** The file of which this is the row's value. */
+/** Decodes the value of a file row, using the cache. */
 export function fileOfValue(clientId: ClientId, name: FileName, value: Uint8Array): FileRecord {
   return files.getOrDecode(value, () => decodeFile(clientId, name, value));
 }
 
-/** A blob that a file has. */
+/** Reads a blob's row, which exists only while the blob belongs to a file. */
 export function readBlob(view: CatalogView, blobId: BlobId): BlobRow | undefined {
   const value = view.get(blobKey(blobId));
   return value === undefined ? undefined : decodeBlob(blobId, value);
@@ -84,13 +88,13 @@ export function readTask(view: CatalogView, node: NodeId, blobId: BlobId): TaskR
   return value === undefined ? undefined : decodeTask(node, blobId, value);
 }
 
-/** The file that has a blob. */
+/** Reads the file that a blob belongs to. */
 export function readFileByBlob(view: CatalogView, blobId: BlobId): FileRecord | undefined {
   const row = readBlob(view, blobId);
   return row && readFile(view, row.clientId, row.name);
 }
 
-/** The replica of a blob on `node`, present or with a task. */
+/** Reads the replica of a blob on `node`, whether it is present or has a task. */
 export function readReplica(view: CatalogView, node: NodeId, blobId: BlobId): Replica | undefined {
   const row = readBlob(view, blobId);
   if (row?.present.includes(node) !== true) return readTask(view, node, blobId);
@@ -103,7 +107,7 @@ export function readLastReport(view: CatalogView, node: NodeId): LastReport | un
   return value === undefined ? undefined : decodeLastReport(node, value);
 }
 
-/** All members, ordered by id; every founded catalog has some. */
+/** Reads all members, sorted by id. Every founded catalog has at least one. */
 export function readMembers(view: CatalogView): readonly MemberRecord[] {
   const value = view.get(membersKey);
   if (value === undefined) throw new DepositoError("catalog-damaged", "the catalog has no members");
@@ -114,7 +118,7 @@ export function readMember(view: CatalogView, id: NodeId): MemberRecord | undefi
   return readMembers(view).find((member) => member.id === id);
 }
 
-/** The level of the group. @throws {DepositoError} `data-directory-foreign` when this build does not know it. */
+/** Reads the cluster's level. @throws {DepositoError} `data-directory-foreign` if this build does not support it. */
 export function readLevel(view: CatalogView): number {
   const value = view.get(levelKey);
   return value === undefined
@@ -126,28 +130,28 @@ export function readCluster(view: CatalogView): ClusterState {
   return { members: readMembers(view), level: readLevel(view) };
 }
 
-/** A row of `clientRange`. @throws {DepositoError} `catalog-damaged` */
+/** Decodes a row of `clientRange`. @throws {DepositoError} `catalog-damaged` */
 export function clientOfRow({ key, value }: Row): ClientRecord {
   return decodeClient(parseClientKey(key), value);
 }
 
-/** A row of `fileRange`. @throws {DepositoError} `catalog-damaged` */
+/** Decodes a row of `fileRange`. @throws {DepositoError} `catalog-damaged` */
 export function fileOfRow({ key, value }: Row): FileRecord {
   const { clientId, name } = parseFileKey(key);
   return decodeFile(clientId, name, value);
 }
 
-/** A row of `blobRange`. @throws {DepositoError} `catalog-damaged` */
+/** Decodes a row of `blobRange`. @throws {DepositoError} `catalog-damaged` */
 export function blobOfRow({ key, value }: Row): BlobRow {
   return decodeBlob(parseBlobKey(key), value);
 }
 
-/** The blob of a row of `blobRange`, if `node` has a replica of it. @throws {DepositoError} `catalog-damaged` */
+/** Returns the blob id of a row of `blobRange`, if `node` has a replica. @throws {DepositoError} `catalog-damaged` */
 export function heldBlobOfRow({ key, value }: Row, node: NodeId): BlobId | undefined {
   return isPresentOn(value, node) ? parseBlobKey(key) : undefined;
 }
 
-/** A row of `taskRange`. @throws {DepositoError} `catalog-damaged` */
+/** Decodes a row of `taskRange`. @throws {DepositoError} `catalog-damaged` */
 export function taskOfRow({ key, value }: Row): TaskRow {
   const { node, blobId } = parseTaskKey(key);
   return decodeTask(node, blobId, value);

@@ -1,4 +1,7 @@
-/** The values of the catalog's tables, without the parts in their keys (`keys.ts`). */
+/**
+ * Encodes and decodes the values of the catalog's main tables: clients, files, blobs, tasks and replica reports. A
+ * value omits the fields that are already in its key (`keys.ts`).
+ */
 import { type BlobId, type ClientId, type NodeId, type Version, version } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import {
@@ -50,7 +53,10 @@ import type {
 } from "../model/types.ts";
 import { presentNodes } from "../placement/holders.ts";
 
-/** A missing replica is written as its lane. 0 is a present one: in the first format these had rows here, too. */
+/**
+ * The stored codes of tasks. A missing replica is stored as its lane. Code 0 appears only in format 1, where present
+ * replicas also had rows in this table.
+ */
 const taskCodes: readonly ("present" | "doomed" | ReplicaLane)[] = [
   "present",
   "doomed",
@@ -112,7 +118,10 @@ export const fileExtras = new OptionalFields<
 
 export function encodeClient(client: ClientRecord): Uint8Array {
   const { files, bytes, replicaBytes } = client;
-  invariant(files >= 0 && bytes >= 0 && replicaBytes >= 0, () => `counters ${files}, ${bytes}, ${replicaBytes}`);
+  invariant(
+    files >= 0 && bytes >= 0 && replicaBytes >= 0,
+    () => `a client's counters must not be negative: ${files}, ${bytes}, ${replicaBytes}`,
+  );
   const { secretHash, label, createdAt } = client;
   const fields: unknown[] = [sha256Field(secretHash), label, files, bytes, replicaBytes, createdAt];
   return encodeFields(clientExtras.appendTo(fields, client));
@@ -147,12 +156,15 @@ export function decodeFile(clientId: ClientId, name: FileName, value: Uint8Array
   return decodeFields(value, "catalog-damaged", "a file's record", (fields) => fileOf(clientId, name, fields));
 }
 
-/** Everything of a file but its owner and name; holders as node, mark, staged or damaged, node, … */
+/**
+ * A file's fields without its owner and name. Holders are a flat list of triples: node, state code, and `staged` or
+ * `damaged`.
+ */
 export function fileFields(record: FileRecord): Fields {
   const { blob, holders } = record;
   invariant(
     areDistinct(holders, ({ node }) => node),
-    () => "two replicas on one node",
+    () => "a file has two replicas on the same node",
   );
   const fields: unknown[] = [
     uuidField(blob.blobId),
@@ -185,7 +197,7 @@ export function fileOf(clientId: ClientId, name: FileName, value: unknown): File
   });
 }
 
-/** A file name among other fields; `malformed` when it is none. */
+/** Decodes a field that holds a file name. Throws `malformed` if the name is invalid. */
 export function fileNameOf(value: unknown): FileName {
   const text = textOf(value, maxStoredNameLength);
   try {
@@ -226,7 +238,7 @@ export function decodeLastReport(node: NodeId, value: Uint8Array): LastReport {
   });
 }
 
-/** The row of a file's blob, which has facts of the file's row, found by the blob's id. */
+/** Encodes a blob's row, which repeats part of the file's row so that the file can be found by its blob id. */
 export function encodeBlob({ blob, clientId, name, holders }: FileRecord): Uint8Array {
   return encodeFields([blob.sizeBytes, sha256Field(blob.sha256), uuidField(clientId), name, presentNodes(holders)]);
 }
@@ -245,8 +257,8 @@ export function decodeBlob(blobId: BlobId, value: Uint8Array): BlobRow {
 }
 
 /**
- * Whether the row of a blob has `node` as a present holder, without decoding all of it. @throws {DepositoError}
- * `catalog-damaged`
+ * Whether a blob's row lists `node` as a present holder. Decodes only what it needs.
+ * @throws {DepositoError} `catalog-damaged`
  */
 export function isPresentOn(value: Uint8Array, node: NodeId): boolean {
   return decodeFields(value, "catalog-damaged", "a blob", (fields) => listOf(fieldsOf(fields, 5)[4]).includes(node));
@@ -265,7 +277,7 @@ export function encodeTask(row: TaskRow): Uint8Array {
 
 /** @throws {DepositoError} `catalog-damaged` */
 export function decodeTask(node: NodeId, blobId: BlobId, value: Uint8Array): TaskRow {
-  return decodeFields(value, "catalog-damaged", `the task of ${node} with ${blobId}`, (fields) => {
+  return decodeFields(value, "catalog-damaged", `the task of ${node} for the blob ${blobId}`, (fields) => {
     const [sizeBytes, sha256, clientId, name, state] = fieldsOf(fields, 5);
     const blob: BlobInfo = { blobId, sizeBytes: integerOf(sizeBytes), sha256: sha256Of(sha256) };
     return {
@@ -278,7 +290,9 @@ export function decodeTask(node: NodeId, blobId: BlobId, value: Uint8Array): Tas
   });
 }
 
-/** Whether a row of the first format calls its replica present; without decoding it: the mark comes last, and is a single byte. */
+/**
+ * Whether a format 1 row describes a present replica. The state code is the row's last byte, so no decoding is needed.
+ */
 export function isPresentReplicaRow(value: Uint8Array): boolean {
   return value.at(-1) === taskCodes.indexOf("present");
 }
@@ -288,7 +302,7 @@ function taskStateOf(code: "present" | "doomed" | ReplicaLane): TaskState {
   return code === "doomed" ? { state: code } : { state: "missing", lane: code };
 }
 
-/** Whether the mark after a node's name in the row of a file means a present replica. */
+/** Whether a holder's state code in a file row means that the replica is present. */
 export function isPresentCode(code: number): boolean {
   return code <= holderCodes.indexOf("yielding");
 }
@@ -318,7 +332,7 @@ export function holdersOf(value: unknown): readonly Holder[] {
   return holders;
 }
 
-/** A secret sealed by `service/access/sealed-secrets.ts`, which only nodes with the cluster's secret can open. */
+/** Decodes a secret sealed by `service/access/sealed-secrets.ts`. Only nodes with the cluster's secret can open it. */
 export function sealedSecretOf(value: unknown): Uint8Array {
   if (!Buffer.isBuffer(value) || value.length > maxSealedSecretBytes) throw malformed("a sealed secret", value);
   return value;

@@ -1,8 +1,9 @@
 /**
- * What a client's folders say of the files in them. From level 4 on they are part of each folder's row (`folders/folder.ts`);
- * before, each client has one row with all of them:
+ * Folder rules: the default replica count, expiry, versioning and retention for the files in a folder. This file
+ * encodes the rules and resolves those that apply to a name. From level 4 on, rules are part of each folder's row
+ * (`folders/folder.ts`); before that, one row holds all rules of a client:
  *
- *   28 clientId    [[folder, its rules], …] in the order of the folders, so that a longer one comes after those it lies in
+ *   28 clientId    [[folder, its rules], …]    sorted by folder, so a subfolder follows its parents
  */
 import { hash } from "node:crypto";
 import type { ReplicaCount, Sha256 } from "../../base/ids.ts";
@@ -20,34 +21,40 @@ import {
 } from "../model/types.ts";
 import { rulesKey } from "./keys.ts";
 
-/** The rules for a file. Of each kind, that of the longest folder that has one decides. */
+/** The rules of a folder. For each kind of rule, the innermost folder that sets it wins. */
 export interface Rules {
-  /** How many replicas a file has for which no count was asked. */
+  /** The replica count of files for which the client requested none. */
   readonly replicas?: ReplicaCount | undefined;
-  /** The same for files of some age. */
+  /** The default replica count that replaces `replicas` once a file reaches a given age. */
   readonly later?: AgedReplicaCount | undefined;
-  /** Files of this age are removed; 0: none are. */
+  /** Files are deleted at this age; 0 means never. */
   readonly removeAfterMs?: number | undefined;
-  /** For so long a file that was replaced or removed is kept as a former version; 0: not at all. */
+  /** How long a replaced or deleted file is kept as a noncurrent version; 0 means not at all. */
   readonly keepFormerMs?: number | undefined;
-  /** Set where S3 has switched versions on: then each deposit is a version of its own; see `FileRecord.s3Version`. */
+  /**
+   * The S3 versioning state, set once versioning has been enabled. While it is enabled, each deposit is a separate
+   * version; see `FileRecord.s3Version`.
+   */
   readonly s3Versions?: S3Versions | undefined;
-  /** Versions may be locked (`locks.ts`); this cannot be switched off. */
+  /** Object Lock is enabled (`locks.ts`). It cannot be disabled again. */
   readonly hasLocks?: true | undefined;
-  /** New files are locked for so long, unless they say otherwise. */
+  /** The retention of new files that do not specify their own. */
   readonly retention?: DefaultRetention | undefined;
-  /** Uploads in parts by S3 that are unfinished after so long are given up. */
+  /** Unfinished S3 multipart uploads are aborted at this age. */
   readonly endUploadsMs?: number | undefined;
-  /** A delete marker of S3 is removed once it is the only entry that S3 lists for its name. */
+  /** An S3 delete marker is removed once it is the only entry that S3 lists for its name. */
   readonly expiresLoneMarkers?: true | undefined;
-  /** What S3's lifecycle configuration of a bucket says, in its own words: the door reads it. */
+  /** The bucket's S3 lifecycle configuration in S3's own terms, for the S3 API to read. */
   readonly lifecycle?: string | undefined;
 }
 const s3Versions = ["enabled", "suspended"] as const;
 export type S3Versions = (typeof s3Versions)[number];
-/** What holds for a file. */
+/** The effective rules for one file. */
 export interface FileRules extends Rules {
-  /** `keepFormerMs` for what S3 shows as no version: where a bucket keeps its versions for ever, that of the folders around it. */
+  /**
+   * How long the undo history (the versions that S3 does not list) is kept. It equals `keepFormerMs`, except in a
+   * versioned bucket that keeps its versions forever, where the enclosing folders' value applies.
+   */
   readonly keepUndoMs?: number | undefined;
 }
 export interface DefaultRetention extends Pick<Retention, "mode"> {
@@ -57,13 +64,13 @@ export interface AgedReplicaCount {
   readonly afterMs: number;
   readonly replicas: ReplicaCount;
 }
-/** What the names begin with that it is for, usually with `/` at its end; empty: all. */
+/** Rules and the name prefix that they apply to. The prefix usually ends with `/`, and is empty for all files. */
 export interface FolderRules extends Rules {
   readonly folder: string;
 }
 export type RulesChange = OrNull<Rules>;
 
-/** A hundred years: for so long what is kept for ever is kept. */
+/** A hundred years, which stands for "forever". */
 export const foreverMs = 36_500 * 86_400_000;
 /** In characters. */
 export const maxLifecycleLength = 65_536;
@@ -80,10 +87,10 @@ const definitions: Definitions<Rules> = {
   retention: { number: 7, level, ...rowOf<DefaultRetention>({ mode: choice(retentionModes), forMs: integer }) },
   endUploadsMs: { number: 8, level, ...integer },
   lifecycle: { number: 10, level, ...verbatim((value) => textOf(value, maxLifecycleLength)) },
-  expiresLoneMarkers: { number: 12, level: 4, ...verbatim(flagOf) }, // a command has other fields 9, 11 and 13
+  expiresLoneMarkers: { number: 12, level: 4, ...verbatim(flagOf) }, // commands use numbers 9, 11 and 13 for other fields
 };
 export const ruleFields = new OptionalFields(definitions);
-/** As a command has them. */
+/** The same fields in a command, where each may also be null. */
 export const ruleChangeFields = orNull(definitions);
 
 const decodeCache = new DecodeCache<readonly FolderRules[]>();
@@ -94,7 +101,7 @@ export function readRules(view: CatalogView, client: ClientRecord | undefined): 
   return value === undefined ? [] : decodeCache.getOrDecode(value, () => decodeRules(value));
 }
 
-/** Those that hold for a file of this name; none for a hidden one, which a door keeps for itself. */
+/** Resolves the effective rules for a name. No rules apply to hidden files, which are internal. */
 export function rulesFor(ruleList: readonly FolderRules[], name: string): FileRules {
   const rules: FileRules = {};
   if (ruleList.length === 0 || isHidden(name)) return rules;
@@ -106,14 +113,14 @@ export function rulesFor(ruleList: readonly FolderRules[], name: string): FileRu
   return rules;
 }
 
-/** Whether a folder says nothing of what S3 shows as no version. */
+/** Whether the folder only keeps S3 versions forever, and so sets no retention for the undo history. */
 export function keepsOnlyVersions({ s3Versions, keepFormerMs }: Rules): boolean {
   return s3Versions !== undefined && keepFormerMs === foreverMs;
 }
 
 /**
- * The count of new bytes for which none is asked. One that was asked for the file before stays; what a rule has made of
- * it with the time ends with the old bytes.
+ * The replica count for new bytes when the request gives none. A count that the client requested for the existing file
+ * is kept. A count that came from the age rule (`later`) is not, because it belonged to the old bytes.
  */
 export function defaultReplicaCount(
   rules: Rules,
@@ -124,7 +131,7 @@ export function defaultReplicaCount(
   return rules.replicas ?? (rules.later === undefined ? existing?.replicas : undefined) ?? defaultReplicas;
 }
 
-/** `ruleList` with the change of one folder's rules. */
+/** Applies a change to one folder's rules and returns the new list. */
 export function patchRules(
   ruleList: readonly FolderRules[],
   folder: string,
@@ -134,14 +141,14 @@ export function patchRules(
   return changed.map(withVersionsKept);
 }
 
-/** The versions of S3 stay for ever where the folder does not say for how long. */
+/** Makes a versioned folder keep its S3 versions forever, unless it sets its own duration. */
 export function withVersionsKept<T extends Rules>(rules: T): T {
   return rules.s3Versions === undefined || rules.keepFormerMs !== undefined
     ? rules
     : { ...rules, keepFormerMs: foreverMs };
 }
 
-/** All rules of a client, in a row and in a command. */
+/** Encodes all rules of a client, in a row or in a command. */
 export const rulesField: Field<readonly FolderRules[]> = {
   write: (ruleList) => ruleList.map((entry) => [entry.folder, ruleFields.list(entry)]),
   read: (value) =>
@@ -155,7 +162,7 @@ export function encodeRules(ruleList: readonly FolderRules[]): Uint8Array {
   return encodeFields(listOf(rulesField.write(ruleList)));
 }
 
-/** Tells rules from what they are after any change. */
+/** A hash of the rules, used to detect concurrent changes. */
 export function rulesDigest(ruleList: readonly FolderRules[]): Sha256 {
   return hash("sha256", encodeRules(ruleList), "hex") as Sha256;
 }

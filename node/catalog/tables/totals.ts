@@ -1,3 +1,8 @@
+/**
+ * Arithmetic for the catalog's running totals of files, bytes and replicas: for the cluster, for each node and for each
+ * client. The totals are updated with every change, so reading them needs no scan.
+ */
+
 import type { ClientId, NodeId } from "../../base/ids.ts";
 import type {
   CatalogTotals,
@@ -28,7 +33,7 @@ const noNoncurrentTotals: NoncurrentTotals = { files: 0, bytes: 0 };
 export const noNodeTotals: NodeTotals = { present: 0, missing: 0, doomed: 0, bytes: 0, missingBytes: 0 };
 export const noTotals: CatalogTotals = { ...noFileTotals, nodes: new Map() };
 
-/** Changes of the catalog's totals and of the clients' counters, which may be negative. */
+/** Accumulates changes to the catalog's totals and the clients' counters. The changes may be negative. */
 export class TotalsDelta {
   files: FileTotals = noFileTotals;
   noncurrent: NoncurrentTotals = noNoncurrentTotals;
@@ -62,7 +67,10 @@ export class TotalsDelta {
   }
 }
 
-/** What one file adds to the totals: `wanted` is its replica count, `present` and `missing` its holders, `unplaced` the rest. */
+/**
+ * One file's contribution to the totals. `wanted` is its replica count, `present` and `missing` count its holders, and
+ * `unplaced` is the remainder.
+ */
 export function totalsOf(record: FileRecord): FileTotals {
   const { blob, replicas, holders } = record;
   const present = holders.reduce((count, { state }) => (state === "present" ? count + 1 : count), 0);
@@ -97,7 +105,7 @@ export function addFileTotals(totals: FileTotals, change: FileTotals, sign: 1 | 
   };
 }
 
-/** Nodes without replicas and tasks are left out. */
+/** Adds `changes` to the totals of each node, and drops nodes that have no replicas and no tasks. */
 export function addNodeTotals(
   totals: CatalogTotals["nodes"],
   changes: CatalogTotals["nodes"],
@@ -122,16 +130,16 @@ function addToNode(totals: NodeTotals = noNodeTotals, change: NodeTotals, sign: 
   };
 }
 
-/** What one file adds to the counters of its client. */
+/** One file's contribution to its client's counters. */
 export function clientTotalsOf({ blob, replicas, ended, s3Version, namedAt }: FileRecord): ClientTotals {
   const bytes = blob.sizeBytes;
   if (ended === undefined) return { files: 1, bytes, replicaBytes: bytes * replicas };
-  // Level 3 has no such counter, so a version joins it when it is migrated.
+  // Level 3 has no `versionBytes` counter, so a version is counted only once the migration has set its `namedAt`.
   const isCounted = namedAt !== undefined && (s3Version === "own" || s3Version === "null");
   return { ...noClientTotals, noncurrent: { files: 1, bytes }, ...(isCounted && { versionBytes: bytes }) };
 }
 
-/** Left out where there are none, as in the row of the client. */
+/** Adds noncurrent totals. An empty sum is omitted, as in the client's row. */
 function noncurrentSum(
   totals: NoncurrentTotals | undefined,
   change: NoncurrentTotals | undefined,
@@ -154,7 +162,7 @@ function addNoncurrent(totals: NoncurrentTotals, change: NoncurrentTotals, sign:
   return { files: totals.files + sign * change.files, bytes: totals.bytes + sign * change.bytes };
 }
 
-/** Without former versions. */
+/** The number and size of files, excluding noncurrent versions. */
 export function currentFileTotals({
   files,
   bytes,
@@ -163,7 +171,7 @@ export function currentFileTotals({
   return { files: files - noncurrent.files, bytes: bytes - noncurrent.bytes };
 }
 
-/** Left out where there are none. */
+/** The cluster's noncurrent totals after a change; omitted if there are no noncurrent versions. */
 export function noncurrentAfter(
   before: NoncurrentTotals = noNoncurrentTotals,
   change: NoncurrentTotals,

@@ -1,4 +1,7 @@
-/** Builds and parses the keys of delete markers, moves and the time index of noncurrent entries. */
+/**
+ * Builds and parses the catalog keys of version histories: delete markers, moves, S3 `null` versions, and the expiry
+ * index, which sorts noncurrent entries by time.
+ */
 import type { BlobId, ClientId, Version } from "../../base/ids.ts";
 import { isUuidV4, uuidSizeBytes, uuidText, writeUuid } from "../codec/uuid-bytes.ts";
 import type { FileName } from "../model/names.ts";
@@ -15,7 +18,9 @@ import {
   uuidKey,
 } from "./key-space.ts";
 
-/** A position has 53 bits, so the first of its eight bytes is the NUL that ends the name. The kind follows. */
+/**
+ * Eight bytes of position and one of kind. A position has 53 bits, so its first byte is 0 and also terminates the name.
+ */
 const eventSuffixBytes = 9;
 /** Enough for 8,900 years. */
 const endedAtBytes = 6;
@@ -28,7 +33,7 @@ export function markersKey(clientId: ClientId, name: FileName): Uint8Array {
   return textKey(table.markers, clientId, name);
 }
 
-/** The position is counted down, so that the newest entry of a name comes first. */
+/** The position is inverted, so that a name's newest entry sorts first. */
 export function eventKey(clientId: ClientId, name: FileName, position: Version, kind: number): Uint8Array {
   const suffix = Buffer.allocUnsafe(eventSuffixBytes);
   suffix.writeBigUInt64BE(BigInt(Number.MAX_SAFE_INTEGER - position));
@@ -56,12 +61,15 @@ export function parseEventKey(key: Uint8Array): {
   };
 }
 
-/** The delete markers and moves of the names that begin with `prefix`; with a NUL at its end, of that name alone. */
+/**
+ * The range of the delete markers and moves of all names that start with `prefix`. Append NUL to select exactly one
+ * name.
+ */
 export function eventRange(clientId: ClientId, prefix: string): KeyRange {
   return prefixRange(textKey(table.event, clientId, prefix));
 }
 
-/** Those of a client are in the order of their time. */
+/** A key in the expiry index. A client's keys sort by `endedAt`. */
 export function expiryKey(clientId: ClientId, endedAt: WallMs, blobId: BlobId): Uint8Array {
   const key = Buffer.allocUnsafe(fileNameOffset + endedAtBytes + uuidSizeBytes);
   key[0] = table.expiry;
@@ -71,7 +79,7 @@ export function expiryKey(clientId: ClientId, endedAt: WallMs, blobId: BlobId): 
   return key;
 }
 
-/** The client and blob of a key of the table of endings. @throws {DepositoError} `catalog-damaged` */
+/** Parses a key of the expiry index. @throws {DepositoError} `catalog-damaged` */
 export function parseExpiryKey(key: Uint8Array): {
   readonly clientId: ClientId;
   readonly endedAt: WallMs;
@@ -89,10 +97,11 @@ export function parseExpiryKey(key: Uint8Array): {
   };
 }
 
-/** The endings of a client's files, the oldest first; or those of all clients that come after it. */
+/** The range of one client's entries in the expiry index, oldest first. */
 export function expiryRange(clientId: ClientId): KeyRange {
   return prefixRange(uuidKey(table.expiry, clientId));
 }
+/** The range of the expiry index for all clients after `clientId`, or for all clients if it is undefined. */
 export function expiryRangeAfter(clientId: ClientId | undefined): KeyRange {
   const tableRange = prefixRange(Buffer.of(table.expiry));
   return clientId === undefined ? tableRange : { ...tableRange, from: expiryRange(clientId).before };

@@ -1,14 +1,15 @@
 /**
- * The history of a name: what it has held, in the order of the log. An entry's position is the index that brought it.
+ * Defines and encodes the entries of a name's version history: versions, delete markers and moves, in log order. An
+ * entry's position is the index of the log entry that created it.
  *
  *   30 clientId name                                the current version
- *   30 clientId U+0001 former/ name NUL position    a noncurrent version: a hidden file, repaired and counted like any other
- *   36 clientId name NUL position kind              a delete marker, or a version that has moved away
- *   32 clientId name                                which noncurrent version S3 calls `null`
+ *   30 clientId U+0001 former/ name NUL position    a noncurrent version: a hidden file, repaired and counted as usual
+ *   36 clientId name NUL position kind              a delete marker, or the trace of a version that was moved
+ *   32 clientId name                                which noncurrent version is S3's `null` version
  *   33 clientId name                                which delete marker is the newest, and which one is `null`
- *   34 clientId time id                             all but the current version by age, for their expiry
+ *   34 clientId time id                             the expiry index: all noncurrent entries, by age
  *
- * Entries are added at the newest end only, and never change their position, id or time.
+ * Entries are added only at the newest end, and never change their position, id or time.
  */
 import { hash } from "node:crypto";
 import { type BlobId, type ClientId, type Version, version } from "../../base/ids.ts";
@@ -22,16 +23,19 @@ import { fileNameOf } from "../tables/row-codec.ts";
 import type { FileRules } from "../tables/rules.ts";
 import { eventKey, markersKey, parseEventKey } from "../tables/version-keys.ts";
 
-/** In the order of their keys: at one position a marker is the newest. The place here is also the number in commands. */
+/**
+ * In key order: at the same position, a marker is the newest entry. The array index is also the type's number in
+ * commands.
+ */
 export const entryTypes = ["marker", "moved", "version"] as const;
 
-/** Names an entry among those of a name. */
+/** Identifies an entry within one name's history. */
 export interface EntryRef {
   readonly type: (typeof entryTypes)[number];
   readonly position: Version;
 }
 
-/** Stands in the place of a version that the name held from `since` to `at`, and that is the entry `to` now. */
+/** The trace of a moved version, which had this name from `since` to `at` and became the entry `to`. */
 export interface MoveEvent extends EventBase {
   readonly type: "moved";
   readonly since: WallMs;
@@ -44,10 +48,11 @@ export type HistoryEntry =
   | HistoryEvent
   | { readonly type: "version"; readonly name: FileName; readonly position: Version; readonly record: FileRecord };
 
-/** The positions of two delete markers of S3, which `decide` could not search for. */
+/** The positions of two S3 delete markers of a name. They are stored because `decide` cannot scan for them. */
 export interface MarkerPositions {
-  /** The last one that was the latest entry; a version may have followed. */
+  /** The last marker that was the name's latest entry. A version may have been added since. */
   readonly latest: Version | undefined;
+  /** The marker whose S3 version id is `null`. */
   readonly null: Version | undefined;
 }
 
@@ -72,10 +77,10 @@ export function encodeEvent(event: HistoryEvent): Uint8Array {
   return encodeFields((event.type === "marker" ? markerRow.write(event) : movedRow.write(event)) as unknown[]);
 }
 
-/** A row of `eventRange`. Like each read below, @throws {DepositoError} `catalog-damaged` */
+/** Decodes a row of `eventRange`. @throws {DepositoError} `catalog-damaged`, like every read below. */
 export function eventOfRow({ key, value }: Row): HistoryEvent {
   const { kind, ...where } = parseEventKey(key);
-  return decodeFields(value, "catalog-damaged", "an entry of a history", (fields) =>
+  return decodeFields(value, "catalog-damaged", "a version history entry", (fields) =>
     kind === entryTypes.indexOf("marker")
       ? { type: "marker", ...where, ...markerRow.read(fields) }
       : { type: "moved", ...where, ...movedRow.read(fields) },
@@ -97,14 +102,16 @@ export function readEvent(
   return value === undefined ? undefined : eventOfRow({ key, value });
 }
 
-/** The value of an event's row in the table by age. That of a version is empty, since its blob's row names it. */
+/**
+ * Encodes an event's value in the expiry index. A version's value there is empty, because its blob row has its name.
+ */
 export function encodeEventExpiry({ name, type, position }: HistoryEvent): Uint8Array {
   return encodeFields([name, entryTypes.indexOf(type), position]);
 }
 
-/** The event that a row of the table by age stands for; undefined if it stands for a version. */
+/** The event that a row of the expiry index refers to; undefined if the row refers to a version. */
 export function eventRefOfExpiryRow({ value }: Row): (EntryRef & { readonly name: FileName }) | undefined {
-  return decodeFields(value, "catalog-damaged", "an ending", (fields) => {
+  return decodeFields(value, "catalog-damaged", "a row of the expiry index", (fields) => {
     if (fields.length === 0) return undefined;
     const [text, type, at] = fieldsOf(fields, 3);
     return { name: fileNameOf(text), type: choiceOf(type, entryTypes), position: position.read(at) };
@@ -120,22 +127,25 @@ export function readMarkerPositions(view: CatalogView, clientId: ClientId, name:
   });
 }
 
-/** The same on every node. */
+/** Derives an event's id deterministically, so that every node computes the same id. */
 export function newEventId(clientId: ClientId, name: FileName, { type, position }: EntryRef): BlobId {
   return uuidFrom(hash("sha256", `${clientId} ${type} ${position} ${name}`, "buffer")) as BlobId;
 }
 
-/** Whether S3 lists a noncurrent version or a marker. All others are the undo history, which only the HTTP API shows. */
+/**
+ * Whether S3 lists this noncurrent version or marker. All other entries form the undo history, which only the HTTP API
+ * shows.
+ */
 export function isS3Version({ s3Version }: Pick<FileRecord, "s3Version">): boolean {
   return s3Version === "own" || s3Version === "null";
 }
 
-/** For how many milliseconds a noncurrent entry is kept; 0: not at all, unless it is locked. */
+/** How long a noncurrent entry is kept; 0 means not at all, unless it is locked. */
 export function historyRetentionMs(rules: FileRules, entry: Pick<FileRecord, "s3Version">): number {
   return (isS3Version(entry) ? rules.keepFormerMs : rules.keepUndoMs) ?? 0;
 }
 
-/** Since when the name of a version had had a file without a known break. */
+/** Since when a file had existed under the version's name without a known interruption. */
 export function namedAtOf({ namedAt, createdAt }: Pick<FileRecord, "namedAt" | "createdAt">): WallMs {
   return namedAt ?? createdAt;
 }

@@ -1,12 +1,12 @@
-/** What a name held at a time, by the entries of its history. */
+/** Finds the version that was current under a name at a given time, by walking the name's version history. */
 import { originOf } from "../model/record-updates.ts";
 import type { DeleteMarker, WallMs } from "../model/types.ts";
 import { type HistoryEntry, namedAtOf } from "./history-entries.ts";
 
-/** `lost`: it had a file, of which no entry is left. `none`: no entry that is left tells of a file. */
+/** `lost`: a file existed at that time, but its entry is gone. `none`: no remaining entry shows that a file existed. */
 export type PointInTimeEntry = Exclude<HistoryEntry, DeleteMarker> | "lost" | "none";
 
-/** Takes the entries of one name in their order: the current version, then the newest first. */
+/** Pass the entries of one name to `visit`: the current version first, then the others from newest to oldest. */
 export class PointInTimeFinder {
   readonly #at: WallMs;
   #found: { readonly entry: Exclude<HistoryEntry, DeleteMarker>; readonly since: WallMs } | undefined;
@@ -20,7 +20,7 @@ export class PointInTimeFinder {
     return this.#found?.entry ?? (this.#hadFile ? "lost" : "none");
   }
 
-  /** False: older entries do not matter. */
+  /** Returns false once older entries cannot change the result. */
   visit(entry: HistoryEntry): boolean {
     const at = this.#at;
     const end = entry.type === "version" ? (entry.record.ended?.at ?? Number.POSITIVE_INFINITY) : entry.at;
@@ -31,7 +31,7 @@ export class PointInTimeFinder {
     const start = entry.type === "version" ? originOf(entry.record).at : entry.since;
     const earlier = entry.type === "version" ? entry.record.earlier : undefined;
     const since = start <= at ? start : earlier?.find(({ from, to }) => from <= at && at < to)?.from;
-    // A version that S3 has made current again spans the entries that came between, so the latest beginning wins.
+    // A version that S3 made current again overlaps the entries in between, so the latest start time wins.
     if (since !== undefined && since > (this.#found?.since ?? -1)) this.#found = { entry, since };
     return true;
   }

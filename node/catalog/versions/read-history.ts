@@ -1,4 +1,7 @@
-/** Finds single entries of a history. @throws {DepositoError} `catalog-damaged` */
+/**
+ * Reads single entries of a name's version history, and follows a version across moves. The reads throw
+ * `catalog-damaged` if a row does not decode.
+ */
 import type { ClientId, Version } from "../../base/ids.ts";
 import { type FileName, noncurrentName, originalName } from "../model/names.ts";
 import { originOf } from "../model/record-updates.ts";
@@ -15,7 +18,7 @@ export function entryOf(record: FileRecord): Extract<HistoryEntry, { type: "vers
   };
 }
 
-/** The version at that position, current or not. */
+/** Reads the version at `position`, whether it is current or noncurrent. */
 export function readVersionAt(
   view: CatalogView,
   clientId: ClientId,
@@ -38,10 +41,13 @@ export function readEntry(
   return record && entryOf(record);
 }
 
-/** A version is followed through so many moves and reverts. */
+/** The maximum number of moves and reverts that `followMoves` follows. */
 const maxMoves = 1000;
 
-/** The version that a name held at a position, wherever it is now. Undefined: it is not kept, or has been where `mayFollow` is false. */
+/**
+ * Finds the version that a name had at a position, following it to its present name. Returns undefined if the version
+ * is gone, or if it passed through a name that `mayFollow` rejects.
+ */
 export function followMoves(
   view: CatalogView,
   clientId: ClientId,

@@ -1,4 +1,7 @@
-/** How entries join a history and leave it. The rows that point at delete markers and moves are kept in step here. */
+/**
+ * Updates a name's version history when a file is replaced, deleted or moved. It decides whether the old version is
+ * kept, adds delete markers and move events, and keeps their index rows consistent.
+ */
 import { type ClientId, type LogIndex, version } from "../../base/ids.ts";
 import { encodeFields } from "../codec/fields.ts";
 import { type CommandTime, expiryTime, isLocked } from "../model/locks.ts";
@@ -24,24 +27,24 @@ import {
   readMarkerPositions,
 } from "./history-entries.ts";
 
-/** A change of one name. */
+/** The context of a change to one name. */
 export interface NameChange {
   readonly index: LogIndex;
   readonly clientId: ClientId;
   readonly name: FileName;
   readonly rules: FileRules;
   readonly time: CommandTime;
-  /** It destroys no version: it is a revert, or its key may only add. */
+  /** The change must not destroy any version, because it is a revert or uses an add-only key. */
   readonly mustKeep: boolean;
 }
 
-/** Replaces `before` by `after` at one position; undefined is no event. */
+/** Replaces the event `before` with `after` at the same position; undefined means no event. */
 export function changeEvent(draft: Draft, before: HistoryEvent | undefined, after: HistoryEvent | undefined): void {
   const event = after ?? before;
   if (event === undefined) return;
   const { clientId, name, position } = event;
   draft.write(keyOfEvent(clientId, name, event), after && encodeEvent(after), before === undefined);
-  // A millisecond later than the version that it ended, so that this expires first.
+  // Indexed one millisecond after the version that the event ended, so that the version expires first.
   draft.write(expiryKey(clientId, event.at + 1, event.id), after && encodeEventExpiry(after), before === undefined);
   if (event.type !== "marker" || (before?.s3Version ?? after?.s3Version) === undefined) return;
   const { latest, null: nullPosition } = readMarkerPositions(draft, clientId, name);
@@ -53,7 +56,7 @@ export function changeEvent(draft: Draft, before: HistoryEvent | undefined, afte
   });
 }
 
-/** The marker is what S3 finds under its name from now on. */
+/** Makes the marker the latest entry that S3 finds under its name. */
 export function makeLatest(draft: Draft, marker: DeleteMarker): void {
   const positions = readMarkerPositions(draft, marker.clientId, marker.name);
   putMarkerPositions(draft, marker, { ...positions, latest: marker.position });
@@ -64,7 +67,9 @@ function putMarkerPositions(draft: Draft, { clientId, name }: HistoryEvent, posi
   draft.write(markersKey(clientId, name), isEmpty ? undefined : encodeFields([positions.latest, positions.null]));
 }
 
-/** What the current version becomes when it is replaced or deleted; undefined: it is destroyed. */
+/**
+ * The noncurrent record that the current version becomes when it is replaced or deleted; undefined if it is destroyed.
+ */
 export function asNoncurrent(
   change: Omit<NameChange, "index">,
   current: FileRecord,
@@ -73,7 +78,7 @@ export function asNoncurrent(
   const { rules, time } = change;
   const s3Version = s3VersionOnceNoncurrent(change, current);
   const isKept = historyRetentionMs(rules, { s3Version }) > 0 && countPresent(current.holders) > 0;
-  // A disk with the bytes of a locked version may still come back.
+  // A locked version is kept even without replicas, because a disk that has its bytes may still come back.
   if (!isKept && !isLocked(current, expiryTime(time))) return undefined;
   return {
     ...current,
@@ -85,8 +90,8 @@ export function asNoncurrent(
 }
 
 /**
- * Whether a version keeps its place in the history of its name, because S3 would still list it after a deletion of the name.
- * Another name can only get a copy of it.
+ * Whether a version must stay in its name's history, because S3 would still list it after the name is deleted. Such a
+ * version can be copied to another name, but not moved.
  */
 export function staysInHistory(source: FileRecord, rules: FileRules, time: CommandTime): boolean {
   if (source.ended !== undefined) return isS3Version(source);
@@ -96,7 +101,10 @@ export function staysInHistory(source: FileRecord, rules: FileRules, time: Comma
   return deleted !== undefined && isS3Version(deleted);
 }
 
-/** How S3 names the current version once it is noncurrent. While versioning is suspended, what follows replaces `null`. */
+/**
+ * The `s3Version` that the current version gets when it becomes noncurrent. While versioning is suspended, the next
+ * entry replaces the `null` version.
+ */
 export function s3VersionOnceNoncurrent(
   change: Omit<NameChange, "index">,
   current: FileRecord,
@@ -106,7 +114,10 @@ export function s3VersionOnceNoncurrent(
   return s3Versions && (s3Versions === "enabled" ? "null" : s3VersionOfReplacedNull(change, current));
 }
 
-/** It joins the undo history. If it must outlive that, it stays a version of S3, under the id of its blob. */
+/**
+ * A replaced `null` version joins the undo history. If it must outlive that history, it stays an S3 version, with its
+ * blob id as the version id.
+ */
 function s3VersionOfReplacedNull(
   { rules, time, mustKeep }: Omit<NameChange, "index">,
   file: FileRecord,
@@ -114,20 +125,23 @@ function s3VersionOfReplacedNull(
   return (mustKeep && historyRetentionMs(rules, {}) === 0) || isLocked(file, expiryTime(time)) ? "own" : "over";
 }
 
-/** Replaces the current version by `noncurrent`, from `asNoncurrent`. */
+/** Replaces the current version with `noncurrent`, the result of `asNoncurrent`. */
 export function retireVersion(
   draft: Draft,
   change: NameChange,
   current: FileRecord,
   noncurrent: FileRecord | undefined,
 ): void {
-  // Before level 4, a key that may only add could leave a name with two.
+  // Before level 4, an add-only key could leave a name with two `null` versions.
   const second = noncurrent?.s3Version === "null" ? readNoncurrentNull(draft, change.clientId, change.name) : undefined;
   if (second !== undefined) draft.changeFile(second, { ...second, s3Version: "own" });
   draft.changeFile(current, noncurrent);
 }
 
-/** A name has one entry that S3 calls `null`. Call this before adding a version or a marker without an id. */
+/**
+ * Displaces the name's `null` entry, because S3 allows only one. Call this before adding a version or a marker without
+ * its own id.
+ */
 export function displaceNullVersion(draft: Draft, change: NameChange): void {
   const { clientId, name, rules } = change;
   if (rules.s3Versions === undefined) return;
@@ -147,9 +161,9 @@ function readNullMarker(view: CatalogView, { clientId, name }: NameChange): Hist
 }
 
 /**
- * The `namedAt` of the delete marker that `displaceNullVersion` is about to destroy. It may be the last trace of a file, so the entry that
- * replaces the marker takes it over: a revert then reports that file as lost. Keeping such markers would let a history grow
- * without limit.
+ * The `namedAt` of the delete marker that `displaceNullVersion` is about to destroy. The marker may be the last trace
+ * of a file, so the entry that replaces it inherits this time, and a revert can report that file as lost. Keeping such
+ * markers instead would let a history grow without limit.
  */
 export function inheritedNamedAt(view: CatalogView, change: NameChange): WallMs | undefined {
   const { rules } = change;
@@ -158,7 +172,10 @@ export function inheritedNamedAt(view: CatalogView, change: NameChange): WallMs 
     : undefined;
 }
 
-/** Records that the name has no file from now on; undefined where the folder keeps no history. `ended`: the file that it had. */
+/**
+ * Adds a delete marker and returns it, or returns undefined if the folder keeps no history. `ended` is the file that
+ * was deleted or moved.
+ */
 export function addDeleteMarker(
   draft: Draft,
   change: NameChange,
@@ -167,7 +184,7 @@ export function addDeleteMarker(
 ): DeleteMarker | undefined {
   const { clientId, name, rules, time } = change;
   const s3Version = rules.s3Versions && (rules.s3Versions === "enabled" ? "own" : "null");
-  // Without S3, the entry of the move says it all.
+  // Without S3 versioning, a move needs no marker: its move event is enough.
   if (s3Version === undefined && (movedTo !== undefined || historyRetentionMs(rules, {}) === 0)) return undefined;
   const namedAt = inheritedNamedAt(draft, change) ?? (ended && namedAtOf(ended));
   if (s3Version === "null") displaceNullVersion(draft, change);
@@ -188,7 +205,7 @@ export function addDeleteMarker(
   return marker;
 }
 
-/** Leaves a trace of a version that becomes `to`, if the folder that it leaves keeps a history. `change` is of the name it leaves. */
+/** Records that `source` moved to `to`, if the source's folder keeps a history. `change` describes the source name. */
 export function addMoveEvent(draft: Draft, change: NameChange, source: FileRecord, to: FileRecord): void {
   const { clientId, rules, time } = change;
   const name = originalName(source.name) ?? source.name;
@@ -209,7 +226,7 @@ export function addMoveEvent(draft: Draft, change: NameChange, source: FileRecor
   });
 }
 
-/** The clocks of nodes differ, and no version ends before it began. */
+/** Node clocks differ, so this makes sure that a version never ends before it began. */
 function endTimeOf({ updatedAt }: FileRecord, { at }: CommandTime): WallMs {
   return Math.max(at, updatedAt);
 }
