@@ -1,13 +1,18 @@
 #!/usr/bin/env node
+/**
+ * The entry point of the `deposito` executable. Checks the Node version, tunes the process, and starts the command line
+ * in `cli/`; its `serve` command runs a node (`node.ts`).
+ */
+
 import { isNodeTooOld, reexecOnBundledNode } from "./process/reexec.ts";
 import { setV8Flags } from "./process/v8-flags.ts";
 
-// What else is needed is imported after this check, because an older Node cannot load it.
+// All other modules are imported after this check, because an older Node cannot load them.
 if (isNodeTooOld()) reexecOnBundledNode();
 else {
   const [command] = process.argv.slice(2);
   if (command === "serve") setV8Flags();
-  // So many files are synced side by side. Once the first file was touched, it is too late to say so.
+  // The pool size limits how many files are synced in parallel. It cannot be changed after the first file operation.
   if (command === "get" || command === "sync") process.env["UV_THREADPOOL_SIZE"] ??= "16";
   const { useCompileCache } = await import("../cli/process/compile-cache.ts");
   useCompileCache();

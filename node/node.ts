@@ -1,9 +1,9 @@
 /**
- * The composition root: one node, from a locked data directory to an answering API, and back.
+ * The composition root: builds one node from its parts, runs it, and shuts it down. The parts start in this order:
  *
- *   data directory ─► blobs, holder ─► peer port ─► founding ─► log, catalog ─► replication ─► depot ─► API port
+ *   data directory ─► peer port ─► bootstrap ─► log, catalog ─► blobs, holder ─► replication ─► service ─► API ports
  *
- * Everything is released in the opposite order.
+ * They are closed in reverse order.
  */
 
 import { AuditLog } from "./api/observability/audit-log.ts";
@@ -52,18 +52,22 @@ import { UploadStore } from "./storage/uploads/upload-store.ts";
 
 const leaderTransferMs = 2000;
 const drainRequestsMs = 10_000;
-/** Once told to stop; a service manager kills what takes longer than half a minute. */
+/** Counted from the stop request. A service manager kills a process that takes more than 30 seconds to exit. */
 const shutdownTimeoutMs = 25_000;
 const maxSmallBatchBytes = 8 << 20;
-/** With less free room than so many times `minFreeBytes`, more work than usual goes into freeing that of removed blobs. */
+/**
+ * When free space falls below this multiple of `minFreeBytes`, the node works harder to reclaim the space of deleted
+ * blobs.
+ */
 const lowSpaceFactor = 1.5;
 
-/** Errors that end the node without being bugs: their messages say what to do. */
+/** Errors that stop the node but are not bugs. Their messages tell the operator what to do. */
 const cleanExitCodes = ["catalog-damaged", "not-a-member", "data-directory-foreign"] as const;
 
 /**
- * Runs one node until `stop`. A catalog that it has fetched from a peer takes effect by running anew, as after a restart; so does the search
- * for one when its own is damaged. @throws {DepositoError} why it cannot run.
+ * Runs one node until `stop` aborts. The node restarts within the process to switch to a catalog fetched from a peer,
+ * or to fetch one when its own is damaged.
+ * @throws {DepositoError} if the node cannot run.
  */
 export async function runUntilStopped(options: NodeOptions): Promise<void> {
   const { stop, logger, environment } = options;
@@ -71,7 +75,7 @@ export async function runUntilStopped(options: NodeOptions): Promise<void> {
   let cancel = () => {};
   const startShutdownTimer = () => {
     cancel = environment.clock.after(shutdownTimeoutMs, () => {
-      logger.error("ending before everything is closed: the disk does not answer");
+      logger.error("exiting before shutdown is complete: the disk does not respond");
       timedOut.resolve();
     });
   };
@@ -97,7 +101,7 @@ async function runWithRestarts(options: NodeOptions): Promise<void> {
       } catch (error) {
         if (stop.aborted && hasCode(error, "no-quorum")) return;
         if (!hasCode(error, "catalog-damaged")) throw error;
-        logger.error({ error: error.message }, "the catalog is damaged: installing it anew from the peers");
+        logger.error({ error: error.message }, "the catalog is damaged: reinstalling it from the peers");
       }
     }
   } finally {
@@ -107,17 +111,17 @@ async function runWithRestarts(options: NodeOptions): Promise<void> {
 }
 
 /**
- * Runs one node until `stop`, or until a newer catalog is on its disk.
- * @throws {DepositoError} `catalog-damaged`: it must be run again, and will install its catalog from the peers;
- *   `not-a-member`: it was removed from the group; `data-directory-foreign`: its directory is another's, or an older copy;
- *   others: why it cannot run.
+ * Runs the node once: until `stop` aborts, or until a newer catalog has been fetched to its disk.
+ * @throws {DepositoError} `catalog-damaged`: the caller must run the node again, and it then fetches a catalog from its
+ *   peers; `not-a-member`: the node was removed from the cluster; `data-directory-foreign`: the directory belongs to
+ *   another node, or is a stale copy; any other code: the node cannot run.
  */
 async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void> {
   const nodeConfig = options.config.nodes.find(({ id }) => id === options.nodeId);
   invariant(nodeConfig !== undefined, () => `no node ${options.nodeId} in the configuration`);
   await using resources = new AsyncDisposableStack();
   const exited = Promise.withResolvers<void>();
-  // Awaited only once the node serves; until then it must not be an unhandled rejection.
+  // The promise is awaited only once the node serves. An earlier rejection must not count as unhandled.
   exited.promise.catch(() => undefined);
   const fatal = (error: unknown): void => {
     if (hasCode(error, "data-directory-foreign")) late.isDirectoryForeign = true;
@@ -160,10 +164,10 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
 
   const directory = await openDirectory(context);
   late.isCompared = directory.restored === undefined;
-  // The door opens last, but a port in use must be found now, and early requests must be answered.
+  // The API opens last, but a port conflict must be detected now, and early requests need a response.
   const closeStartupServer = await openStartupServer(context);
-  // Durable before any peer learns it; and not before the address is known to be this machine's, because a node that was
-  // started on the wrong one would keep the directory from the right one.
+  // The incarnation must be durable before any peer learns it. It is written only after the API address has been bound:
+  // otherwise a node started on the wrong machine would claim the directory and lock out the right node.
   if (directory.identity === undefined) await directory.claim(newIncarnation(context.environment.random));
   const members = createMemberDirectory(context, directory);
   const peers = openPeerClient(context, members);
@@ -175,7 +179,7 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
     const disk = await openLocalDisk(context, directory, peers);
     const self = describeSelf(context, directory);
     const cluster = await joinCluster(context, { directory, self, stores, members, peers, disk });
-    // Not awaited: the port is free at once, and a slow client there must not delay the door.
+    // Not awaited: the port is released immediately, and a slow client of the startup server must not delay the API.
     void closeStartupServer(drainRequestsMs);
     await openApis(context, directory, peers, disk, cluster);
     options.logger.info({ cluster: cluster.replicated.clusterName, boots: directory.boots }, "serving");
@@ -190,7 +194,7 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
   await late.replicated?.handOverLeadership(leaderTransferMs);
 }
 
-/** The result closes it; it is closed in any case when the node ends. */
+/** Opens the server that holds the API port during startup. Returns a function that closes it; shutdown also does. */
 async function openStartupServer(context: NodeContext): Promise<CloseServer> {
   const { carryOver, late, resources } = context;
   void carryOver.closeStartupServer?.(drainRequestsMs);
@@ -203,7 +207,7 @@ async function openStartupServer(context: NodeContext): Promise<CloseServer> {
   return close;
 }
 
-/** Answers every client and operator with the reasons why the node does not serve. */
+/** Responds to all requests on the API port with the reasons why the node is unavailable. */
 function serveUnavailable(context: NodeContext, reasons: () => readonly string[]): Promise<CloseServer> {
   const { nodeConfig, environment, fatal, carryOver } = context;
   const { clock, network } = environment;
@@ -379,7 +383,7 @@ async function openApis(
     streams,
     reportLost: (lost) => service.reportLost(lost),
   };
-  // Together, because the depot waits for its pulls, which only the holder can end.
+  // Closed concurrently: the service waits for its blob pulls, which only closing the holder aborts.
   resources.defer(async () => {
     await Promise.all([holder.close(), service.close()]);
   });
@@ -425,10 +429,10 @@ async function openApis(
     const closed = Promise.all(
       closers.map((close) => close(late.isCatalogDamaged || late.isDirectoryForeign ? 0 : drainRequestsMs)),
     );
-    // The port is free at once, and new clients need not wait until the former ones have their answers.
+    // The port is released immediately, so new clients get a response while the requests in flight finish.
     if ((late.isCatalogDamaged || late.successor !== undefined) && !context.stop.aborted)
       context.carryOver.closeStartupServer = await serveUnavailable(context, () => [
-        "the node begins anew, on another catalog",
+        "the node is restarting to replace its catalog",
       ]);
     await closed;
   });

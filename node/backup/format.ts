@@ -1,15 +1,15 @@
 /**
- * The metadata of a group as one file.
+ * The format of a backup file, which holds a cluster's catalog (its metadata, not the file contents).
  *
  *   "deposito backup 1\n"
  *   frames: u8 kind │ u32 length │ payload │ u32 CRC-32
  *
- *     1 header   JSON, once, first: whose catalog this is, at which entry, with which digest
- *     2 rows     (u32 key length, u32 value length, key, value) × n, in key order, about 1 MiB; as often as it takes
- *     3 end      JSON, once, last: how many rows there were
+ *     1 header   JSON, once, first: the cluster, the last applied log entry, the catalog's digest
+ *     2 rows     (u32 key length, u32 value length, key, value) × n, in key order, about 1 MiB; repeated as needed
+ *     3 end      JSON, once, last: the number of rows
  *
- * Each checksum covers the file from its first byte up to there, so a lost, repeated or moved frame is detected at its
- * place. The rows are also verified by the catalog's digest.
+ * Each checksum covers all preceding bytes of the file, so a missing, repeated or reordered frame is detected where it
+ * occurs. The catalog's digest also verifies the rows.
  */
 
 import { createHash } from "node:crypto";
@@ -32,7 +32,7 @@ import type { LogPosition } from "../raft/types.ts";
 export const magic: Buffer = Buffer.from("deposito backup 1\n", "latin1");
 export const frameHeaderBytes = 5;
 export const checksumBytes = 4;
-/** Far more than any frame has; a reader refuses more before it allocates memory. */
+/** Far larger than any real frame. The reader rejects a larger length before allocating memory. */
 export const maxPayloadBytes = 64 << 20;
 
 export type FrameKind = "header" | "rows" | "end";
@@ -46,17 +46,16 @@ export function kindOf(code: number): FrameKind | undefined {
   return (Object.keys(kinds) as FrameKind[]).find((kind) => kinds[kind] === code);
 }
 
-/** The header of a backup. */
 export interface BackupHeader {
   readonly clusterId: ClusterId;
   readonly clusterName: string;
-  /** The last entry whose changes are in it. */
+  /** The last log entry whose changes the backup contains. */
   readonly applied: LogPosition;
-  /** Of the catalog, hexadecimal. */
+  /** The catalog's digest, in hex. */
   readonly digest: string;
   readonly members: readonly NodeId[];
   readonly totals: Pick<CatalogTotals, "files" | "bytes">;
-  /** RFC 3339; for people. */
+  /** The creation time in RFC 3339 format. Informational only. */
   readonly madeAt: string;
 }
 
@@ -70,12 +69,12 @@ export function backupId({
   return createHash("sha256").update(identity).digest("hex").slice(0, 32) as BackupId;
 }
 
-/** The header, or undefined when the payload is anything else. */
+/** Returns undefined if the payload is not a valid header. */
 export function parseHeader(payload: Buffer): BackupHeader | undefined {
   return headerSchema.safeParse(parseJson(payload)).data;
 }
 
-/** How many rows there were, or undefined when the payload is anything else. */
+/** Returns the row count of the end frame, or undefined if the payload is invalid. */
 export function parseTrailer(payload: Buffer): number | undefined {
   return trailerSchema.safeParse(parseJson(payload)).data?.rows;
 }

@@ -1,3 +1,8 @@
+/**
+ * Applies the remaining log entries of a stopped node to an in-memory overlay of its catalog, so that a backup taken
+ * from its data directory includes the latest changes.
+ */
+
 import { logIndex } from "../base/ids.ts";
 import { applyEntries, type CatalogMeta, readMeta } from "../catalog/apply/apply.ts";
 import { CommandIndex } from "../catalog/journal/command-index.ts";
@@ -15,10 +20,11 @@ interface Row {
 const readBytes = 1 << 20;
 
 /**
- * The catalog of a stopped node, as if everything in its log were committed. The disk is not changed, because the node
- * may still return to its group, where the last entries may be replaced.
+ * Returns the catalog as if the whole log were committed. Nothing is written to disk, because the node may still rejoin
+ * its cluster, which may overwrite the last entries.
  *
- * It has every acknowledged change that reached this node, and maybe changes whose clients got no answer.
+ * The result contains every acknowledged change that reached this node, and possibly changes whose clients got no
+ * response.
  */
 export async function withLogTail(catalog: CatalogReader, log: LogStore): Promise<CatalogReader> {
   const overlay = new CatalogOverlay(
@@ -35,7 +41,7 @@ export async function withLogTail(catalog: CatalogReader, log: LogStore): Promis
   }
 }
 
-/** A catalog with further changes in memory: those that the log has and the catalog lacks. */
+/** A catalog plus, in memory, the changes of the log entries that it has not applied. */
 class CatalogOverlay implements CatalogReader {
   readonly commands = new CommandIndex();
   readonly #catalog: CatalogReader;
@@ -78,7 +84,7 @@ class CatalogOverlay implements CatalogReader {
   }
 }
 
-/** The place of the first write whose key is not before `key`. */
+/** Returns the index of the first write whose key is ≥ `key`. */
 function lowerBound(sorted: readonly Write[], key: Uint8Array): number {
   let [low, high] = [0, sorted.length];
   while (low < high) {
@@ -89,7 +95,7 @@ function lowerBound(sorted: readonly Write[], key: Uint8Array): number {
   return low;
 }
 
-/** The rows after the changes, both in key order and of the same range. */
+/** Applies `changes` to `rows`. Both must be in key order and cover the same range. */
 function mergeRows(rows: readonly Row[], changes: readonly Write[]): readonly Row[] {
   if (changes.length === 0) return rows;
   const byKey = new Map(rows.map((row) => [keyText(row.key), row]));

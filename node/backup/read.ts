@@ -1,3 +1,5 @@
+/** Streams a backup file (see `format.ts`) and verifies its checksums, row order, row count and catalog digest. */
+
 import { crc32 } from "node:zlib";
 import { hasCode } from "../base/errors.ts";
 import { DigestAccumulator, digestHex } from "../catalog/tables/digest.ts";
@@ -24,10 +26,10 @@ export interface BackupRow {
 }
 
 /**
- * Reads a whole backup and verifies it; passes its rows to `take`, some at a time, in key order. They can be relied on
- * only once this resolves.
- * @throws {DepositoError} `backup-damaged`, also for a file that is no backup, or is not complete; `data-directory-foreign`: only a newer build
- *   can use it.
+ * Reads and verifies a whole backup, and passes its rows to `onRows` in batches, in key order. The rows can be trusted
+ * only after the returned promise resolves.
+ * @throws {DepositoError} `backup-damaged`, also if the file is incomplete or is not a backup;
+ * `data-directory-foreign`: the backup requires a newer release.
  */
 export async function readBackup(
   bytes: AsyncIterable<Uint8Array>,
@@ -48,7 +50,7 @@ export async function readBackup(
   }
 }
 
-/** Cuts the file into frames whose checksums are right. */
+/** Splits the file into frames and verifies their checksums. */
 class FrameReader {
   readonly #source: ByteSource;
   #checksum = crc32(magic);
@@ -71,7 +73,8 @@ class FrameReader {
     const head = await this.#take(frameHeaderBytes);
     const kind = kindOf(head.readUInt8(0));
     const sizeBytes = head.readUInt32BE(1);
-    if (kind === undefined || sizeBytes > maxPayloadBytes) throw damagedBackupError("a part of it is none");
+    if (kind === undefined || sizeBytes > maxPayloadBytes)
+      throw damagedBackupError("a frame has an invalid kind or length");
     const payload = await this.#take(sizeBytes);
     const checksum = crc32(payload, crc32(head, this.#checksum));
     const tail = await this.#take(checksumBytes);
@@ -81,7 +84,7 @@ class FrameReader {
   }
 
   async finish(): Promise<void> {
-    if (!(await this.#source.isAtEnd())) throw damagedBackupError("it goes on after its end");
+    if (!(await this.#source.isAtEnd())) throw damagedBackupError("it has extra data after its end");
   }
 
   async #take(sizeBytes: number): Promise<Buffer> {
@@ -91,11 +94,11 @@ class FrameReader {
   }
 }
 
-/** Checks the rows against the header: all of them, in order, with the right digest. */
+/** Verifies that the rows are complete and in order, and that they match the header. */
 class ContentVerifier {
   readonly #header: BackupHeader;
   readonly #digest = new DigestAccumulator();
-  /** The rows with the catalog's identity. */
+  /** The rows that identify the catalog: its level, members and metadata. */
   readonly #identityRows = new Map<string, Uint8Array>();
   #lastKey: Uint8Array = Buffer.alloc(0);
   #rows = 0;
@@ -114,9 +117,9 @@ class ContentVerifier {
 
   finish(rows: number | undefined): BackupHeader {
     const header = this.#header;
-    if (rows !== this.#rows) throw damagedBackupError(`it has ${this.#rows} rows, and should have ${rows}`);
+    if (rows !== this.#rows) throw damagedBackupError(`expected ${rows} rows, found ${this.#rows}`);
     const view = { get: (key: Uint8Array) => this.#identityRows.get(keyText(key)) };
-    readLevel(view); // before the others: rows of a newer release may be of another form
+    readLevel(view); // first, because a newer release may encode the other rows differently
     const meta = this.#decode(() => readMeta(view));
     this.#decode(() => readMembers(view));
     const computed = digestHex(this.#digest.value);
@@ -128,7 +131,7 @@ class ContentVerifier {
       applied.index !== header.applied.index ||
       applied.term !== header.applied.term
     )
-      throw damagedBackupError("its header speaks of another catalog");
+      throw damagedBackupError("its header does not match its catalog");
     return header;
   }
 
@@ -156,7 +159,7 @@ function decodeRows(payload: Buffer): readonly BackupRow[] {
   return rows;
 }
 
-/** Reads pieces of any size from a stream of chunks. */
+/** Reads exact numbers of bytes from a stream of chunks. */
 export class ByteSource {
   readonly #chunks: AsyncIterator<Uint8Array>;
   #buffered: Buffer[] = [];
@@ -166,7 +169,7 @@ export class ByteSource {
     this.#chunks = bytes[Symbol.asyncIterator]();
   }
 
-  /** Exactly so many bytes; undefined when the stream ends before. */
+  /** Returns exactly `sizeBytes` bytes, or undefined if the stream ends first. */
   async take(sizeBytes: number): Promise<Buffer | undefined> {
     while (this.#bufferedBytes < sizeBytes) if (!(await this.#pull())) return undefined;
     const joined =
@@ -176,7 +179,6 @@ export class ByteSource {
     return joined.subarray(0, sizeBytes);
   }
 
-  /** Whether nothing is left. */
   async isAtEnd(): Promise<boolean> {
     while (this.#bufferedBytes === 0) if (!(await this.#pull())) return true;
     return false;

@@ -1,3 +1,8 @@
+/**
+ * Turns the catalog of a backup into the initial catalog of a new cluster, for disaster recovery. Called by
+ * `startup/bootstrap.ts`.
+ */
+
 import type { BackupId } from "../base/ids.ts";
 import { logIndex } from "../base/ids.ts";
 import { restoredWrites } from "../catalog/apply/founding.ts";
@@ -7,22 +12,22 @@ import { keyText } from "../catalog/tables/keys.ts";
 import { metaWrite, readMeta } from "../catalog/tables/meta.ts";
 import { backupId, damagedBackupError } from "./format.ts";
 
-/** More entries than a group writes after a useful backup: ten thousand a second for ten months. */
+/** More entries than a cluster writes while a backup is still useful: ten thousand per second for ten months. */
 const indexGap = 2 ** 38;
 
 /**
- * The writes that make the catalog of a backup the first one of a new group, the same on every seed. Its index begins
- * far above all that the former group can have reached since, and differs for each new group: so no version, and no tag
- * made of one, ever names two states of a file, even if one backup is restored twice.
- * @throws {DepositoError} `backup-damaged`: the catalog was prepared for another group.
+ * Returns the writes that convert the catalog; they are identical on every seed node. The new log index starts far
+ * above any index that the old cluster can have reached, and differs for each new cluster. So a version, or an ETag
+ * derived from it, never refers to two states of a file, even if a backup is restored twice.
+ * @throws {DepositoError} `backup-damaged`: the catalog was already converted for another cluster.
  */
 export function restoredCatalogWrites(catalog: CatalogView, restored: BackupId, founding: Founding): readonly Write[] {
   const meta = readMeta(catalog);
-  // A start that was killed right after this write comes here again.
+  // The writes are already applied if an earlier start was killed right after making them.
   if (meta.clusterId === founding.clusterId) return [];
   if (backupId({ ...meta, digest: digestHex(meta.digest) }) !== restored)
     throw damagedBackupError(
-      "another group was begun on this copy of it, and not with this node: restore the node again",
+      "this copy was already used to found another cluster, without this node: restore the node again",
     );
   const index = logIndex(meta.applied.index + indexGap + indexOffsetOf(founding));
   const shiftedMeta = metaWrite({ ...meta, applied: { ...meta.applied, index } });
@@ -33,7 +38,7 @@ export function restoredCatalogWrites(catalog: CatalogView, restored: BackupId, 
   );
 }
 
-/** A number from 0 to `indexGap`, derived from the group's id, which is a digest of random incarnations. */
+/** Returns a number below `indexGap`, derived from the cluster id, which is a digest of random incarnations. */
 function indexOffsetOf({ clusterId }: Founding): number {
   return Number.parseInt(clusterId.replaceAll("-", "").slice(0, 12), 16) % indexGap;
 }

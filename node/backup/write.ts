@@ -1,3 +1,5 @@
+/** Serializes a catalog into the backup format (see `format.ts`) as a stream of frames. */
+
 import { crc32 } from "node:zlib";
 import type { CatalogReader } from "../catalog/model/types.ts";
 import { digestHex } from "../catalog/tables/digest.ts";
@@ -15,7 +17,7 @@ interface Row {
 const framePayloadBytes = 1 << 20;
 const pageRows = 256;
 
-/** The backup of a catalog that does not change meanwhile, in pieces of about 1 MiB. `madeAt` is for people. */
+/** Yields the backup in chunks of about 1 MiB. `view` must not change in the meantime. `createdAt` is informational. */
 export async function* writeBackup(view: CatalogReader, createdAt: Date): AsyncGenerator<Buffer, void, void> {
   const frame = createFrameEncoder();
   yield magic;
@@ -41,7 +43,7 @@ function headerOf(view: CatalogReader, madeAt: Date): BackupHeader {
   };
 }
 
-/** Frames the payloads of one backup, one after the other. */
+/** Returns an encoder for the consecutive frames of one backup. It carries the running checksum. */
 function createFrameEncoder(): (kind: FrameKind, payload: Buffer) => Buffer {
   let checksum = crc32(magic);
   return (kind, payload) => {
@@ -56,7 +58,7 @@ function createFrameEncoder(): (kind: FrameKind, payload: Buffer) => Buffer {
   };
 }
 
-/** Every row in key order, about 1 MiB at a time. */
+/** Yields all rows in key order, in batches of about 1 MiB. */
 async function* readRowBatches(view: CatalogReader): AsyncGenerator<readonly Row[], void, void> {
   let rows: Row[] = [];
   let sizeBytes = 0;

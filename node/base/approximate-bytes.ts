@@ -1,7 +1,6 @@
-/**
- * The used or free bytes of a disk as any client may see them: two digits, and whole megabytes, since exact numbers would tell
- * the size of other clients' deposits. Rounded down, so that no more room is promised than there is.
- */
+/** Rounds the disk usage shown to clients, because exact numbers would reveal the size of other clients' deposits. */
+
+/** Rounds to two significant digits and to whole megabytes. Rounds down, so that free space is never overstated. */
 export function approximateBytes(bytes: number): number {
   const step = Math.max(1e6, 10 ** (Math.floor(Math.log10(bytes || 1)) - 1));
   return Math.floor(bytes / step) * step;

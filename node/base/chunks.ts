@@ -1,9 +1,10 @@
-/** The bytes of all chunks together. */
+/** Measures and splits data that is held as a list of byte chunks, without copying it. */
+
 export function totalLength(chunks: readonly Uint8Array[]): number {
   return chunks.reduce((sum, { length }) => sum + length, 0);
 }
 
-/** The same bytes, not copied, in groups of `sizeBytes`; the last one may have fewer. */
+/** Splits the chunks into groups of `sizeBytes` bytes; the last group may be smaller. Returns views, not copies. */
 export function splitChunks(sizeBytes: number, chunks: readonly Uint8Array[]): readonly (readonly Uint8Array[])[] {
   const groups: Uint8Array[][] = [];
   let group: Uint8Array[] = [];

@@ -1,30 +1,41 @@
-/** The injected clock: production code uses no other. */
+/**
+ * The `Clock` interface, its system implementation, and helpers for periodic timers. The clock is injected so that
+ * tests and the simulator can control time. Periodic timers are aligned, so that an idle process wakes up rarely.
+ */
+
+/** The only source of time and timers in production code. */
 export interface Clock {
-  /** Milliseconds on a clock that never goes back; only differences have a meaning. */
+  /** Monotonic time in milliseconds. Only differences are meaningful. */
   monotonicMs(): number;
-  /** Milliseconds since 1970, for what people read; it may jump. */
+  /** Milliseconds since 1970, for timestamps that people read. May jump. */
   wallMs(): number;
-  /** Calls `task` once after `delayMs`, or 25 days; the result cancels it. The timer does not keep the process alive. */
+  /**
+   * Calls `task` once after `delayMs`, capped at 25 days. Returns a function that cancels the timer. The timer does not
+   * keep the process alive.
+   */
   after(delayMs: number, task: () => void): () => void;
-  /** Repeated work falls on multiples of this time, so that it wakes an idle process together; left out: whenever it is due. */
+  /** Periodic work is aligned to multiples of this interval, so that it shares wake-ups. Undefined: no alignment. */
   readonly alignMs?: number;
-  /** Calls `task` once at the end of this turn of the event loop, so that work of one turn can be gathered. */
+  /** Calls `task` once at the end of the current event loop tick, so that the work of one tick can be batched. */
   defer(task: () => void): void;
 }
 
 /** Injected randomness, uniform in [0, 1). */
 export type Random = () => number;
 
-/** 25 days. Node takes a longer time for a millisecond. */
+/** About 25 days. Node treats a longer delay as 1 ms. */
 const maxTimerMs = 2 ** 31 - 1;
 
 const systemAlignMs = 250;
 const secondMs = 1000;
-/** Puts the beats on those of the wall clock, so that an idle node handles its own timers and its peers' messages in one wake-up. */
+/**
+ * Aligns the timer grid with the wall clock, so that an idle node handles its own timers and its peers' messages in one
+ * wake-up.
+ */
 const phaseMs = performance.timeOrigin % secondMs;
-/** Timers that are due within this time after a beat share one timer of Node. */
+/** Timers that are due within this time after a grid point share one Node timer. */
 const alignToleranceMs = 2;
-/** A shared timer stays until it is due, even if all its tasks are cancelled. */
+/** Longer timers are not shared, because a shared timer lives until it is due even if all its tasks are cancelled. */
 const maxSharedTimerMs = 10_000;
 const tasksByDueTime = new Map<number, Set<{ readonly task: () => void }>>();
 
@@ -62,8 +73,8 @@ function addToSharedTimer(dueMs: number, nowMs: number, task: () => void): () =>
 }
 
 /**
- * The time until the beat that is next to `delayMs` from now, for work that need not be exact. Work that comes once a second or
- * less often falls on whole seconds.
+ * Returns the delay to the grid point nearest to `delayMs` from now, for work whose timing need not be exact. Delays of
+ * a second or more are aligned to whole seconds.
  */
 export function alignedDelay(clock: Clock, delayMs: number): number {
   const { alignMs } = clock;
@@ -76,9 +87,9 @@ function delayToMultiple(clock: Clock, delayMs: number, stepMs: number | undefin
   return Math.ceil(Math.round((nowMs + delayMs) / stepMs) * stepMs - nowMs);
 }
 
-/** Calls `task` about every `everyMs`, the first time after that long; the result ends it. */
+/** Calls `task` about every `everyMs`, starting after one interval. Returns a function that stops the timer. */
 export function repeatEvery(clock: Clock, everyMs: number, task: () => void): () => void {
-  // The first wait is often a time limit, which must not be off by half a second.
+  // The first delay uses the finer grid: it often serves as a timeout, which must not be off by half a second.
   let cancel = clock.after(delayToMultiple(clock, everyMs, clock.alignMs), tick);
   function tick(): void {
     cancel = clock.after(alignedDelay(clock, everyMs), tick);

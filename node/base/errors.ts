@@ -1,7 +1,14 @@
-/** Every expected failure, by a stable code. */
+/**
+ * `DepositoError`, the class of all expected failures, and its stable error codes. Bugs throw `InvariantError`
+ * (`invariant.ts`) instead.
+ */
+
 export type ErrorCode = ProblemCode | InternalCode;
 
-/** Codes that reach clients, as the slugs of problem documents; `node/api/http/problems/problems.ts` has their status and title. */
+/**
+ * Codes that clients see as the slugs of problem documents. `node/api/http/problems/problems.ts` maps each to a status
+ * and title.
+ */
 export type ProblemCode =
   | "invalid-name"
   | "invalid-header"
@@ -44,25 +51,27 @@ export type ProblemCode =
   | "not-enough-space"
   | "internal-error";
 
-/** Codes that never reach a client: the door answers `internal-error`, or the client has left. */
+/** Codes that clients never see: the API responds with `internal-error`, or the client has disconnected. */
 type InternalCode =
   | "blob-not-found" // no such blob in this store
   | "blob-damaged" // a stored checksum did not match
-  | "upload-aborted" // the client went away before its last byte
-  | "peer-unreachable" // a peer refused, broke or timed out a connection
-  | "peer-refused" // a peer answered with a failure of its own
-  | "no-catalog" // a peer has no catalog that is of use here
-  | "not-a-member" // the other side is not a member of this group, or an older incarnation of one
+  | "upload-aborted" // the client disconnected before sending its last byte
+  | "peer-unreachable" // a connection to a peer was refused, broke or timed out
+  | "peer-refused" // a peer responded with an error
+  | "no-catalog" // a peer has no catalog that this node can use
+  | "not-a-member" // the other side is not a member of this cluster, or is an older incarnation of a member
   | "catalog-damaged" // a catalog value failed its checksum, or the digests differ
-  | "backup-damaged" // a backup is not complete, or not what it says
+  | "backup-damaged" // a backup is incomplete or fails verification
   | "config-invalid"
   | "data-directory-in-use"
   | "data-directory-foreign"
   | "port-in-use"
-  | "storage-unreadable" // the disk does not show now what lies there: that says nothing about it
-  | "storage-failed"; // a write or a sync failed, or what a start needs cannot be read: the process must end
+  | "storage-unreadable" // a read failed for now; this does not prove that the data is damaged or missing
+  | "storage-failed"; // a write or sync failed, or data needed at startup is unreadable: the process must exit
 
-/** An expected failure: `code` says what to do, `message` says what happened, `cause` says why. */
+/**
+ * An expected failure. Callers branch on `code`; `message` describes what happened; `cause` is the underlying error.
+ */
 export class DepositoError extends Error {
   override readonly name = "DepositoError";
   readonly code: ErrorCode;
@@ -73,12 +82,12 @@ export class DepositoError extends Error {
   }
 }
 
-/** Whether `error` is the expected failure `code`. */
+/** Whether `error` is a `DepositoError` with the given code. */
 export function hasCode(error: unknown, code: ErrorCode): error is DepositoError {
   return error instanceof DepositoError && error.code === code;
 }
 
-/** Makes a result of an expected failure. @throws any other error: a bug */
+/** Returns `error` if it is an expected failure. @throws any other error, because that is a bug. */
 export function asExpectedError(error: unknown): DepositoError {
   if (error instanceof DepositoError) return error;
   throw error;

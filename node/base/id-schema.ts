@@ -1,11 +1,13 @@
+/** Turns the id parsers of `ids.ts` into zod schemas, for validating ids in messages and stored JSON. */
+
 import { z } from "zod";
 
-/** A schema for text that one of the parsers of `ids.ts` accepts. */
+/** Returns a schema that accepts the strings that `parse` accepts, and outputs the branded id. */
 export function idSchema<T>(parse: (text: string) => T | undefined) {
   return z.string().transform((text, context): T => {
     const value = parse(text);
     if (value !== undefined) return value;
-    context.addIssue("not what it should be");
+    context.addIssue("has an invalid format");
     return z.NEVER;
   });
 }

@@ -1,39 +1,44 @@
+/**
+ * Branded types for identifiers and counters, with their parsers and generators. The brands let the compiler reject one
+ * kind of id where another is expected.
+ */
+
 import { invariant } from "./invariant.ts";
 import { type RandomSource, systemRandom } from "./random-source.ts";
 
 /** A node's name in the configuration: 1 to 32 of `a-z`, `0-9` and `-`, not starting with `-`. */
 export type NodeId = Brand<string, "NodeId">;
-/** A depositor: UUID v4. */
+/** A client (an account): UUID v4. */
 export type ClientId = Brand<string, "ClientId">;
 /** The bytes of one version of one file: UUID v4, never used twice. */
 export type BlobId = Brand<string, "BlobId">;
-/** An upload in parts: the id of the node that keeps it, a dot, and a UUID v4. */
+/** An upload in parts: the id of the node that stores it, a dot, and a UUID v4. */
 export type UploadId = Brand<string, "UploadId">;
 /** A proposal, with the same id in every retry: UUID v4. */
 export type CommandId = Brand<string, "CommandId">;
-/** One incarnation of a node, that of its data directory: UUID v4, made when the directory is initialised. */
+/** One data directory of a node: UUID v4, generated when the directory is initialised. */
 export type Incarnation = Brand<string, "Incarnation">;
-/** The group a data directory belongs to: UUID-shaped digest of the founding roster. */
+/** The cluster that a data directory belongs to: a digest of the founding members, formatted as a UUID. */
 export type ClusterId = Brand<string, "ClusterId">;
-/** The state of a catalog that a backup holds: 32 hexadecimal digits. */
+/** Identifies the catalog state in a backup: 32 hexadecimal digits. */
 export type BackupId = Brand<string, "BackupId">;
 
-/** Grows with every election, from 0. */
+/** A Raft term. Starts at 0 and increases with every election. */
 export type Term = Brand<number, "Term">;
 /** The position of an entry in the replicated log, from 1; 0 stands for "before the first". */
 export type LogIndex = Brand<number, "LogIndex">;
-/** Grows with every change of a file, cluster-wide: the index of the entry that changed it. */
+/** The version of a file: the index of the log entry that last changed it. Increases cluster-wide. */
 export type Version = Brand<number, "Version">;
-/** The number a node gave to one blob it made durable; grows on that node, across restarts too. */
+/** The sequence number that a node assigns to a blob it has made durable. Increases per node, even across restarts. */
 export type Staged = Brand<number, "Staged">;
-/** How many replicas a file should have: a whole number from 1. */
+/** How many replicas a file should have: an integer ≥ 1. */
 export type ReplicaCount = Brand<number, "ReplicaCount">;
 /** A SHA-256 digest as 64 lower-case hexadecimal digits. */
 export type Sha256 = Brand<string, "Sha256">;
 
 const uuidV4 = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 
-/** Each parser answers the branded value, or undefined when the text or number is not one. */
+/** Each parser returns the branded value, or undefined if the input is invalid. */
 export const parseNodeId = parserOf<NodeId>(/^[a-z0-9][a-z0-9-]{0,31}$/);
 export const parseClientId = parserOf<ClientId>(uuidV4);
 export const parseBlobId = parserOf<BlobId>(uuidV4);
@@ -54,19 +59,19 @@ function parserOf<Id extends string>(pattern: RegExp): (text: string) => Id | un
   return (text) => (pattern.test(text) ? (text as Id) : undefined);
 }
 
-/** The node that keeps the upload. */
+/** Returns the node that stores the upload. */
 export function nodeOfUpload(uploadId: UploadId): NodeId {
   return uploadId.slice(0, uploadId.indexOf(".")) as NodeId;
 }
 
-/** The branded whole number ≥ 0; for values of our own making, so anything else is a bug. */
+/** Each function brands an integer ≥ 0. They are for internal values only: an invalid value is a bug. */
 export const term = brandedInteger<Term>;
 export const logIndex = brandedInteger<LogIndex>;
 export const version = brandedInteger<Version>;
 export const staged = brandedInteger<Staged>;
 
 function brandedInteger<Branded extends number>(value: number): Branded {
-  invariant(Number.isSafeInteger(value) && value >= 0, () => `not a whole number from 0: ${value}`);
+  invariant(Number.isSafeInteger(value) && value >= 0, () => `expected a non-negative integer, got ${value}`);
   return value as Branded;
 }
 
@@ -84,5 +89,5 @@ function newUuid<Id extends string>(random: RandomSource = systemRandom): Id {
 
 declare const brand: unique symbol;
 
-/** A value of type `T` that only its own parser can make, so that two kinds of `T` are never interchanged. */
+/** A `T` that only its own parser can create, so that different kinds of `T` cannot be mixed up. */
 export type Brand<T, Name extends string> = T & { readonly [brand]: Name };

@@ -1,14 +1,18 @@
+/**
+ * The source of random numbers, UUIDs and secrets. It is injected so that tests and the simulator can be deterministic.
+ */
+
 import { randomBytes } from "node:crypto";
 import { v4 } from "@lukeed/uuid/secure";
 import type { Random } from "./clock.ts";
 
-/** Injected randomness: production code uses no other. */
+/** The only source of randomness in production code. */
 export interface RandomSource {
-  /** Uniform in [0, 1), for delays and the like: nothing secret. */
+  /** Uniform in [0, 1), for jitter and similar uses. Not suitable for secrets. */
   readonly random: Random;
-  /** A UUID v4 that was never drawn before, anywhere. */
+  /** Returns a globally unique UUID v4. */
   uuid(): string;
-  /** Bytes that cannot be guessed. */
+  /** Returns cryptographically secure random bytes. */
   secret(sizeBytes: number): Buffer;
 }
 

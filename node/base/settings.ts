@@ -1,50 +1,55 @@
-/** The settings of the S3 door. */
+/**
+ * Types and defaults of the settings that the layers receive. They are declared here because the layers may not import
+ * `node/config/`, which parses the configuration file.
+ */
+
+/** The settings of the S3 API. */
 export interface S3Settings {
-  /** Domains that take a bucket's name in front: `photos.s3.example.org`. */
+  /** Domains for virtual-hosted requests, where the bucket name is a subdomain: `photos.s3.example.org`. */
   readonly domains: readonly string[];
-  /** The replica count of S3's own storage classes. */
+  /** Maps S3 storage classes to replica counts. */
   readonly storageClasses: Readonly<Record<string, number>>;
 }
 
-/** The time limits of consensus. */
+/** Raft's timing. */
 export interface RaftSettings {
   readonly heartbeatMs: number;
   readonly electionTimeoutMs: number;
 }
 
-/** The pace of repair and verification. */
+/** The timing and bandwidth of repair and scrub. */
 export interface RepairSettings {
-  /** A node silent for longer counts as lost. */
+  /** A node that is silent for longer than this counts as lost. */
   readonly graceMs: number;
   readonly scrubIntervalHours: number;
-  /** What repair may read or write on one node. */
+  /** The bandwidth limit for repair's reads and writes on one node. */
   readonly maxMiBPerSecond: number;
 }
 
 /** How often a node removes its orphaned blobs. */
 export interface GcSettings {
   /**
-   * The least time between two garbage collections. An orphaned blob is kept that long, because the deposit that it belongs
-   * to may not be in the log yet.
+   * The minimum time between two garbage collections. An orphaned blob is kept that long, because its deposit may not
+   * be in the log yet.
    */
   readonly collectEveryMs: number;
 }
 
 export const defaultGcSettings: GcSettings = { collectEveryMs: 10 * 60_000 };
 
-/** The memory for small files that a door received or sent lately. */
+/** The size of the cache for small files that this node recently received from or sent to clients. */
 export const defaultBlobCacheBytes = 32 << 20;
 
-/** Room that LevelDB needs to merge its tables, and that freeing the room of small blobs needs. */
+/** Free space reserved for LevelDB's compactions and for reclaiming the space of small blobs. */
 export const defaultMinFreeBytes = 256 << 20;
 
-/** What a node refuses. */
+/** The limits that a node enforces on uploads. */
 export interface Limits {
   readonly maxFileBytes: number;
-  /** A request whose body pauses for longer ends. */
+  /** A request is aborted if its body stalls for longer than this. */
   readonly uploadIdleMs: number;
-  /** An upload in parts that pauses for longer is deleted. */
+  /** An upload in parts is deleted if it is idle for longer than this. */
   readonly uploadExpiryMs: number;
-  /** Below this much free space a node takes no new bytes. */
+  /** A node with less free space than this accepts no new data. */
   readonly minFreeBytes: number;
 }

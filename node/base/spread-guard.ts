@@ -1,8 +1,12 @@
 /**
- * Spreading an object copies its own properties, and silently drops the getters of its class. The compiler cannot see that behind
- * an interface. So a record with getters calls `guardAgainstSpread`, and throws when it is spread, destructured with a rest, or
- * passed to `Object.assign`. Only tests turn this on: it costs about 0.2 µs for each record, and lists make them by the thousand.
+ * A test-only guard against spreading records that have getters. Spreading copies only own properties and silently
+ * drops the getters of the class, which the compiler cannot detect behind an interface.
+ *
+ * Such a record calls `guardAgainstSpread`. It then throws when it is spread, destructured with a rest element, or
+ * passed to `Object.assign`. The guard is off in production: it costs about 0.2 µs per record, and listings create
+ * thousands.
  */
+
 const guardKey = Symbol("spread guard");
 const guard: PropertyDescriptor = {
   enumerable: true,

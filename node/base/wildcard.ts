@@ -1,4 +1,6 @@
-/** Whether a text is what a pattern with at most one `*` stands for, which is any text: `https://*.example.org`. */
+/** Matches strings against simple wildcard patterns, such as the CORS origin `https://*.example.org`. */
+
+/** Whether `text` matches `pattern`. The pattern may contain one `*`, which matches any string. */
 export function matchesWildcard(pattern: string, text: string): boolean {
   const [start = "", end] = pattern.split("*");
   if (end === undefined) return text === pattern;

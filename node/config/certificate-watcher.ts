@@ -1,3 +1,8 @@
+/**
+ * Reloads the TLS certificate of the client-facing ports when its files change, and warns before it expires. Open
+ * connections are not interrupted, and invalid files leave the current certificate in use.
+ */
+
 import type { Server } from "node:tls";
 import { type Clock, repeatEvery } from "../base/clock.ts";
 import { hasCode } from "../base/errors.ts";
@@ -12,13 +17,13 @@ import {
   readPair,
 } from "./certificate.ts";
 
-/** Two small files are read again and compared: so it does not matter whether they are renamed, linked or written over. */
+/** Polling the contents of the two small files works whether they are renamed, relinked or overwritten. */
 const reloadEveryMs = 5000;
 const dayMs = 86_400_000;
 
 /**
- * ACME clients renew with a third or half of the lifetime left, so a quarter means that renewal has failed.
- * The alert DepositoCertificateEnds has the same threshold.
+ * ACME clients renew when a third or half of the lifetime remains, so a remaining quarter means that renewal has
+ * failed. The alert DepositoCertificateEnds has the same threshold.
  */
 function warnBeforeMs({ lifetimeMs }: Certificate): number {
   return Math.min(14 * dayMs, Math.max(0, lifetimeMs / 4));
@@ -32,12 +37,12 @@ export function registerCertificateMetrics(metrics: Metrics, watcher: Certificat
     );
   registerGauge(
     "deposito_tls_certificate_ends_seconds",
-    "When the certificate of this node's ports ends, in seconds since 1970",
+    "When the TLS certificate of this node expires, in seconds since 1970",
     ({ expiresAt }) => expiresAt.getTime(),
   );
   registerGauge(
     "deposito_tls_certificate_lifetime_seconds",
-    "How long that certificate is valid in all",
+    "The total validity period of the TLS certificate of this node",
     ({ lifetimeMs }) => lifetimeMs,
   );
 }
@@ -48,12 +53,11 @@ export interface CertificateWatcherOptions {
   readonly logger: Logger;
 }
 
-/** The certificate of a node's doors. Renewed files take effect while connections go on; what cannot be used changes nothing. */
 export class CertificateWatcher {
   readonly #options: CertificateWatcherOptions;
   readonly #servers = new Set<Server>();
   #current: Certificate;
-  /** What was found last and is of no use. */
+  /** The last invalid pair, remembered so that it is reported only once. */
   #rejectedPair: CertificatePair | undefined;
   #isUnreadable = false;
   #warnedMs = Number.NEGATIVE_INFINITY;
@@ -71,7 +75,7 @@ export class CertificateWatcher {
     return this.#current;
   }
 
-  /** Gives the server this certificate, and each later one until it closes. */
+  /** Installs the current certificate in `server`, and every renewed one until the server closes. */
   attach<S extends Server>(server: S): S {
     const { cert, key } = this.#current;
     server.setSecureContext({ cert, key });
@@ -84,7 +88,7 @@ export class CertificateWatcher {
     this.#stop();
   }
 
-  /** Reads the files again. */
+  /** Rereads the files, and installs them if they have changed and are valid. */
   reload(): void {
     const { files, logger } = this.#options;
     let found: CertificatePair | undefined;
@@ -94,7 +98,7 @@ export class CertificateWatcher {
     } catch (error) {
       if (!hasCode(error, "config-invalid")) throw error;
       if (found !== undefined || !this.#isUnreadable)
-        logger.warn(`the former certificate stays in use, because the new one cannot be: ${error.message}`);
+        logger.warn(`keeping the previous certificate, because the new one is unusable: ${error.message}`);
       this.#rejectedPair = found;
     }
     this.#isUnreadable = found === undefined;
@@ -116,11 +120,9 @@ export class CertificateWatcher {
     if (remainingMs > warnBeforeMs(this.#current) || nowMs - this.#warnedMs < dayMs) return;
     this.#warnedMs = nowMs;
     const ends = this.#current.expiresAt.toISOString();
-    if (remainingMs > 0) logger.warn(`the certificate in ${files.certificate} ends at ${ends}: renew it`);
+    if (remainingMs > 0) logger.warn(`the certificate in ${files.certificate} expires at ${ends}: renew it`);
     else
-      logger.error(
-        `the certificate in ${files.certificate} has ended at ${ends}, so clients refuse this node: renew it`,
-      );
+      logger.error(`the certificate in ${files.certificate} expired at ${ends}, so clients refuse this node: renew it`);
   }
 }
 

@@ -1,3 +1,8 @@
+/**
+ * Reads and validates a TLS certificate and its private key from PEM files. The errors name common mistakes, such as
+ * swapped files or an encrypted key.
+ */
+
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import { DepositoError } from "../base/errors.ts";
@@ -9,20 +14,19 @@ export interface CertificateFiles {
   readonly key: string;
 }
 
-/** The texts of these files. */
+/** The contents of the two PEM files. */
 export interface CertificatePair {
   readonly cert: string;
   readonly key: string;
 }
 
-/** What a server proves its name with. */
+/** A validated certificate with its key. */
 export interface Certificate extends CertificatePair {
-  /** Clients refuse it from then on. */
   readonly expiresAt: Date;
   readonly lifetimeMs: number;
 }
 
-/** @throws {DepositoError} `config-invalid`: why no server could use the two files. */
+/** @throws {DepositoError} `config-invalid`: the files are unreadable or are not a usable pair. */
 export function readCertificate(files: CertificateFiles): Certificate {
   return checkPair(readPair(files), files);
 }
@@ -41,13 +45,13 @@ export function checkPair({ cert, key }: CertificatePair, files: CertificateFile
     throw configError(
       isKeyOfChain
         ? `${files.certificate} must begin with the server's own certificate, and its chain must come after it`
-        : `the key in ${files.key} belongs to another certificate than the one in ${files.certificate}`,
+        : `the key in ${files.key} does not match the certificate in ${files.certificate}`,
     );
   }
   try {
     createSecureContext({ cert, key });
   } catch (error) {
-    throw configError(`${files.certificate} is of no use: ${(error as Error).message}`, error);
+    throw configError(`${files.certificate} cannot be used for TLS: ${(error as Error).message}`, error);
   }
   return {
     cert,
@@ -59,7 +63,7 @@ export function checkPair({ cert, key }: CertificatePair, files: CertificateFile
 
 const certificateBlocks = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*-----END [^-]*-----/g;
 
-/** The server's own one is the first. */
+/** Returns the certificates in file order. The first must be the server's own (leaf) certificate. */
 function parseCertificates(pem: string, path: string): readonly [X509Certificate, ...X509Certificate[]] {
   let certificates: readonly X509Certificate[];
   try {
@@ -71,21 +75,21 @@ function parseCertificates(pem: string, path: string): readonly [X509Certificate
   if (leaf !== undefined) return [leaf, ...chain];
   throw configError(
     pem.includes("PRIVATE KEY-----")
-      ? `${path} has a key, where the certificate belongs`
-      : `${path} has no whole certificate in PEM; from a .der or .cer file, openssl x509 -inform der -in FILE makes one`,
+      ? `${path} contains a private key instead of a certificate`
+      : `${path} contains no complete PEM certificate; convert a .der or .cer file with openssl x509 -inform der -in FILE`,
   );
 }
 
 function parsePrivateKey(pem: string, path: string): KeyObject {
   if (pem.includes("ENCRYPTED"))
     throw configError(
-      `the key in ${path} is encrypted, and a node that starts has no password: write it without one, with ` +
-        `openssl pkey -in ${path} -out FILE, readable by the node's account alone`,
+      `the key in ${path} is encrypted, but a node cannot ask for a password: decrypt it with ` +
+        `openssl pkey -in ${path} -out FILE, and make FILE readable only by the node's account`,
     );
   try {
     return createPrivateKey(pem);
   } catch (error) {
-    throw configError(`${path} has no whole key in PEM`, error);
+    throw configError(`${path} contains no complete PEM private key`, error);
   }
 }
 

@@ -1,3 +1,8 @@
+/**
+ * The schema and defaults of the cluster's configuration file. Loads the file, applies secrets from the environment,
+ * and reports all problems at once, each with the path of its setting.
+ */
+
 import { isIP } from "node:net";
 import { dirname, resolve } from "node:path";
 import { z } from "zod";
@@ -5,6 +10,7 @@ import { formatAddress } from "../base/addresses.ts";
 import { DepositoError } from "../base/errors.ts";
 import { type NodeId, parseNodeId } from "../base/ids.ts";
 import { defaultMinFreeBytes } from "../base/settings.ts";
+import { missingMessage, settingsErrorMap } from "../base/settings-errors.ts";
 import { encryptionModes, isLoopback } from "../peers/transport/encryption.ts";
 import { advertisedAddress, listenAddress, portSettings, wildcardAddressWarnings } from "./port-settings.ts";
 import { readJsonFile } from "./settings-file.ts";
@@ -13,7 +19,7 @@ import { readJsonFile } from "./settings-file.ts";
 export type Config = z.infer<typeof schema>;
 export type NodeConfig = Config["nodes"][number];
 
-/** Which setting each environment variable overrides, so that no secret needs to be in a file. */
+/** Maps environment variables to the settings they override, so that secrets can be kept out of the file. */
 export const secretVariables = {
   DEPOSITO_SECRET: "secret",
   DEPOSITO_OTHER_SECRET: "otherSecret",
@@ -22,10 +28,10 @@ export const secretVariables = {
 } as const;
 
 const secret = z.string().min(16, "must have at least 16 characters");
-// A header field loses the spaces at its ends.
+// HTTP strips leading and trailing spaces from a header value.
 const adminToken = secret.regex(
   /^(?! )[\x20-\x7e]*(?<! )$/,
-  "must be of printable ASCII characters, without a space first or last",
+  "must be printable ASCII, without a leading or trailing space",
 );
 const origin = z
   .string()
@@ -37,7 +43,10 @@ const node = z.strictObject({
   id: z.string().transform((text, context): NodeId => {
     const id = parseNodeId(text);
     if (id !== undefined) return id;
-    context.addIssue({ code: "custom", message: "must be 1 to 32 of a-z, 0-9 and -, not starting with -" });
+    context.addIssue({
+      code: "custom",
+      message: "must have 1 to 32 characters from a-z, 0-9 and -, and must not start with -",
+    });
     return z.NEVER;
   }),
   role: z.enum(["voter", "storage"]).default("voter"),
@@ -45,7 +54,7 @@ const node = z.strictObject({
   dataDir: z.string().min(1),
   api: portSettings,
   peer: portSettings,
-  /** The address of the S3 door; left out: none. */
+  /** The address of the S3 API. Without it, the node does not serve S3. */
   s3: portSettings.optional(),
 });
 
@@ -56,41 +65,42 @@ const raft = z
   })
   .prefault({});
 
-const schema = z.strictObject({
+/** Exported so that a test can enumerate the settings. */
+export const schema = z.strictObject({
   cluster: z.string().min(1).max(64),
   /** Nodes prove membership with it. */
   secret,
-  /** Accepted from other nodes too, while the secret is being changed. */
+  /** A second secret that peers may use during a rotation. */
   otherSecret: secret.optional(),
   /** Which connections between nodes are encrypted. */
   peerEncryption: z.enum(encryptionModes).default("auto"),
   /** Operators' bearer token. */
   adminToken,
-  /** Accepted too, while the token is being changed. */
+  /** A second token that is accepted during a rotation. */
   otherAdminToken: adminToken.optional(),
   registration: z.enum(["open", "admin"]).default("open"),
   /** Who may read a node's metrics. */
   metrics: z.enum(["open", "admin"]).default("open"),
-  /** Origins whose pages may use the API from a browser, besides a node's own, or `*` for all. */
+  /** Origins besides the node's own that may call the API from a browser, or `*` for all. */
   corsOrigins: z.array(origin).default([]),
-  /** Each change and each refusal gets a line there; left out: nowhere. */
+  /** The file that gets one line per change and per refusal. Without it, there is no audit log. */
   auditLog: z.string().min(1).optional(),
-  /** PEM files, for all ports that clients use; left out: these speak HTTP without TLS. */
+  /** PEM files for all client-facing ports. Without them, these ports serve plain HTTP. */
   tls: z.strictObject({ certificate: z.string().min(1), key: z.string().min(1) }).optional(),
-  /** Proxies whose `X-Forwarded-` fields are believed. */
+  /** Proxies whose `X-Forwarded-` headers are trusted. */
   trustedProxies: z.array(proxy).default([]),
   s3: z
     .strictObject({
-      /** What clients are told in place of a node's own address, as behind a proxy. */
+      /** The URL advertised to clients instead of the node's own address, for example behind a proxy. */
       url: z.url({ protocol: /^https?$/, error: "must be a URL such as https://s3.example.org" }).optional(),
       domains: z.array(z.hostname().toLowerCase()).default([]),
       storageClasses: z
-        .record(z.string().regex(/^[A-Z][A-Z0-9_]*$/, "must be like ONEZONE_IA"), z.int().min(1))
+        .record(z.string().regex(/^[A-Z][A-Z0-9_]*$/, "must be an upper-case name such as ONEZONE_IA"), z.int().min(1))
         .default({}),
     })
     .prefault({}),
   defaultReplicas: z.int().min(1).default(2),
-  /** The rule that new clients begin with: for how many days replaced and removed files are kept. */
+  /** The initial rule of new clients: how many days replaced and deleted files are kept. */
   keepVersionsDays: z.number().min(0).max(36_500).default(0),
   nodes: z.array(node).min(1),
   raft,
@@ -111,13 +121,13 @@ const schema = z.strictObject({
     .prefault({}),
 });
 
-/** What can be read of a file, however much else of it is wrong. */
+/** Extracts the valid parts of a file, so that conflicts can be reported even if other settings are invalid. */
 const lenientSchema = z.object({
   nodes: z.array(node.nullable().catch(null)).catch([]),
   raft: raft.nullable().catch(null),
 });
 
-/** Settings that are right alone, and do not go together. */
+/** Finds settings that are valid individually but conflict with each other. */
 function findConflicts(parsed: unknown): readonly z.core.$ZodIssue[] {
   const found: z.core.$ZodIssue[] = [];
   const report = (path: PropertyKey[], message: string) =>
@@ -131,7 +141,7 @@ function findConflicts(parsed: unknown): readonly z.core.$ZodIssue[] {
   const checkDuplicate = (path: PropertyKey[], kind: string, value: string): boolean => {
     const earlier = seen.get(`${kind} ${value}`);
     if (earlier === undefined) seen.set(`${kind} ${value}`, formatPath(path));
-    else report(path, `${value} is also ${earlier}`);
+    else report(path, `${value} is already used by ${earlier}`);
     return earlier !== undefined;
   };
   for (const [index, each] of nodes.entries()) {
@@ -139,7 +149,7 @@ function findConflicts(parsed: unknown): readonly z.core.$ZodIssue[] {
     const { id, api, peer, s3, dataDir } = each;
     const path = ["nodes", index];
     checkDuplicate([...path, "id"], "id", id);
-    // Directories are compared by name within one host; the lock finds two names of the same one.
+    // Directories are compared by path, per host. The directory lock detects two paths to the same directory.
     checkDuplicate([...path, "dataDir"], `directory of ${peer.host}`, dataDir);
     for (const [name, port] of Object.entries({ api, peer, s3 })) {
       if (port === undefined || checkDuplicate([...path, name], "address", formatAddress(advertisedAddress(port))))
@@ -150,21 +160,21 @@ function findConflicts(parsed: unknown): readonly z.core.$ZodIssue[] {
   return found;
 }
 
-/** As Express takes it for `trust proxy`. */
+/** Whether Express accepts `text` in its `trust proxy` setting. */
 function isProxy(text: string): boolean {
   if (["loopback", "linklocal", "uniquelocal"].includes(text)) return true;
   const [, ip = "", bits = "1"] = /^([^/]+)(?:\/(\d+))?$/.exec(text) ?? [];
   return isIP(ip) !== 0 && Number(bits) >= 1 && Number(bits) <= (isIP(ip) === 4 ? 32 : 128);
 }
 
-/** As browsers send it: a scheme and a host, without a path, and with a port only where it is not the scheme's own. */
+/** Whether `text` is an origin as browsers send it: scheme, host, a port only if it is not the default, and no path. */
 function isOrigin(text: string): boolean {
   return /^https?:/.test(text) ? URL.parse(text)?.origin === text : /^[a-z][a-z0-9+.-]*:\/\/[^/?#\s]+$/.test(text);
 }
 
 /**
  * Reads and validates a configuration file.
- * @throws {DepositoError} `config-invalid`: every problem with its path in the file, all at once.
+ * @throws {DepositoError} `config-invalid`: the message lists every problem with the path of its setting.
  */
 export function loadConfig(path: string, environment: NodeJS.ProcessEnv): Config {
   const read = readConfig(path, environment);
@@ -172,13 +182,16 @@ export function loadConfig(path: string, environment: NodeJS.ProcessEnv): Config
   throw new DepositoError("config-invalid", `${path}: ${read.problems.join("; ")}`);
 }
 
-/** The same with the problems one by one. @throws {DepositoError} `config-invalid`: the file cannot be read, or is not JSON. */
+/**
+ * Like `loadConfig`, but returns the problems as a list.
+ * @throws {DepositoError} `config-invalid`: the file cannot be read, or is not JSON.
+ */
 export function readConfig(
   path: string,
   environment: NodeJS.ProcessEnv,
 ): { readonly config: Config } | { readonly problems: readonly string[] } {
   const parsed = withOverrides(readJsonFile(path), environment);
-  const { data, error } = schema.safeParse(parsed);
+  const { data, error } = schema.safeParse(parsed, { error: settingsErrorMap });
   const issues = [...(error?.issues ?? []), ...findConflicts(parsed)];
   if (data === undefined || issues.length > 0)
     return { problems: issues.flatMap((issue) => describeIssue(issue, environment)) };
@@ -206,7 +219,7 @@ function openRegistrationWarning(
   );
 }
 
-/** What a node logs at its start about settings that are valid but probably unintended. */
+/** Returns the warnings that a node logs at startup about settings that are valid but probably unintended. */
 export function startupWarnings(config: Config, nodeConfig: NodeConfig): readonly string[] {
   return [...wildcardAddressWarnings(nodeConfig), openRegistrationWarning(config, nodeConfig)].filter(
     (text) => text !== undefined,
@@ -218,7 +231,7 @@ function withOverrides(parsed: unknown, environment: NodeJS.ProcessEnv): unknown
   const overridden: Record<string, unknown> = { ...parsed };
   for (const [variable, key] of Object.entries(secretVariables)) {
     const value = environment[variable];
-    // An empty variable of an optional setting means that there is none.
+    // An empty variable unsets an optional setting.
     if (value !== undefined) overridden[key] = value === "" && key.startsWith("other") ? undefined : value;
   }
   return overridden;
@@ -228,19 +241,19 @@ function describeIssue(issue: z.core.$ZodIssue, environment: NodeJS.ProcessEnv):
   if (issue.code === "unrecognized_keys")
     return issue.keys.map((key) => {
       const known = knownKeys().find((each) => each !== key && normalizeKey(each) === normalizeKey(key));
-      return `${formatPath([...issue.path, key])}: unknown key${known === undefined ? "" : `; it is written ${known}`}`;
+      return `${formatPath([...issue.path, key])}: unknown key${known === undefined ? "" : `; did you mean ${known}?`}`;
     });
   const path = formatPath(issue.path);
   const variable = Object.entries(secretVariables).find(([, key]) => key === path)?.[0];
-  const isMissing = issue.code === "invalid_type" && issue.message.endsWith("received undefined");
+  const isMissing = issue.message === missingMessage;
   if (isMissing && variable !== undefined)
     return [`${path}: missing; put it in the file, in ${variable}, or in a file for --secrets`];
-  // The value in the file may be right: the message must name the variable that secretVariables it.
+  // The value in the file may be valid, so the message must name the variable that overrides it.
   const isOverridden = variable !== undefined && environment[variable] !== undefined;
-  return [`${path}${isOverridden ? `, which ${variable} sets` : ""}: ${isMissing ? "missing" : issue.message}`];
+  return [`${path}${isOverridden ? `, which ${variable} sets` : ""}: ${issue.message}`];
 }
 
-/** The names of all settings, without their places. */
+/** Returns the keys of all settings at any depth, without their paths. */
 function knownKeys(): readonly string[] {
   const found: string[] = [];
   JSON.stringify(z.toJSONSchema(schema, { io: "input", unrepresentable: "any" }), (name, value: unknown) => {
@@ -250,12 +263,12 @@ function knownKeys(): readonly string[] {
   return found;
 }
 
-/** `grace_ms` and `GraceMS` mean `graceMs`. */
+/** Ignores case and separators, so that `grace_ms` and `GraceMS` match `graceMs`. */
 function normalizeKey(key: string): string {
   return key.replace(/[\s_-]/g, "").toLowerCase();
 }
 
-/** `nodes[0].api.port`, as a person would write it. */
+/** Formats a path like `nodes[0].api.port`. */
 function formatPath(path: readonly PropertyKey[]): string {
   const text = path.map((key) => (typeof key === "number" ? `[${key}]` : `.${String(key)}`)).join("");
   return text.replace(/^\./, "") || "(file)";

@@ -1,4 +1,8 @@
-/** The settings that say where a port of a node is reached by others, and where the node listens, if that differs. */
+/**
+ * The configuration of one port of a node (`api`, `peer` or `s3`): the address advertised to others, and optionally a
+ * different address to listen on.
+ */
+
 import { isIPv6 } from "node:net";
 import { z } from "zod";
 import { formatAddress, isWildcardAddress } from "../base/addresses.ts";
@@ -9,11 +13,11 @@ const host = z
   .min(1)
   .refine(
     (text) => !/[:[\]]/.test(text) || isIPv6(text),
-    "must be a name or an IP address alone, such as ::1: the port stands in port",
+    "must be a host name or an IP address such as ::1, without brackets or a port number",
   );
 const port = z.int().min(1).max(65_535);
 
-/** The address that others are told, and in `listen` what is different on the node's own machine. */
+/** `host` and `port` are advertised. `listen` overrides either of them for binding on the node's own machine. */
 export const portSettings = z
   .strictObject({
     host,
@@ -22,24 +26,24 @@ export const portSettings = z
   })
   .refine(({ host: advertised, listen }) => listen === undefined || !isWildcardAddress(advertised), {
     path: ["host"],
-    message:
-      "nothing can be reached at an address that means all of them: name this machine here, and keep that in listen",
+    message: "must not be a wildcard address: put this machine's name or address here, and the wildcard in listen.host",
   });
 export type PortSettings = z.infer<typeof portSettings>;
 
-/** Where others reach it. */
+/** Returns the address that peers and clients connect to. */
 export function advertisedAddress({ host: name, port: number }: PortSettings): Address {
   return { host: name, port: number };
 }
 
-/** Where the node listens. */
+/** Returns the address that the node binds. */
 export function listenAddress({ host: name, port: number, listen }: PortSettings): Address {
   return { host: listen?.host ?? name, port: listen?.port ?? number };
 }
 
 /**
- * What a node's configuration tells others that is of no use to them; it worked before `listen` existed, and still does.
- * Clients find S3 under the name by which they reached the node.
+ * Warns about advertised wildcard addresses, which other machines cannot connect to. They are accepted for
+ * compatibility with configurations that predate `listen`. The S3 port is exempt: clients find it under the host name
+ * by which they reached the node.
  */
 export function wildcardAddressWarnings({
   api,
@@ -47,7 +51,9 @@ export function wildcardAddressWarnings({
 }: Readonly<Record<"api" | "peer", PortSettings>>): readonly string[] {
   return Object.entries({ api, peer }).flatMap(([name, settings]) => {
     if (!isWildcardAddress(settings.host)) return [];
-    const advice = `write this machine's name or address into ${name}.host, and "listen": { "host": "${settings.host}" } beside it`;
-    return [`others are told to find ${name} at ${formatAddress(settings)}, which leads each to itself: ${advice}`];
+    const advice = `set ${name}.host to this machine's name or address, and add "listen": { "host": "${settings.host}" }`;
+    return [
+      `${name} is advertised at the wildcard address ${formatAddress(settings)}, which other machines cannot reach: ${advice}`,
+    ];
   });
 }

@@ -1,10 +1,16 @@
+/**
+ * Reads hand-edited files: JSON settings, environment files and PEM files. Accepts the encodings and line endings that
+ * common editors produce, and otherwise fails with the cause.
+ */
+
 import { readFileSync } from "node:fs";
 import { parseEnv } from "node:util";
 import { DepositoError } from "../base/errors.ts";
 
-// Reads files that people write, as any editor on any system saves them, or refuses them with the cause.
-
-/** Reads a JSON file; comments, trailing commas and unusual blanks are allowed. @throws {DepositoError} `config-invalid` */
+/**
+ * Reads a JSON file. Allows comments, trailing commas and Unicode whitespace.
+ * @throws {DepositoError} `config-invalid`
+ */
 export function readJsonFile(path: string): unknown {
   const text = readTextFile(path);
   try {
@@ -15,21 +21,28 @@ export function readJsonFile(path: string): unknown {
   }
 }
 
-/** Reads lines of names and values, as `node --env-file` does. @throws {DepositoError} `config-invalid` */
+/** Reads `NAME=value` lines, as `node --env-file` does. @throws {DepositoError} `config-invalid` */
 export function readEnvironmentFile(path: string): NodeJS.Dict<string> {
   const lines = readTextFile(path).split(/\r\n?|\n/);
   const badLine = lines.findIndex((line) => unquotedHash.test(line));
   if (badLine >= 0)
-    throw new DepositoError("config-invalid", `${path}, line ${badLine + 1}: put a value that has a # in quotes`);
+    throw new DepositoError(
+      "config-invalid",
+      `${path}, line ${badLine + 1}: a value that contains # must be in quotes`,
+    );
   return parseEnv(lines.join("\n"));
 }
 
-/** A `#` within a word: a comment to Node, and a part of the value to shells and systemd, so that two nodes would have two secrets. */
+/**
+ * Matches an unquoted `#` inside a word. Node starts a comment there, but shells and systemd keep it in the value, so
+ * two nodes could read different secrets.
+ */
 const unquotedHash = /^[^#=]+=\s*[^\s#'"`](?:[^#]*[^\s#])?#/;
 
 /**
- * Reads a PEM file, without byte-order marks: files that were joined into a chain may each have one. Text between the
- * blocks may be in any encoding. @throws {DepositoError} `config-invalid`
+ * Reads a PEM file and strips all byte-order marks, because each file concatenated into a chain may have had one. Text
+ * between the blocks may be in any encoding.
+ * @throws {DepositoError} `config-invalid`
  */
 export function readPemFile(path: string): string {
   const bytes = readSettingsBytes(path);
@@ -57,26 +70,26 @@ function readTextFile(path: string): string {
   }
 }
 
-/** The encoding by the byte-order mark, or by the zeros that ASCII has in UTF-16. */
+/** Detects the encoding from the byte-order mark, or from the zero bytes of ASCII characters in UTF-16. */
 function detectEncoding([first, second]: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";
   return "utf-8";
 }
 
-/** The first line that is not UTF-8. */
+/** Returns the number of the first line that is not valid UTF-8. */
 function firstInvalidLine(bytes: Buffer): number {
   const text = bytes.toString("utf8");
   return text.slice(0, text.indexOf("\ufffd")).split(/\r\n?|\n/).length;
 }
 
-/** Replaces comments, unusual blanks and trailing commas by blanks, so that errors still name the right places. */
+/** Replaces comments, Unicode whitespace and trailing commas with spaces, so that parse errors keep their positions. */
 function toStrictJson(text: string): string {
   const uncommented = blankOut(text, /\/\/[^\r\n]*|\/\*[^]*?\*\/|[^\S \t\r\n]/);
   return blankOut(uncommented, /,(?=\s*[}\]])/);
 }
 
-/** Replaces what `pattern` finds outside of strings by blanks. */
+/** Replaces matches of `pattern` outside string literals with spaces. */
 function blankOut(text: string, pattern: RegExp): string {
   const stringOrPattern = new RegExp(`("(?:[^"\\\\]|\\\\.)*")|${pattern.source}`, "g");
   return text.replaceAll(

@@ -1,29 +1,36 @@
+/**
+ * Tunes V8's garbage collector for a node that streams many buffers: fewer full collections in general, but earlier
+ * ones while buffers use much memory.
+ */
+
 import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { alignedDelay, type Clock } from "../base/clock.ts";
 
 /**
- * Makes V8 count buffers and heap against one limit. By default it collects garbage in the whole heap for every 64 MiB of new
- * buffers, which takes a third of the processor time of a node that passes bytes on. Memory use stays the same. It holds for
- * the whole process; call it at the start.
+ * Makes V8 count buffers and heap against one limit. By default V8 runs a full collection for every 64 MiB of new
+ * buffers, which costs a third of the CPU time of a streaming node. Memory use stays the same. Affects the whole
+ * process; call it at startup.
  */
 export function countBuffersInHeapLimit(): void {
   setFlagsFromString("--external-memory-accounted-in-global-limit");
-  // After an idle time V8 puts that limit only 30 % above what is in use, which a large file fills every few megabytes.
+  // After an idle period V8 sets that limit only 30 % above current use, so a large file would reach it every few
+  // megabytes.
   setFlagsFromString("--heap-growing-percent=200");
 }
 
-/** From here on buffers are collected sooner. */
+/** Above this much buffer memory, collections start earlier. */
 const highWatermarkBytes = 160 << 20;
-/** How much of its usual allowance V8 then uses before it collects. */
+/** Above the watermark, V8 starts a collection at this percentage of its usual allowance. */
 const earlyGcPercent = 30;
 const pollEveryMs = 250;
-/** While there are few buffers, and they have changed by less than `steadyBytes`. */
+/** The poll interval while buffer memory is below the watermark and has changed by less than `steadyBytes`. */
 const idlePollEveryMs = 1000;
 const steadyBytes = 256 << 10;
 
 /**
- * Has V8 begin to collect sooner while there are many buffers: on a busy machine it otherwise ends so late that memory use
- * doubles. Collection stays incremental, since a pause for a full one could cost a leader its place. The result ends it.
+ * Makes V8 start collecting earlier while buffers use much memory. Otherwise, on a busy machine, a collection finishes
+ * so late that memory use doubles. Collection stays incremental, because a full pause could cost a leader its
+ * leadership. Returns a function that stops the monitor.
  */
 export function startBufferGcMonitor(clock: Clock): () => void {
   let lastBytes = 0;

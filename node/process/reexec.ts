@@ -1,33 +1,35 @@
+/**
+ * Re-executes the command on the Node binary installed with the package if the running Node is too old. Node 20 must be
+ * able to load this file, so it uses no newer features.
+ */
+
 import { spawn } from "node:child_process";
 import { createRequire } from "node:module";
 
-// Node 20 reads this file, too, so it uses nothing that came later.
-
-/** The first that can be told which authority to trust while it runs (`cli/profile/certificate-authority.ts`). */
+/** The first version that can change its trusted CAs at run time (`cli/profile/certificate-authority.ts`). */
 const minNodeVersion = "24.5";
 const { platform, arch, version } = process;
-/** The exit code of a program whose libraries are not there. */
+/** The exit code of a program whose shared libraries are missing. */
 const loaderExitCode = 127;
 
-/** Whether the Node that runs this is too old for the rest. */
 export function isNodeTooOld(running = version): boolean {
   const [major = 0, minor = 0] = running.slice(1).split(".").map(Number);
   const [minMajor = 0, minMinor = 0] = minNodeVersion.split(".").map(Number);
   return major < minMajor || (major === minMajor && minor < minMinor);
 }
 
-/** Runs the command on the Node that is installed with the package, and ends as it does. */
+/** Runs the command on the bundled Node, forwards signals to it, and exits with its exit code or signal. */
 export function reexecOnBundledNode(): void {
   const node = findBundledNode();
-  if (node === undefined) return fail(`Node ${minNodeVersion} or newer is needed, and this is ${version}`);
+  if (node === undefined) return fail(`Node ${minNodeVersion} or newer is required, but this is ${version}`);
   const child = spawn(node, process.argv.slice(1), { stdio: "inherit" });
   const signals: readonly NodeJS.Signals[] = ["SIGINT", "SIGTERM", "SIGHUP"];
   const forward = (signal: NodeJS.Signals) => void child.kill(signal);
   for (const signal of signals) process.on(signal, forward);
-  child.on("error", ({ message }) => fail(`${node} does not run here: ${message}`));
+  child.on("error", ({ message }) => fail(`cannot run ${node}: ${message}`));
   child.on("exit", (code, signal) => {
     for (const forwarded of signals) process.off(forwarded, forward);
-    if (code === loaderExitCode) fail(`${node} lacks a library of this system: install libatomic (Debian: libatomic1)`);
+    if (code === loaderExitCode) fail(`${node} needs a missing system library: install libatomic (Debian: libatomic1)`);
     if (signal === null) process.exitCode = code ?? 1;
     else process.kill(process.pid, signal);
   });
@@ -39,7 +41,7 @@ function findBundledNode(): string | undefined {
     try {
       return resolve(`${name}/bin/node`);
     } catch {
-      // There is no such package for this machine, or it was left out.
+      // The package does not exist for this platform, or was not installed.
     }
   }
   return undefined;

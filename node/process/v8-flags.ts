@@ -1,3 +1,5 @@
+/** Sets the V8 flags that keep a serving node's code optimized. `main.ts` applies them for `deposito serve`. */
+
 import { createHook } from "node:async_hooks";
 import { setFlagsFromString } from "node:v8";
 
@@ -5,24 +7,24 @@ const memoryReducerDelayMs = 10 * 60_000;
 const pinnedTicks: object[] = [];
 
 /**
- * Has V8 gather what it needs for fast code from the first call of a function on. By default it begins after some calls, but much
- * of a node runs only once for each change or heartbeat. Call it before anything else is loaded, because compiled code is kept
- * for one set of flags.
+ * Makes V8 collect type feedback from the first call of a function. By default V8 starts after several calls, but much
+ * of a node's code runs only once per change or heartbeat. Call this before loading other modules, because cached
+ * compiled code is valid for only one set of flags.
  */
 export function setV8Flags(): void {
-  // First, or V8 would note the shapes that the very first tick passes through.
+  // Must come first, or V8 would record the intermediate shapes of the very first tick object.
   pinTickObjectShape();
   setFlagsFromString("--no-lazy-feedback-allocation");
-  // When V8 gives memory back after some idle seconds, compiled code goes with it, and the next requests cost a tenth more.
+  // V8's memory reducer runs after a few idle seconds and discards compiled code, so the next requests cost 10 % more.
   setFlagsFromString(`--gc-memory-reducer-start-delay-ms=${memoryReducerDelayMs}`);
-  // Node 24 does not know this one, and would print an error.
+  // Node 24 does not have this flag, and would print an error.
   if (Number.parseInt(process.versions.node, 10) >= 26)
     setFlagsFromString(`--memory-reducer-delay-ms=${memoryReducerDelayMs}`);
 }
 
 /**
- * Keeps one of the objects that `process.nextTick` makes. Without one, a garbage collection drops their shape, V8 takes the
- * next ones for another kind, and from then on each tick of every stream takes seven times as long.
+ * Keeps one `process.nextTick` object alive. Otherwise a garbage collection drops the shape of these objects, V8 treats
+ * later ones as a different type, and every tick of every stream then takes seven times as long.
  */
 function pinTickObjectShape(): void {
   // A hook that tracks promises, however briefly, keeps V8 from ever inlining `async` and `await` in this process.

@@ -1,3 +1,8 @@
+/**
+ * The startup step for a data directory that does not belong to a cluster yet. The node either founds a cluster with
+ * the other configured nodes, possibly from a backup, or joins an existing one.
+ */
+
 import { restoredCatalogWrites } from "../backup/restore-catalog.ts";
 import { invariant } from "../base/invariant.ts";
 import { foundingWrites } from "../catalog/apply/apply.ts";
@@ -8,7 +13,7 @@ import type { PeerClient } from "../peers/types.ts";
 import type { DataDirectory, NodeIdentity } from "../storage/types.ts";
 import type { NodeContext } from "./node-context.ts";
 
-/** Brings a directory without a group into one: founds it with the other nodes, or joins it. */
+/** Waits until the node can found or join a cluster, and records that cluster in the data directory. */
 export async function bootstrap(context: NodeContext, directory: DataDirectory, peers: PeerClient): Promise<void> {
   const { config, logger, environment, late, stop } = context;
   const outcome = await agreeOnFounding({
@@ -32,7 +37,7 @@ export async function bootstrap(context: NodeContext, directory: DataDirectory, 
   if (outcome.type === "join") {
     const { clusterId } = outcome.roster;
     await directory.join(clusterId);
-    logger.info({ cluster: clusterId }, "joining the group");
+    logger.info({ cluster: clusterId }, "joining the cluster");
     return;
   }
   const { founding } = outcome;
@@ -46,18 +51,18 @@ export async function bootstrap(context: NodeContext, directory: DataDirectory, 
       members: founding.members.map(({ id }) => id),
       backup: restored,
     },
-    "group founded",
+    "cluster founded",
   );
 }
 
-/** This node's description of itself. */
+/** Returns this node's member information, as announced to peers. */
 export function describeSelf({ nodeConfig }: NodeContext, directory: DataDirectory): MemberInfo {
   const { id, role, zone, api, peer } = nodeConfig;
   const { incarnation } = identityOf(directory);
   return { id, role, zone, api: advertisedAddress(api), peer: advertisedAddress(peer), incarnation };
 }
 
-/** The identity of a claimed directory. */
+/** Returns the identity of the data directory, which must already be claimed. */
 export function identityOf({ identity, path }: DataDirectory): NodeIdentity {
   invariant(identity !== undefined, () => `${path} has no identity`);
   return identity;

@@ -1,3 +1,5 @@
+/** Loads the built files of the web console from disk and caches them, gzipped and with ETags, for the API to serve. */
+
 import { createHash } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
 import { extname, join } from "node:path";
@@ -7,12 +9,14 @@ import mimeTypes from "mime-types";
 import type { PageFile, PageFiles } from "../api/http/pages/page-files.ts";
 import { defaultMediaType } from "../base/media-type.ts";
 
-/** Where `scripts/build-console.ts` puts the page; beside this code, in the repository and in the package. */
+/**
+ * The output folder of `scripts/build-console.ts`. The relative path is the same in the repository and in the package.
+ */
 const pageFolder = join(import.meta.dirname, "..", "..", "console", "page");
 
 /**
- * The built console, read at the first request and kept, so that a start does not wait for it. While it is missing,
- * each request looks again, because `npm start` builds it while the nodes start.
+ * Returns a loader that reads the console on the first request, so that startup does not wait for it. While the console
+ * is missing, every request retries, because `npm start` builds it while the nodes start.
  */
 export function createConsoleLoader(folder = pageFolder): () => Promise<PageFiles | undefined> {
   let reading: Promise<PageFiles | undefined> | undefined;
@@ -23,7 +27,7 @@ export function createConsoleLoader(folder = pageFolder): () => Promise<PageFile
       files = await attempt;
       return files;
     } finally {
-      // A failure is not kept either: it may have been a lack of descriptors.
+      // Failures are not cached either: the process may only have run out of file descriptors.
       if (files === undefined && reading === attempt) reading = undefined;
     }
   };
@@ -32,7 +36,7 @@ export function createConsoleLoader(folder = pageFolder): () => Promise<PageFile
 async function readPage(folder: string): Promise<PageFiles | undefined> {
   try {
     const entries = await readdir(folder, { recursive: true, withFileTypes: true });
-    // Files without an ending are the build's own notes.
+    // Files without an extension are the build's own metadata.
     const paths = entries
       .filter((entry) => entry.isFile() && extname(entry.name) !== "")
       .map((entry) => join(entry.parentPath, entry.name));

@@ -1,3 +1,8 @@
+/**
+ * Everything that is injected into a node: clock, randomness, disk, network and tuning. Production uses
+ * `systemEnvironment`; the simulator runs the same node code in a simulated environment.
+ */
+
 import { type Clock, systemClock } from "../base/clock.ts";
 import { type RandomSource, systemRandom } from "../base/random-source.ts";
 import { defaultBlobCacheBytes, defaultGcSettings, type GcSettings } from "../base/settings.ts";
@@ -10,20 +15,17 @@ import type { StorageDisk } from "../storage/disk/storage-disk.ts";
 import { systemDisk } from "../storage/system/system-disk.ts";
 import { type Network, systemNetwork } from "./network.ts";
 
-/**
- * The injected clock, randomness, disk and network of a node. The simulator runs the same composition in another
- * environment, so nothing else may use them.
- */
+/** A node must access time, randomness, disk and network only through this interface, or it cannot be simulated. */
 export interface Environment {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly network: Network;
   readonly disk: StorageDisk;
   readonly newMetrics: () => Metrics;
-  /** The highest level that this node can follow: that of its build, except in tests of upgrades. */
+  /** The highest level that this node supports: that of its build, except in upgrade tests. */
   readonly level: number;
   readonly tuning: ReplicationTuning;
-  /** Only what differs from the usual. */
+  /** Overrides of the default storage tuning. */
   readonly storage: Partial<StorageTuning>;
   readonly gcSettings: GcSettings;
   readonly blobCacheBytes: number;
@@ -31,7 +33,7 @@ export interface Environment {
   readonly witness: ReplicationObserver | undefined;
 }
 
-/** The machine that the process runs on. */
+/** The environment of the real machine. */
 export const systemEnvironment: Environment = {
   clock: systemClock,
   random: systemRandom,

@@ -1,3 +1,8 @@
+/**
+ * The startup step that connects a node to its cluster on every start. Wires up the replicated catalog (Raft), the peer
+ * streams, status gossip and the leader's supervisor, and detects a stale data directory.
+ */
+
 import { repeatEvery } from "../base/clock.ts";
 import type { DepositoError } from "../base/errors.ts";
 import type { NodeId } from "../base/ids.ts";
@@ -29,14 +34,14 @@ import { type LocalDisk, type NodeContext, type StoresWithCatalog, secretsOf } f
 const statusEveryMs = 1000;
 const maxQueuedFrameBytes = 64 << 20;
 
-/** This node's part in the group. */
+/** The components through which this node takes part in the cluster. */
 export interface ClusterParticipation {
   readonly replicated: ReplicatedCatalog;
   readonly gossip: GossipTable;
   readonly streams: AcceptingPeerStreams;
 }
 
-/** Opens the replicated catalog and the streams to the peers; `self` is this node's description of itself. */
+/** Opens the replicated catalog and the streams to the peers. `self` is this node's member information. */
 export async function joinCluster(
   context: NodeContext,
   parts: {
@@ -112,7 +117,8 @@ export async function joinCluster(
           replicated.compareCheckpoint(from, frame.status.checkpoint);
         } else {
           gossip.markSeen(from);
-          // The peer first reports what it knows of this node, whose directory may be an older copy that must not vote.
+          // Ignore a peer until its status has arrived. The status may show that this node's directory is a stale copy,
+          // which must not vote.
           if (!gossip.hasStatusOf(from) || late.isDirectoryForeign) return;
           if (frame.type === "raft" && frame.message.type === "read-index-request") clientTraffic.noteRemoteActivity();
           replicated.receive(from, frame);
@@ -128,7 +134,10 @@ export async function joinCluster(
     },
   });
   const reports = new LastReports(replicated);
-  /** The error if a peer's status shows that this node's data directory, or those of the others, are older copies. */
+  /**
+   * Returns an error if a peer's status shows that this node's data directory, or those of the other nodes, are stale
+   * copies.
+   */
   const detectStaleDirectory = (
     peer: NodeId,
     { heardReport, heardPromises }: NodeStatus,
@@ -141,7 +150,7 @@ export async function joinCluster(
     return peerLostReport(heardReport, reports.of(nodeConfig.id)) ? lostChangesError(nodeConfig.id) : undefined;
   };
   const sendStatus = (status: NodeStatus, to: NodeId) => {
-    // Sends nothing more, so that the peers' memory of this node also refuses its next start.
+    // A stale node sends no status, so that the peers keep what they know about it and its next start is refused too.
     if (late.isDirectoryForeign) return;
     const peerStatus = gossip.of(to)?.status;
     const peerHistory = {
@@ -176,7 +185,7 @@ export async function joinCluster(
     logger,
     onFatal: fatal,
   });
-  // Together, because the supervisor waits for requests that only the replicated catalog can end.
+  // Stopped concurrently: the supervisor waits for requests that only stopping the replicated catalog aborts.
   resources.defer(async () => {
     await Promise.all([supervisor.stop(), replicated.stop()]);
   });
@@ -191,7 +200,7 @@ export async function joinCluster(
   return { replicated, gossip, streams };
 }
 
-/** This node's present status. */
+/** Builds the status that this node gossips to its peers. */
 function buildLocalStatus(
   { nodeConfig, config, environment, late, carryOver }: NodeContext,
   replicated: ReplicatedCatalog,

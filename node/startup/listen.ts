@@ -1,3 +1,5 @@
+/** Binds a server to its address, with errors that an operator can act on, and shuts an HTTP server down gracefully. */
+
 import { once } from "node:events";
 import type { Server } from "node:http";
 import type { AddressInfo, Server as SocketServer } from "node:net";
@@ -8,14 +10,14 @@ import type { Address } from "../catalog/model/types.ts";
 import { isLoopback } from "../peers/transport/encryption.ts";
 
 /**
- * The most connections that wait to be accepted, if the system allows as many. Further ones are retried after 1, 3 and
- * 7 seconds, which makes a health check look like that of a hanging node.
+ * The maximum number of pending connections, if the system allows that many. Further connections are retried after 1, 3
+ * and 7 seconds, so a health check would make the node look hung.
  */
 const listenBacklog = 4096;
 
 /**
- * Listens on the address. Later failures to accept a connection, for lack of memory or descriptors, are logged.
- * @throws {DepositoError} `port-in-use`, `config-invalid` for an address that is not this machine's.
+ * Listens on the address. Later accept failures, such as running out of memory or file descriptors, are logged.
+ * @throws {DepositoError} `port-in-use`; `config-invalid` if the address does not belong to this machine.
  */
 export async function listen(
   server: SocketServer,
@@ -28,11 +30,11 @@ export async function listen(
   try {
     server.listen({ port, host, backlog: listenBacklog });
     await once(server, "listening");
-    server.on("error", (error) => logger.warn({ err: error }, `${portName} could not take a connection`));
+    server.on("error", (error) => logger.warn({ err: error }, `${portName} could not accept a connection`));
     const { address } = server.address() as AddressInfo;
     if (isLoopback(address) && !isLoopback(host))
       logger.warn(
-        `${portName} can be reached from this machine only: ${host} is ${address} here; correct /etc/hosts, or configure an address`,
+        `${portName} can be reached from this machine only: ${host} resolves to ${address}; correct /etc/hosts, or configure an address`,
       );
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code;
@@ -57,11 +59,13 @@ export async function listen(
 
 const closeIdleEveryMs = 50;
 
-/** Accepts no new connection; resolves when the requests under way have ended, or were cut off after `timeoutMs`. */
+/**
+ * Stops accepting connections. Resolves when the requests in flight have finished, or were cut off after `timeoutMs`.
+ */
 export async function closeServer(server: Server, timeoutMs: number): Promise<void> {
   const closed = new Promise<void>((resolve) => server.close(() => resolve()));
-  // A connection that is kept alive would otherwise bring more requests, and be cut off in one of them. Requests with
-  // `Expect: 100-continue` come as `checkContinue`, where there is a listener for that.
+  // Otherwise a keep-alive connection would carry more requests and be cut off during one. Requests with
+  // `Expect: 100-continue` arrive as `checkContinue` events if that event has a listener.
   for (const event of ["request", "checkContinue"])
     if (server.listenerCount(event) > 0)
       server.prependListener(event, (_request, response) => response.setHeader("Connection", "close"));

@@ -1,11 +1,16 @@
+/**
+ * The startup step that converts a catalog written by the first release to the current format. Progress is shown at
+ * `/readyz`.
+ */
+
 import { hasCode } from "../base/errors.ts";
 import { migrateCatalogFormat } from "../storage/catalog/format-migration.ts";
 import type { CatalogStore, OpenedStores } from "../storage/types.ts";
 import type { LateBindings, NodeContext } from "./node-context.ts";
 
 /**
- * Takes over the data of the first release, where this is such; how far it is shows at `/readyz`.
- * @throws why the node stops, if it does so meanwhile: its next run begins again.
+ * Migrates the catalog if it has the old format, and returns the catalog to use.
+ * @throws the abort reason if the node is stopped during the migration; the next start repeats the migration.
  */
 export async function migrateCatalog(
   { logger, late, stop }: Pick<NodeContext, "logger" | "stop"> & { readonly late: Pick<LateBindings, "waitReason"> },
@@ -19,11 +24,11 @@ export async function migrateCatalog(
       logger,
       onProgress: (percent) => {
         stop.throwIfAborted();
-        late.waitReason = `the data gets the format of this release: ${percent} % is done`;
+        late.waitReason = `migrating the data to the format of this release: ${percent} % done`;
       },
     });
   } catch (error) {
-    // The next run of the node installs it from a peer.
+    // The next run of the node then fetches a catalog from a peer.
     if (hasCode(error, "catalog-damaged")) await stores.markCatalogDamaged();
     throw error;
   } finally {

@@ -1,3 +1,8 @@
+/**
+ * The `Network` interface, through which a node opens its ports and connects to peers, and its implementation on real
+ * sockets. The simulator injects its own implementation.
+ */
+
 import type { Server } from "node:http";
 import { createApi } from "../api/http/api.ts";
 import { createStartupServer, type StartupServerOptions } from "../api/http/startup-server.ts";
@@ -14,21 +19,20 @@ import type { PeerClient } from "../peers/types.ts";
 import { createConsoleLoader } from "./console-page.ts";
 import { closeServer, listen } from "./listen.ts";
 
-/** Accepts nothing new; resolves when everything under way has ended, or was cut off after `timeoutMs`. */
+/** Stops accepting work. Resolves when the requests in flight have finished, or were cut off after `timeoutMs`. */
 export type CloseServer = (timeoutMs: number) => Promise<void>;
 
-/** The injected network of a node. */
 export interface Network {
   /**
-   * Answers clients and operators with the reasons why the node does not serve yet. @throws {DepositoError} like
-   * `openHttpApi`.
+   * Starts a server that responds with the reasons why the node is not ready.
+   * @throws {DepositoError} like `openHttpApi`.
    */
   openStartupServer(address: Address, options: StartupServerOptions): Promise<CloseServer>;
-  /** Answers peers from now on. @throws {DepositoError} `port-in-use`, `config-invalid` */
+  /** Starts serving peers. @throws {DepositoError} `port-in-use`, `config-invalid` */
   openPeerPort(address: Address, options: PeerPortOptions): Promise<CloseServer>;
-  /** Answers clients and operators from now on. @throws {DepositoError} `port-in-use`, `config-invalid` */
+  /** Starts serving the HTTP API. @throws {DepositoError} `port-in-use`, `config-invalid` */
   openHttpApi(address: Address, options: ApiOptions): Promise<CloseServer>;
-  /** Answers programs that speak S3 from now on. @throws {DepositoError} `port-in-use`, `config-invalid` */
+  /** Starts serving the S3 API. @throws {DepositoError} `port-in-use`, `config-invalid` */
   openS3Api(address: Address, options: S3Options): Promise<CloseServer>;
   peerClient(options: PeerClientOptions): PeerClient;
   peerStreams(options: PeerStreamsOptions): AcceptingPeerStreams;
@@ -36,7 +40,7 @@ export interface Network {
 
 const pages = { consolePage: createConsoleLoader() };
 
-/** HTTP for clients, and the wire of `peers/` between nodes. */
+/** Uses HTTP for clients, and the protocol of `peers/` between nodes. */
 export const systemNetwork: Network = {
   openStartupServer: (address, options) =>
     open(createStartupServer({ ...options, ...pages }), address, "the API port", options.logger),

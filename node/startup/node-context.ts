@@ -1,3 +1,5 @@
+/** The options of a node, and the state that `node.ts` shares with the startup steps in this folder. */
+
 import type { NodeId } from "../base/ids.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import type { Metrics } from "../base/telemetry/metrics.ts";
@@ -26,50 +28,52 @@ export interface NodeOptions {
   readonly environment: Environment;
   /** Aborted to stop gracefully. */
   readonly stop: AbortSignal;
-  /** A bug or a failed disk: ends the process at once, so that nothing more is promised. */
+  /** Exits the process immediately after a bug or a disk failure, so that nothing more is acknowledged. */
   readonly die: (error: unknown) => void;
 }
 
-/** What one run of the node leaves to the next. */
+/** State that survives a restart of the node within the process. */
 export interface CarryOver {
-  /** Ends what answers clients until the next run does. */
+  /** Closes the server that responds to clients between two runs. */
   closeStartupServer: CloseServer | undefined;
-  /** Whether the next run begins on a catalog that took the place of the present one. */
+  /** Whether the next run starts on a catalog that replaced the current one. */
   hasReplacedCatalog: boolean;
-  /** What the doors prove their name with; undefined: they speak HTTP without TLS. */
+  /** The TLS certificate of the client-facing ports. Undefined if they serve plain HTTP. */
   readonly certificate: CertificateWatcher | undefined;
 }
 
-/** Parts that are created later than the parts that use them. */
+/** Components and state that become available later than the components that use them. */
 export interface LateBindings {
-  /** What this node waits for before it belongs to a group. */
+  /** Why startup is waiting or still in progress. Reported to clients. */
   waitReason: string | undefined;
-  /** This node's introduction to others. */
+  /** Builds the response to a peer's `hello` call. */
   hello: (() => Hello) | undefined;
   replicated: ReplicatedCatalog | undefined;
-  /** The members of the group; undefined while this node has no catalog. */
+  /** The members of the cluster. Undefined while this node has no catalog. */
   members: (() => readonly MemberInfo[]) | undefined;
   services: ReturnType<PeerPortOptions["services"]>;
-  /** Set while this node has no catalog it can use. */
+  /** Set while this node has no usable catalog and is fetching one. */
   firstCatalog: InitialCatalogPull | undefined;
-  /** Set when the node ends to begin anew on this. */
+  /** The catalog to switch to. Set when the node shuts down in order to restart with it. */
   successor: CatalogReplacement | undefined;
-  /** False where the catalog came from a backup, until it knows which replicas are not on this disk. */
+  /** False after a restore from backup, until the node has determined which replicas are missing from its disk. */
   isCompared: boolean;
-  /** How far the scrub is; undefined before it runs. */
+  /** The scrub's progress. Undefined until the service exists. */
   scrub: (() => ScrubProgress) | undefined;
-  /** The door's counts; undefined before it opens. */
+  /** The API's request statistics. Undefined until the API opens. */
   requestStats: RequestLatencies | undefined;
-  /** Set when the catalog is damaged: answers from it must end. */
+  /** Set when the catalog is damaged. Requests in flight are then cut off instead of drained. */
   isCatalogDamaged: boolean;
-  /** Set when the data directory is an older copy, or another node's: it must neither vote nor acknowledge anything. */
+  /**
+   * Set when the data directory is a stale copy or belongs to another node. The node must then not vote or acknowledge.
+   */
   isDirectoryForeign: boolean;
 }
 
-/** Like `OpenedStores`, with a catalog for certain. */
+/** `OpenedStores` whose catalog is known to exist. */
 export type StoresWithCatalog = OpenedStores & { readonly catalog: CatalogStore };
 
-/** This node's blobs, and its free room. */
+/** This node's local storage: blobs, free space, scrub progress and unfinished uploads. */
 export interface LocalDisk {
   readonly blobs: BlobStore;
   readonly holder: BlobHolder;
@@ -78,20 +82,20 @@ export interface LocalDisk {
   readonly uploadFiles: UploadStore;
 }
 
-/** The context of all steps of the composition. */
+/** The context passed to every startup step. */
 export interface NodeContext extends NodeOptions {
   readonly nodeConfig: NodeConfig;
   readonly metrics: Metrics;
   readonly clientTraffic: ClientTraffic;
   readonly carryOver: CarryOver;
   readonly late: LateBindings;
-  /** Released in the opposite order when the node ends. */
+  /** Disposed in reverse order when the node shuts down. */
   readonly resources: AsyncDisposableStack;
   readonly fatal: (error: unknown) => void;
   readonly onCatalogFetched: (successor: CatalogReplacement) => void;
 }
 
-/** The secrets for proofs of membership, and the mode of encryption. */
+/** Extracts the secrets that prove cluster membership, and the peer encryption mode. */
 export function secretsOf({ secret, otherSecret, peerEncryption }: Config): ClusterSecrets {
   return { secret, otherSecret, peerEncryption };
 }

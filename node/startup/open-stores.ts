@@ -1,3 +1,8 @@
+/**
+ * The startup step that opens the Raft log and the catalog. If the catalog is missing, damaged or too old for the log,
+ * it fetches one from a peer.
+ */
+
 import { invariant } from "../base/invariant.ts";
 import { catalogReachesLog } from "../consensus/log/start-state.ts";
 import { blankHello } from "../consensus/membership/founding.ts";
@@ -11,10 +16,7 @@ import { describeSelf, identityOf } from "./bootstrap.ts";
 import { migrateCatalog } from "./migrate.ts";
 import type { NodeContext, StoresWithCatalog } from "./node-context.ts";
 
-/**
- * Opens the log and the catalog. Where that is missing, damaged or too old for the log, one is fetched from a peer; then the result is
- * undefined, and the node must run anew.
- */
+/** Returns the opened stores, or undefined if a catalog had to be fetched. The node must then restart to use it. */
 export async function openStores(
   context: NodeContext,
   directory: DataDirectory,
@@ -27,10 +29,10 @@ export async function openStores(
   if (catalog !== undefined && catalogReachesLog(catalog, log))
     return { ...stores, catalog: await migrateCatalog(context, stores, catalog) };
   const { logger, environment, late, stop } = context;
-  logger.warn("no usable catalog: installing it from a peer before taking part");
+  logger.warn("no usable catalog: fetching one from a peer before taking part in the cluster");
   const self = describeSelf(context, directory);
   const hadCatalog = log.recovered.base.index > 0;
-  // It may have been removed before it had a catalog: then it can be added again like any blank node.
+  // The node may have been removed before it ever had a catalog. It can then be added again like any blank node.
   if (!hadCatalog) late.hello ??= () => blankHello(self, undefined, environment.level);
   using removal = hadCatalog ? watchForRemoval(context, directory, { log, members, peers }) : undefined;
   late.firstCatalog = new InitialCatalogPull({
@@ -48,7 +50,9 @@ export async function openStores(
   return undefined;
 }
 
-/** Puts the fetched catalog in the place of the present one, now that nothing uses that any more. */
+/**
+ * Replaces the current catalog with the fetched one. Runs during shutdown, after all users of the catalog have closed.
+ */
 async function swapInFetchedCatalog({ environment, carryOver, late }: NodeContext): Promise<void> {
   const { successor, replicated, isDirectoryForeign } = late;
   if (successor === undefined) return;
@@ -65,12 +69,12 @@ function watchForRemoval(
   { log, members, peers }: { readonly log: LogStore; readonly members: MemberDirectory; readonly peers: PeerClient },
 ): RemovalWatch {
   const { nodeId: id, incarnation, clusterId } = identityOf(directory);
-  invariant(clusterId !== undefined, () => `${directory.path} belongs to no group`);
+  invariant(clusterId !== undefined, () => `${directory.path} belongs to no cluster`);
   return new RemovalWatch({
     self: { id, incarnation },
     clusterId,
     clusterName: config.cluster,
-    // Every catalog this node had was as new as the log's base, and listed it.
+    // Every catalog that this node ever had was at least as new as the log's base, and listed the node as a member.
     lastMemberIndex: log.recovered.base.index,
     addresses: () => members.addresses(),
     hello: (address) => peers.hello(address),

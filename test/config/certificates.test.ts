@@ -108,10 +108,13 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     certificate.reload();
     certificate.reload();
     assert.equal(said.length, 1);
-    assert.match(said[0] ?? "", /^the former certificate stays in use, .*fullchain\.pem has no whole certificate/);
+    assert.match(
+      said[0] ?? "",
+      /^keeping the previous certificate, .*fullchain\.pem contains no complete PEM certificate/,
+    );
     copyFileSync(next.certificate, files.certificate);
     certificate.reload();
-    assert.match(said[1] ?? "", /privkey\.pem belongs to another certificate than the one in .*fullchain\.pem/);
+    assert.match(said[1] ?? "", /privkey\.pem does not match the certificate in .*fullchain\.pem/);
     assert.equal(await ask(), first);
     copyFileSync(next.key, files.key);
     certificate.reload();
@@ -165,7 +168,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
         return said.length;
       };
       assert.deepEqual([quietDays, lateDays, lateDays].map(lookAfter), [0, 1, 1]);
-      assert.match(said[0] ?? "", /fullchain\.pem ends at .*: renew it/);
+      assert.match(said[0] ?? "", /fullchain\.pem expires at .*: renew it/);
       const metrics = createMetrics();
       registerCertificateMetrics(metrics, certificate);
       assert.ok((await metrics.metrics()).includes(`deposito_tls_certificate_lifetime_seconds ${days * 86_400}\n`));
@@ -190,7 +193,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
   test("an expired certificate, and one for other names, are refused by clients with the cause", async (t) => {
     const expired = await serving(t, issue(-1));
     await assert.rejects(expired.ask(), { code: "CERT_HAS_EXPIRED" });
-    assert.match(expired.said[0] ?? "", /has ended at .*, so clients refuse this node/);
+    assert.match(expired.said[0] ?? "", /expired at .*, so clients refuse this node/);
     const other = await serving(t, authority?.issue({ names: "DNS:n1.example.org" }));
     await assert.rejects(other.ask(), { code: "ERR_TLS_CERT_ALTNAME_INVALID" });
   });
@@ -225,10 +228,10 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     const cases: [CertificateFiles, RegExp][] = [
       [{ ...good, key: join(folder, "none.pem") }, /cannot read .*none\.pem/],
       [{ ...good, key: path("locked.pem", encrypted) }, /locked\.pem is encrypted.*openssl pkey -in/],
-      [{ ...good, key: other.key }, /belongs to another certificate/],
-      [{ ...good, certificate: good.key }, /has a key, where the certificate belongs/],
-      [{ ...good, key: good.certificate }, /has no whole key/],
-      [{ ...good, certificate: path("der.cer", Buffer.from([0x30, 0x82, 1])) }, /has no whole certificate in PEM/],
+      [{ ...good, key: other.key }, /does not match the certificate/],
+      [{ ...good, certificate: good.key }, /contains a private key instead of a certificate/],
+      [{ ...good, key: good.certificate }, /contains no complete PEM private key/],
+      [{ ...good, certificate: path("der.cer", Buffer.from([0x30, 0x82, 1])) }, /contains no complete PEM certificate/],
       [{ ...good, certificate: path("turned.pem", chain + own) }, /turned\.pem must begin with the server's own/],
     ];
     for (const [files, message] of cases)

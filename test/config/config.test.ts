@@ -88,7 +88,7 @@ describe("configuration", () => {
 
   test("an operators' token that no request could carry is refused", () => {
     for (const token of [" fedcba9876543210", "fedcba9876543210 ", "fedcba9876543210\r", "fedcba987654321\u00fc"])
-      assert.match(problemsOf({ ...valid, adminToken: token }), /adminToken: must be of printable ASCII/);
+      assert.match(problemsOf({ ...valid, adminToken: token }), /adminToken: must be printable ASCII/);
   });
 
   test("a second secret and token may be given while they are being changed, in the file or by the environment", () => {
@@ -157,11 +157,11 @@ describe("configuration", () => {
   test("a key in other letters is refused with the right ones, and one in a wrong place without", () => {
     const problems = problemsOf({ ...valid, Repair: {}, repair: { grace_ms: 1, secret: "" } });
     for (const problem of [
-      "Repair: unknown key; it is written repair",
-      "repair.grace_ms: unknown key; it is written graceMs",
+      "Repair: unknown key; did you mean repair?",
+      "repair.grace_ms: unknown key; did you mean graceMs?",
     ])
       assert.ok(problems.includes(problem), problems);
-    assert.ok(!problems.includes("written secret"), problems);
+    assert.ok(!problems.includes("did you mean secret"), problems);
   });
 
   test("two nodes may not share an id, an address or a directory", () => {
@@ -178,7 +178,12 @@ describe("configuration", () => {
       raft: { heartbeatMs: 200, electionTimeoutMs: 300 },
       nodes: [node, { ...node, zone: 1 }, node],
     });
-    for (const path of ["secret:", "raft.electionTimeoutMs:", "nodes[1].zone:", "nodes[2].id: n1 is also nodes[0].id"])
+    for (const path of [
+      "secret:",
+      "raft.electionTimeoutMs:",
+      "nodes[1].zone:",
+      "nodes[2].id: n1 is already used by nodes[0].id",
+    ])
       assert.ok(problems.includes(path), `${path} in ${problems}`);
     assert.ok(!problems.includes("nodes[1].id"), "what cannot be read is compared with nothing");
   });
@@ -213,7 +218,7 @@ describe("configuration", () => {
     assert.equal(load({ ...valid, nodes: ["n1", "n2"].map((id) => onMachine(id)) }).nodes.length, 2);
     assert.match(
       problemsOf({ ...valid, nodes: [onMachine("n1", 4001)] }),
-      /nodes\[0\]\.peer\.listen: 0\.0\.0\.0:4001 is also nodes\[0\]\.api\.listen/,
+      /nodes\[0\]\.peer\.listen: 0\.0\.0\.0:4001 is already used by nodes\[0\]\.api\.listen/,
     );
   });
 
@@ -222,11 +227,14 @@ describe("configuration", () => {
     for (const host of ["0.0.0.0", "::"]) {
       const api = { host, port: 4001 };
       const problems = problemsOf({ ...valid, nodes: [{ ...node, api: { ...api, listen: { port: 4002 } } }] });
-      assert.match(problems, /nodes\[0\]\.api\.host: nothing can be reached at .*: name this machine here/);
+      assert.match(problems, /nodes\[0\]\.api\.host: must not be a wildcard address: put this machine's name/);
       const [own] = load({ ...valid, nodes: [{ ...node, api }] }).nodes;
       assert.ok(own !== undefined);
       assert.deepEqual(listenAddress(own.api), api);
-      assert.match(wildcardAddressWarnings(own).join(), /others are told to find api at .*: write this machine's name/);
+      assert.match(
+        wildcardAddressWarnings(own).join(),
+        /api is advertised at the wildcard address .*: set api\.host to/,
+      );
     }
   });
 
@@ -252,7 +260,7 @@ describe("configuration", () => {
     for (const host of ["10.0.0.1:4001", "[::1]"])
       assert.match(
         problemsOf({ ...valid, nodes: [{ ...node, api: { host, port: 4001 } }] }),
-        /nodes\[0\]\.api\.host: must be a name or an IP address alone/,
+        /nodes\[0\]\.api\.host: must be a host name or an IP address .* without brackets/,
       );
   });
 

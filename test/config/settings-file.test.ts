@@ -46,7 +46,10 @@ test("Settings: lines of names and values are read as Node reads them", (t) => {
 
 test("Settings: a secret is never cut off at a #", (t) => {
   const path = saved(t, "# ours\nA=of-two#parts\n");
-  assert.throws(() => readEnvironmentFile(path), { code: "config-invalid", message: /, line 2: .* # in quotes$/ });
+  assert.throws(() => readEnvironmentFile(path), {
+    code: "config-invalid",
+    message: /, line 2: .* # must be in quotes$/,
+  });
   const quoted = saved(t, "A='of-two#parts'\nB=b #2#\nC=#3\n#D=d#4\nE=\"e#5\"");
   assert.deepEqual({ ...readEnvironmentFile(quoted) }, { A: "of-two#parts", B: "b", C: "", E: "e#5" });
 });

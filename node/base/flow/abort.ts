@@ -1,6 +1,8 @@
+/** Promise helpers for waits that an `AbortSignal` can cut short. */
+
 import type { Clock } from "../clock.ts";
 
-/** Resolves after `delayMs`, or as soon as `signal` aborts, which the caller checks afterwards. */
+/** Resolves after `delayMs`, or as soon as `signal` aborts. Never rejects: the caller must check the signal. */
 export function sleep(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) return resolve();
@@ -23,8 +25,8 @@ export function waitForAbort(signal: AbortSignal): Promise<void> {
 }
 
 /**
- * The result of `promise`, or a rejection with the signal's reason as soon as it aborts. The work itself goes on, and
- * its result is ignored.
+ * Returns the result of `promise`, or rejects with the signal's reason as soon as `signal` aborts. The work is not
+ * cancelled: it continues, and its result is ignored.
  */
 export async function unlessAborted<T>(signal: AbortSignal, promise: Promise<T>): Promise<T> {
   const { promise: aborted, reject } = Promise.withResolvers<never>();

@@ -1,26 +1,31 @@
+/**
+ * Throttles background work such as garbage collection and scrub, so that it does not slow down client requests. The
+ * work runs in short steps with pauses in between.
+ */
+
 import type { Clock } from "../clock.ts";
 import { sleep, unlessAborted } from "./abort.ts";
 
-/** Runs the pieces of long work in turns. */
+/** Schedules the steps of long-running work. */
 export interface Throttle {
-  /** The result of the piece. @throws the signal's reason if it aborts before the piece has begun. */
+  /** Runs one step and returns its result. @throws the signal's reason if the signal aborts before the step starts. */
   run<Result>(signal: AbortSignal, work: () => Promise<Result>): Promise<Result>;
 }
 
 export interface BackgroundThrottleOptions {
   readonly clock: Clock;
-  /** Whether there are no requests now. */
+  /** Whether the node currently has no client requests. */
   readonly isIdle: () => boolean;
-  /** While there are requests, the rest after a piece is so many times as long as the piece. */
+  /** While there are requests, the pause after a step is the step's duration times this factor. */
   readonly busyPauseFactor: number;
 }
 
-/** A rest is left even then, since another node may run on the same machine. */
+/** An idle node pauses too, because another node may run on the same machine. */
 const idlePauseFactor = 0.25;
-/** On a busy machine a piece lasts long by waiting; this bounds the rest after it, so that the work ends under any load. */
+/** On a busy machine, waiting makes steps slow. This cap on the pause ensures that the work finishes under any load. */
 const maxPauseMs = 100;
 
-/** For work that must not wait for clients. */
+/** Runs each step immediately, for work that must not yield to clients. */
 export const unthrottled: Throttle = {
   run: async (signal, work) => {
     signal.throwIfAborted();
@@ -29,16 +34,16 @@ export const unthrottled: Throttle = {
 };
 
 /**
- * Lets background work use the time that clients leave. All of it takes turns: a piece of some milliseconds, then a rest,
- * which is short while there are no requests and else many times as long as the piece.
+ * Runs the steps of all background work one at a time. A step takes a few milliseconds. The pause after it is short
+ * while the node is idle, and many times the step's duration while there are requests.
  *
  *   garbage collection ─┐
- *   scrub              ─┼─► in turn ──► piece ──► rest ──► piece ──► rest ──►
+ *   scrub              ─┼─► queue ──► step ──► pause ──► step ──► pause ──►
  *   count              ─┘
  */
 export class BackgroundThrottle implements Throttle {
   readonly #options: BackgroundThrottleOptions;
-  /** Resolves when all earlier pieces have had their turn. */
+  /** Resolves when all earlier steps have finished. */
   #queueTail: Promise<void> = Promise.resolve();
   #lastDurationMs = 0;
   #lastEndMs = 0;
@@ -63,8 +68,7 @@ export class BackgroundThrottle implements Throttle {
         this.#lastDurationMs = this.#lastEndMs - startMs;
       }
     } finally {
-      // An aborted piece keeps its place in the queue until the earlier ones are done, so that later ones do not
-      // overtake them.
+      // An aborted step stays in the queue until the earlier steps finish, so that later steps cannot overtake them.
       void previous.then(done.resolve);
     }
   }
@@ -73,14 +77,14 @@ export class BackgroundThrottle implements Throttle {
     const { clock, isIdle, busyPauseFactor } = this.#options;
     const pauseMs = Math.min(maxPauseMs, this.#lastDurationMs * (isIdle() ? idlePauseFactor : busyPauseFactor));
     const remainingMs = this.#lastEndMs + pauseMs - clock.monotonicMs();
-    // Between two pieces others have their turn, also where all that a piece needed was in memory.
+    // Always yield to the event loop between two steps, even if a step did no I/O.
     if (remainingMs > 0) await sleep(clock, remainingMs, signal);
     else if (this.#lastEndMs > 0) await new Promise<void>((resolve) => clock.defer(resolve));
     signal.throwIfAborted();
   }
 }
 
-/** The same pages, each made in a piece of its own. */
+/** Yields the items of `pages`, and fetches each one in a separate throttled step. */
 export async function* throttlePages<Page>(
   throttle: Throttle,
   signal: AbortSignal,

@@ -1,13 +1,15 @@
+/** A bandwidth limiter: delays work so that it stays within a given number of bytes per second. */
+
 import type { Clock } from "../clock.ts";
 
 /**
- * Limits work to so many bytes a second. Each piece may begin as soon as those before it are paid for, whatever its own
- * size: so one larger than a second's worth gets its turn too, and the rate holds over any longer time.
+ * Each transfer adds a debt of time, and may start as soon as the debt of earlier transfers has elapsed. So even a
+ * transfer larger than one second's budget is admitted, and the rate holds on average.
  */
 export class ByteThrottle {
   readonly #clock: Clock;
   readonly #bytesPerMs: number;
-  /** When all that was taken so far is paid for, on the monotonic clock. */
+  /** The monotonic time at which the debt of all charged bytes has elapsed. */
   #paidUntilMs = 0;
   readonly #waiters = new Set<() => void>();
   #isClosed = false;
@@ -17,17 +19,17 @@ export class ByteThrottle {
     this.#bytesPerMs = (maxMiBPerSecond * 1024 * 1024) / 1000;
   }
 
-  /** How long until all that was taken is paid for. */
+  /** How long a new transfer would have to wait. */
   get debtMs(): number {
     return Math.max(0, this.#paidUntilMs - this.#clock.monotonicMs());
   }
 
-  /** Counts bytes that do not wait for their turn here; a negative number gives back what was counted and did not move. */
+  /** Charges bytes without waiting. A negative number refunds bytes that were charged but not transferred. */
   charge(bytes: number): void {
     this.#paidUntilMs = Math.max(this.#clock.monotonicMs(), this.#paidUntilMs) + bytes / this.#bytesPerMs;
   }
 
-  /** Waits until `bytes` may be moved; false when this was closed meanwhile. */
+  /** Waits until `bytes` may be transferred. Returns false if the throttle has been closed. */
   async acquire(bytes: number): Promise<boolean> {
     const { debtMs } = this;
     this.charge(bytes);

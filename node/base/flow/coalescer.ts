@@ -1,14 +1,16 @@
+/**
+ * Delays a flush by a few event loop ticks, so that work arriving in the meantime can share one message or one disk
+ * sync.
+ */
+
 import type { Clock } from "../clock.ts";
 
-/** They take some microseconds on an idle event loop, and longer on a busy one, where more arrives meanwhile. */
+/** These ticks take microseconds on an idle event loop. On a busy loop they take longer, and more work arrives. */
 const maxTicks = 8;
-/** The most that work waits when the event loop is slow. */
+/** Caps the delay when the event loop is slow. */
 const maxDelayMs = 10;
 
-/**
- * Lets work wait for some turns of the event loop, so that what arrives meanwhile can share a message or a sync. While
- * work comes singly, it waits for one turn only.
- */
+/** Adapts the delay to the load: after a batch of a single item, the next flush waits only one tick. */
 export class Coalescer {
   readonly #clock: Clock;
   #ticks = maxTicks;
@@ -30,7 +32,7 @@ export class Coalescer {
     clock.defer(tick);
   }
 
-  /** So many pieces of work were taken together. */
+  /** Records how many items the last flush contained, which sets the next delay. */
   recordBatchSize(count: number): void {
     this.#ticks = count > 1 ? maxTicks : 1;
   }

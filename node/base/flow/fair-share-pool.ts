@@ -1,6 +1,8 @@
+/** Divides a limited resource, such as slots or bytes, among competing owners so that no owner can exhaust it. */
+
 /**
- * Places, or bytes, that owners compete for. An owner gets more only while at least as much is free as it has: alone it
- * can take half of them, and a new owner always finds some free (dynamic thresholds, Choudhury and Hahne 1998).
+ * An owner may acquire more only while its usage does not exceed the free amount. So a single owner can take half of
+ * the pool, and a new owner always finds some free (dynamic thresholds, Choudhury and Hahne 1998).
  */
 export class FairSharePool {
   readonly #used = new Map<string, number>();
@@ -11,7 +13,7 @@ export class FairSharePool {
     this.#free = count;
   }
 
-  /** False if the owner has its share, or so many are not free. */
+  /** Returns false if the owner would exceed its share, or if fewer than `count` units are free. */
   tryAcquire(owner: string, count = 1): boolean {
     if (!this.canAcquire(owner, count)) return false;
     this.charge(owner, count);
@@ -22,7 +24,9 @@ export class FairSharePool {
     return (this.#used.get(owner) ?? 0) + count <= this.#free;
   }
 
-  /** Counts places of an owner that cannot wait; a negative number gives them back. */
+  /**
+   * Adds to an owner's usage without checking its share, for work that cannot wait. A negative count releases units.
+   */
   charge(owner: string, count: number): void {
     const used = (this.#used.get(owner) ?? 0) + count;
     if (used > 0) this.#used.set(owner, used);
@@ -31,17 +35,17 @@ export class FairSharePool {
     if (count < 0) for (const listener of this.#releaseListeners) listener();
   }
 
-  /** Whether an owner has any. */
+  /** Whether the owner holds any units. */
   has(owner: string): boolean {
     return this.#used.has(owner);
   }
 
-  /** Gives back what `tryAcquire` gave. */
+  /** Releases units acquired with `tryAcquire`. */
   release(owner: string, count = 1): void {
     this.charge(owner, -count);
   }
 
-  /** Calls `listener` whenever some are free again. */
+  /** Calls `listener` whenever units are released. */
   onRelease(listener: () => void): void {
     this.#releaseListeners.push(listener);
   }

@@ -1,17 +1,18 @@
+/** Runs a background job repeatedly from `start` until `close`. Each run decides the delay before the next one. */
+
 import { alignedDelay, type Clock } from "../clock.ts";
 import { DepositoError } from "../errors.ts";
 
 export interface PeriodicTaskOptions {
   readonly clock: Clock;
-  /** Does the work once; resolves to how long to rest until it is done again. */
+  /** Runs the job once. Resolves to the delay in milliseconds before the next run. */
   readonly runOnce: (signal: AbortSignal) => Promise<number>;
-  /** Returns after which time to try again when a round has failed; throws errors that must end the node. */
+  /** Returns the retry delay in milliseconds after a failed run. Throws if the error must stop the node. */
   readonly onFailure: (error: DepositoError) => number;
-  /** A bug came to light: the process must end. */
+  /** Called with an unexpected error. The process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Work that a node repeats from `start` to `close`. */
 export class PeriodicTask {
   readonly #options: PeriodicTaskOptions;
   readonly #stopping = new AbortController();
@@ -26,7 +27,7 @@ export class PeriodicTask {
     if (!this.#stopping.signal.aborted) this.#running = this.#run();
   }
 
-  /** Aborts the round under way, and resolves when it has ended. */
+  /** Aborts the current run, and resolves when it has finished. */
   async close(): Promise<void> {
     this.#stopping.abort(new DepositoError("no-quorum", "this node is stopping"));
     this.#cancelTimer?.();

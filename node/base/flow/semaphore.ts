@@ -1,11 +1,16 @@
+/**
+ * A weighted semaphore that limits the bytes or items in flight. It is fair between owners (clients), and recovers when
+ * its permits are stuck behind a hung disk.
+ */
+
 import type { Clock } from "../clock.ts";
 import { DepositoError } from "../errors.ts";
 
-/** Calls `listener` when the room is not needed any more; the result ends that. */
+/** Registers `listener` to be called when the caller aborts. Returns a function that unregisters it. */
 export type OnAbort = (listener: () => void) => () => void;
 
 export interface AcquireOptions {
-  /** A turn from `newTicket`; left out: a new one. */
+  /** A queue position from `newTicket`. Defaults to a new ticket. */
   readonly ticket?: number;
   readonly onAbort?: OnAbort | undefined;
 }
@@ -16,30 +21,31 @@ interface Waiter {
   readonly grant: () => void;
 }
 
-/** What one owner has inside, and what waits. */
+/** One owner's usage and waiters. */
 interface Share {
   used: number;
-  /** In the order of their turns. */
+  /** Sorted by ticket. */
   readonly waiters: Waiter[];
 }
 
-/** Something leaves within this time, even on a busy machine, unless a disk hangs. */
+/** Even on a busy machine some permit is released within this time, unless a disk hangs. */
 const stallTimeoutMs = 5000;
 
 /**
- * Admits a limited number of bytes or pieces at a time; the others wait. The owner with the least inside comes first,
- * so a client with one body does not wait behind hundreds of another.
+ * The waiting owner with the lowest usage is served first, so a client with one request body does not wait behind
+ * another client's hundreds.
  *
- * If nothing leaves or makes progress for some seconds, everything inside waits for a disk that hangs, maybe for
- * minutes. Then its room is given to others, whose bytes may go to other disks.
+ * If no permit is released and no progress is reported for `stallTimeoutMs`, all permit holders are assumed to be
+ * waiting for a hung disk, possibly for minutes. Their permits are then released for the waiters, whose bytes may go to
+ * other disks.
  */
 export class Semaphore {
   readonly #capacity: number;
   readonly #clock: Clock;
-  /** Owners that have anything here, the one with the latest change last. */
+  /** Owners with permits or waiters, from least to most recently changed. */
   readonly #shares = new Map<string, Share>();
   #used = 0;
-  /** The release functions of all that are inside. */
+  /** The release functions of all held permits. */
   readonly #releasers = new Set<() => void>();
   #cancelStallTimer: (() => void) | undefined;
   #waiterCount = 0;
@@ -50,17 +56,16 @@ export class Semaphore {
     this.#clock = clock;
   }
 
-  /** Whether others wait for room. */
   get hasWaiters(): boolean {
     return this.#waiterCount > 0;
   }
 
-  /** A turn for something that enters several times: it comes before everything of its owner with a later turn. */
+  /** Returns a queue position for work that acquires several times. It goes before the same owner's later tickets. */
   newTicket(): number {
     return ++this.#lastTicket;
   }
 
-  /** Whether another owner waits that would have less inside than this one even after taking over `size` of its room. */
+  /** Whether another owner is waiting that would still use less than `owner` after taking over `size` from it. */
   shouldYield(owner: string, size: number): boolean {
     const [other, share] = this.#nextOwner() ?? [];
     const next = share?.waiters[0];
@@ -69,15 +74,15 @@ export class Semaphore {
     return share.used + size <= used && share.used + next.size < used;
   }
 
-  /** Notes that something inside makes progress, so no disk hangs. */
+  /** Reports that a permit holder is making progress, which shows that the disk is not hung. */
   noteProgress(): void {
     this.#resetStallTimer();
   }
 
   /**
-   * Resolves when there is room, with its release function, which may be called twice. Something larger than all the
-   * room enters alone.
-   * @throws {DepositoError} `upload-aborted`: the room is not needed any more.
+   * Waits for capacity, and resolves to an idempotent release function. A request larger than the whole capacity is
+   * admitted when no other permit is held.
+   * @throws {DepositoError} `upload-aborted`: the caller aborted while waiting.
    */
   async acquire(owner: string, size = 1, options: AcquireOptions = {}): Promise<() => void> {
     const share = this.#shares.get(owner) ?? { used: 0, waiters: [] };
@@ -106,7 +111,7 @@ export class Semaphore {
   }
 
   #removeIfIdle(owner: string, share: Share): void {
-    // A share with nothing inside may have been removed, and replaced by a new one.
+    // An unused share may already have been removed and replaced by a new one.
     if (share.used === 0 && share.waiters.length === 0 && this.#shares.get(owner) === share) this.#shares.delete(owner);
   }
 
@@ -122,7 +127,7 @@ export class Semaphore {
         if (index === -1) return;
         this.#removeWaiter(share, index);
         this.#removeIfIdle(owner, share);
-        reject(new DepositoError("upload-aborted", "the client went away before there was room for its bytes"));
+        reject(new DepositoError("upload-aborted", "the client disconnected while its upload was queued"));
         this.#admitWaiters();
       });
       const grant = (): void => {
@@ -158,7 +163,7 @@ export class Semaphore {
     this.#resetStallTimer();
   }
 
-  /** The waiting owner with the least inside; among equals, the one with the earliest change. */
+  /** Returns the waiting owner with the lowest usage. Ties go to the least recently changed owner. */
   #nextOwner(): [owner: string, share: Share] | undefined {
     let first: [string, Share] | undefined;
     for (const entry of this.#shares)
@@ -166,7 +171,7 @@ export class Semaphore {
     return first;
   }
 
-  /** Restarts the time limit whenever something leaves or makes progress. */
+  /** Restarts the stall timeout. It runs only while there are waiters. */
   #resetStallTimer(): void {
     this.#cancelStallTimer?.();
     const releaseAll = () => {

@@ -1,23 +1,24 @@
+/**
+ * Limits how many steps of expensive work run per event loop tick, so that many expensive requests delay only each
+ * other.
+ */
+
 import type { Clock } from "../clock.ts";
 
-/**
- * Admits a few pieces of long work to each turn of the event loop, so that many expensive requests delay each other and
- * nothing else.
- */
 export class TickLimiter {
   readonly #clock: Clock;
   readonly #perTick: number;
-  /** Pieces that are admitted to the next turn. */
+  /** The number of steps admitted to the next tick. */
   #scheduled = 0;
   readonly #waiters: (() => void)[] = [];
 
-  /** `perTick`: so many pieces take some milliseconds together. */
+  /** Choose `perTick` so that the steps of one tick take a few milliseconds in total. */
   constructor(clock: Clock, perTick = 4) {
     this.#clock = clock;
     this.#perTick = perTick;
   }
 
-  /** Resolves when a piece may be done; first come, first served. */
+  /** Resolves when the caller may run one step. Callers are served in FIFO order. */
   acquire(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#scheduled === this.#perTick) this.#waiters.push(resolve);

@@ -1,3 +1,8 @@
+/**
+ * CRC-32 (as in zlib) for file contents. Uses an optional native addon if it is installed, because the addon uses the
+ * CPU's carry-less multiplication and Node's zlib does not.
+ */
+
 import { createRequire } from "node:module";
 import { crc32 as zlibCrc32 } from "node:zlib";
 
@@ -7,10 +12,7 @@ type Crc32 = (bytes: Uint8Array, seed: number) => number;
 const addonMinBytes = 1024;
 const addonCrc32 = loadAddon();
 
-/**
- * The CRC-32 of zlib, for the bytes of files: by the processor's carry-less multiplication, which Node's zlib does not use.
- * `seed`: the checksum of what came first.
- */
+/** `seed` is the checksum of the preceding bytes. */
 export function crc32(bytes: Uint8Array, seed = 0): number {
   return addonCrc32 !== undefined && bytes.length >= addonMinBytes ? addonCrc32(bytes, seed) : zlibCrc32(bytes, seed);
 }

@@ -1,10 +1,15 @@
 /**
- * CRC-32C (Castagnoli); Node has only the CRC of zlib. Sixteen bytes at a time, each by a table of its own (after "slicing by eight", Kounavis
- * and Berry 2005), and read as words: every start of a node goes over all its tables. `seed`: the checksum of what came first.
+ * CRC-32C (Castagnoli), for S3 checksums and for verifying LevelDB's files. Node provides only zlib's CRC-32. Speed
+ * matters, because a node checks all its LevelDB tables at every start.
+ */
+
+/**
+ * Processes 16 bytes per iteration, read as 32-bit words, with one lookup table per byte (after "slicing by eight",
+ * Kounavis and Berry 2005). `seed` is the checksum of the preceding bytes.
  */
 export function crc32c(bytes: Uint8Array, seed = 0): number {
   const { buffer, byteOffset, length } = bytes;
-  const alignedStart = Math.min(length, -byteOffset & 3); // where whole words begin
+  const alignedStart = Math.min(length, -byteOffset & 3); // offset of the first aligned word
   const blockCount = (length - alignedStart) >> 4;
   const words = blockCount === 0 ? noWords : new Int32Array(buffer, byteOffset + alignedStart, blockCount * 4);
   let crc = ~seed;
@@ -30,7 +35,7 @@ function updateByte(crc: number, byte: number): number {
   return byteContribution(0, (crc ^ byte) & 0xff) ^ (crc >>> 8);
 }
 
-/** What four bytes contribute to the checksum when so many zeros follow them. */
+/** The contribution of a four-byte word to the checksum when `zeros` zero bytes follow it. */
 function wordContribution(zeros: number, word: number): number {
   return (
     byteContribution(zeros + 3, word & 0xff) ^
@@ -40,7 +45,7 @@ function wordContribution(zeros: number, word: number): number {
   );
 }
 
-/** The same for a single byte. */
+/** The contribution of one byte to the checksum when `zeros` zero bytes follow it. */
 function byteContribution(zeros: number, value: number): number {
   return tables[(zeros << 8) | value] as number;
 }

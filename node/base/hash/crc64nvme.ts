@@ -1,6 +1,8 @@
+/** CRC-64/NVME, a checksum that newer S3 SDKs send by default. */
+
 /**
- * CRC-64/NVME, which newer SDKs send by themselves. Its 64 bits are kept as two halves of 32, since whole numbers of 64 bits are slow here;
- * eight bytes are taken at a time, each by a table of its own.
+ * Keeps the state in two 32-bit halves, because 64-bit integers are slow in JavaScript. Processes eight bytes per
+ * iteration, with one lookup table per byte.
  */
 export class Crc64Nvme {
   #high = -1;
@@ -50,7 +52,7 @@ function readWord(bytes: Uint8Array, offset: number): number {
   );
 }
 
-/** Row `n` has what a byte leaves in the checksum when `n` zeros came after it. */
+/** Row `n` holds the contribution of each byte value to the checksum when `n` zero bytes follow it. */
 const highTable = new Int32Array(8 * 256);
 const lowTable = new Int32Array(8 * 256);
 for (let byte = 0; byte < 256; byte += 1) {

@@ -1,3 +1,8 @@
+/**
+ * One incremental interface for all supported checksum and hash algorithms, used to compute several digests of a body
+ * in one pass.
+ */
+
 import { createHash, type Hash } from "node:crypto";
 import { crc32 } from "./crc32.ts";
 import { crc32c } from "./crc32c.ts";
@@ -5,10 +10,10 @@ import { Crc64Nvme } from "./crc64nvme.ts";
 
 export type DigestAlgorithm = "crc32" | "crc32c" | "crc64nvme" | "sha1" | "sha256" | "sha512" | "md5";
 
-/** In hex. */
+/** Hex digests by algorithm. */
 export type Digests = Readonly<Partial<Record<DigestAlgorithm, string>>>;
 
-/** Several digests of the same bytes. An algorithm that is named twice is computed once. */
+/** Computes several digests of the same bytes. An algorithm that is listed twice is computed once. */
 export class RunningDigests {
   readonly #running: readonly (readonly [DigestAlgorithm, RunningChecksum])[];
 
@@ -27,7 +32,7 @@ export class RunningDigests {
   }
 }
 
-/** A checksum over bytes that come one piece after the other. */
+/** A checksum that is computed incrementally. */
 export interface RunningChecksum {
   update(bytes: Uint8Array): void;
   digest(): Buffer;
@@ -52,7 +57,7 @@ class RunningCrc implements RunningChecksum {
   }
 }
 
-/** Its digest may be asked for more than once: a deposit that is ordered again says the same. */
+/** Caches the digest, because a deposit that is proposed again reads it a second time. */
 class RunningHash implements RunningChecksum {
   readonly #hash: Hash;
   #digest: Buffer | undefined;

@@ -1,4 +1,5 @@
-// The other side of `hash-thread.ts`: hashes what stands in the shared memory, in the order of the messages.
+/** The worker thread started by `hash-thread.ts`. Hashes ranges of the shared memory in the order of the messages. */
+
 import { parentPort, workerData } from "node:worker_threads";
 import { RunningDigests } from "./digests.ts";
 import type { HashRequest, HashResponse } from "./hash-thread.ts";

@@ -1,10 +1,15 @@
+/**
+ * Computes the SHA-256 and other digests of a body: in a worker thread for large bodies, so that the event loop stays
+ * free, or inline. The worker's code is in `hash-thread-worker.ts`.
+ */
+
 import { Worker } from "node:worker_threads";
 import { splitChunks } from "../chunks.ts";
 import { DepositoError } from "../errors.ts";
 import type { Sha256 } from "../ids.ts";
 import { type DigestAlgorithm, type Digests, RunningDigests } from "./digests.ts";
 
-/** What the thread is to do; `start` and `end` are places in the shared memory. */
+/** A message to the worker. `start` and `end` are offsets in the shared memory. */
 export type HashRequest =
   | { readonly type: "begin"; readonly body: number; readonly algorithms: readonly DigestAlgorithm[] }
   | { readonly type: "add"; readonly body: number; readonly start: number; readonly end: number }
@@ -14,14 +19,14 @@ export type HashResponse =
   | { readonly type: "free"; readonly start: number }
   | { readonly type: "digest"; readonly body: number; readonly digests: Digests };
 
-/** The sha256 of one body, and other digests in the same pass. Calls are sequential: one at a time, each awaited. */
+/** Computes the SHA-256 of one body, and other digests in the same pass. Await each call before making the next. */
 export interface BodyHash {
-  /** Takes the next bytes; resolves when they are needed no more. */
+  /** Adds the next bytes. Resolves when the caller may reuse the chunks. */
   add(chunks: readonly Uint8Array[]): Promise<void> | void;
   digest(): Promise<Sha256>;
-  /** Instead of `digest`: the sha256 with the others. */
+  /** An alternative to `digest` that returns all digests, including the SHA-256. */
   digests(): Promise<BodyDigests>;
-  /** Must be called at the end, however that comes; may be called twice. */
+  /** Releases the hash. Must be called after both success and failure; is idempotent. */
   drop(): void;
 }
 
@@ -36,10 +41,10 @@ const workerFile = new URL(`hash-thread-worker.${suffix}`, import.meta.url);
 type HashJob = Pick<BodyHash, "add" | "drop"> & { readonly digests: () => Promise<Digests> };
 
 /**
- * A thread that hashes bodies beside the event loop.
+ * The main thread's handle on the worker. When no slot is free, `add` waits, which applies backpressure to the client.
  *
- *   add ──copy──► slot of the shared memory ──order──► thread
- *                   ▲──────────────"free"─────────────────┘      where none is free, the body waits, and so does its client
+ *   add ──copy──► slot of the shared memory ──"add"──► worker
+ *                   ▲──────────────"free"─────────────────┘
  */
 class HashThread {
   readonly #memory = new SharedArrayBuffer(slots * slotBytes);
@@ -47,7 +52,7 @@ class HashThread {
   readonly #worker = new Worker(workerFile, { workerData: this.#memory, execArgv: [] });
   readonly #bodies = new Set<number>();
   readonly #freeSlots = Array.from({ length: slots }, (_, index) => index * slotBytes);
-  /** Bodies that wait for a slot, in their order. */
+  /** Bodies waiting for a slot, in FIFO order. */
   readonly #slotWaiters: PromiseWithResolvers<number>[] = [];
   readonly #digests = new Map<number, PromiseWithResolvers<Digests>>();
   #lastBodyId = 0;
@@ -75,7 +80,7 @@ class HashThread {
         for (const parts of splitChunks(slotBytes, chunks)) await this.#add(body, parts);
       },
       digests: async () => {
-        if (!this.#bodies.has(body)) throw new DepositoError("upload-aborted", "the body was given up");
+        if (!this.#bodies.has(body)) throw new DepositoError("upload-aborted", "the upload was aborted");
         this.#throwIfFailed();
         const digest = Promise.withResolvers<Digests>();
         this.#digests.set(body, digest);
@@ -99,10 +104,10 @@ class HashThread {
   async #add(body: number, parts: readonly Uint8Array[]): Promise<void> {
     this.#throwIfFailed();
     const start = this.#freeSlots.pop() ?? (await this.#waitForSlot());
-    if (!this.#bodies.has(body)) return this.#release(start); // it was given up while it waited
+    if (!this.#bodies.has(body)) return this.#release(start); // the body was dropped while it waited
     let end = start;
     for (const part of parts) {
-      // Into shared memory `set` copies byte by byte, unless both sides are aligned alike.
+      // `set` copies into shared memory byte by byte unless source and target have the same alignment, so use `fill`.
       this.#bytes.fill(part, end, end + part.length);
       end += part.length;
     }
@@ -126,16 +131,19 @@ class HashThread {
   }
 }
 
-/** One for the process, as the system's threads are: it begins with the first large body, and a new one after a failure. */
+/**
+ * Shared by the whole process, like the system's thread pool. Started for the first large body, and again after a
+ * failure.
+ */
 let thread: HashThread | undefined;
 
-/** Hashes a body beside the event loop. */
+/** Hashes a body in the worker thread. */
 export function hashInWorker(extraAlgorithms: readonly DigestAlgorithm[] = []): BodyHash {
   thread ??= new HashThread(() => (thread = undefined));
   return bodyHashOf(thread.startJob(["sha256", ...extraAlgorithms]));
 }
 
-/** Hashes a body at once. */
+/** Hashes a body synchronously on the calling thread. */
 export function hashInline(extraAlgorithms: readonly DigestAlgorithm[] = []): BodyHash {
   const running = new RunningDigests(["sha256", ...extraAlgorithms]);
   return bodyHashOf({

@@ -1,3 +1,8 @@
+/**
+ * A Prometheus histogram of durations for hot paths. It resolves labels once per series, whereas prom-client's
+ * histogram looks them up for every observation.
+ */
+
 import type { Histogram } from "prom-client";
 import type { Metrics } from "./metrics.ts";
 
@@ -11,7 +16,6 @@ export interface DurationHistogramOptions {
 
 type Labels = Readonly<Record<string, string>>;
 
-/** A histogram for `/metrics` that is cheap to observe: prom-client's own looks its labels up for each duration. */
 export class DurationHistogram {
   readonly name: string;
   readonly #help: string;
@@ -26,7 +30,7 @@ export class DurationHistogram {
     registry.registerMetric(this as unknown as Histogram);
   }
 
-  /** The series with these labels; call it once for each set of labels. */
+  /** Creates the series with these labels. Call it only once for each set of labels. */
   with(labels: Labels): DurationSeries {
     const durations = new DurationSeries(labels, this.#bounds);
     this.#series.push(durations);
@@ -42,7 +46,7 @@ export class DurationHistogram {
 export class DurationSeries {
   readonly #labels: Labels;
   readonly #bounds: readonly number[];
-  /** One for each bound, and a last one for longer durations. */
+  /** One count per bound, plus a final count for longer durations. */
   readonly #counts: Float64Array;
   #sum = 0;
 
@@ -59,7 +63,7 @@ export class DurationSeries {
     this.#sum += seconds;
   }
 
-  /** The samples of `/metrics`, where each bucket includes the smaller ones. */
+  /** Returns the samples for `/metrics`, with cumulative bucket counts. */
   samples(name: string) {
     const labels = this.#labels;
     let count = 0;

@@ -1,8 +1,9 @@
+/** Limits identical log messages to a few per second, and counts the suppressed ones. */
+
 import type { Clock } from "../clock.ts";
 
 const windowMs = 1000;
 
-/** Limits equal log lines to a few in a second, and counts the others. */
 export class LogRateLimiter {
   readonly #clock: Pick<Clock, "after">;
   readonly #perSecond: number;
@@ -13,7 +14,10 @@ export class LogRateLimiter {
     this.#perSecond = perSecond;
   }
 
-  /** Whether `text` may be logged now. If not, `onSuppressed` is called at the end of the second with the number of omitted lines. */
+  /**
+   * Whether `text` may be logged now. If lines were suppressed, `onSuppressed` receives their number at the end of the
+   * second.
+   */
   allow(text: string, onSuppressed: (suppressed: number) => void): boolean {
     const count = (this.#counts.get(text) ?? 0) + 1;
     this.#counts.set(text, count);

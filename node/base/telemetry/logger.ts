@@ -1,21 +1,23 @@
+/** Creates the node's structured logger (pino). It rate-limits repeated messages and tolerates write errors. */
+
 import { type DestinationStream, type LoggerOptions, type Logger as PinoLogger, pino } from "pino";
 import { type Clock, systemClock } from "../clock.ts";
 import { DepositoError } from "../errors.ts";
 import { LogRateLimiter } from "./log-rate-limiter.ts";
 
-/** JSON lines on stdout, one event each; bound fields name the node. */
+/** Writes one JSON line per event to stdout. Bound fields identify the node. */
 export type Logger = PinoLogger;
 
 type LogMethod = NonNullable<NonNullable<LoggerOptions["hooks"]>["logMethod"]>;
 
 const errorLevel = 50;
-/** For lines with the same message. */
+/** The limit for lines with the same message. */
 const linesPerSecond = 10;
 
 /**
- * A logger that adds `bindings` to every line; its level comes from `DEPOSITO_LOG_LEVEL`, `info` where that is not set or empty.
- * Of many equal lines in a second only a few are written, and `more` in the last one counts the others; errors are all
- * written.
+ * Creates a logger that adds `bindings` to every line. `level` is the value of `DEPOSITO_LOG_LEVEL`; unset or empty
+ * means `info`. Repeated messages are rate-limited, and a final line reports the number suppressed in the field `more`.
+ * Errors are never suppressed.
  * @throws {DepositoError} `config-invalid`
  */
 export function createLogger(
@@ -29,11 +31,13 @@ export function createLogger(
   return pino(options, createDestination(descriptor));
 }
 
-/** Leaves out what cannot be written: a full disk under the log, or a closed terminal, must not end a node whose data is sound. */
+/**
+ * Drops lines that cannot be written: a full log disk or a closed terminal must not stop a node whose data is intact.
+ */
 function createDestination(fd: number): DestinationStream {
   const open = () =>
     pino.destination({ fd, sync: true }).on("error", () => {
-      destination = open(); // the former one would keep all lines from here on in memory
+      destination = open(); // the failed destination would buffer all further lines in memory
     });
   let destination = open();
   return { write: (line) => void destination.write(line) };
@@ -55,5 +59,5 @@ function parseLevel(text: string | undefined): string {
   throw new DepositoError("config-invalid", `DEPOSITO_LOG_LEVEL is ${text}: it must be one of ${known.join(", ")}`);
 }
 
-/** A logger that says nothing, for tests of one part. */
+/** Discards all output. For unit tests. */
 export const silentLogger: Logger = pino({ level: "silent" });

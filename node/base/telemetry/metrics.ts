@@ -1,37 +1,48 @@
+/**
+ * The Prometheus registry behind `/metrics`, the process-wide metrics, and `meterOf`, with which components define
+ * their own metrics.
+ */
+
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
 import { version } from "../version.ts";
 
-/** Where every part registers its own counters, gauges and histograms; served at `/metrics`. */
+/** The registry in which each component registers its counters, gauges and histograms. */
 export type Metrics = Registry;
 
 export function createMetrics(): Metrics {
   return new Registry();
 }
 
-/** 25 days, the longest time of a timer. */
+/** About 25 days, the longest delay of a timer. */
 const maxTimerMs = 2 ** 31 - 1;
 
-/** What measures the process is never let go, and so must not know of a node, which may begin anew in it. */
+/** Lives as long as the process. It must not reference a node, because a node can restart within the process. */
 let processMetrics: Metrics | undefined;
 
-/** With the metrics of the process: its release, memory, CPU, descriptors, and the delay of its event loop since the last request. */
+/**
+ * Creates a registry with the process metrics: release, memory, CPU, file descriptors, and event loop delay since the
+ * last scrape.
+ */
 export function createProcessMetrics(): Metrics {
   if (processMetrics === undefined) {
     processMetrics = createMetrics();
     collectDefaultMetrics({ register: processMetrics, eventLoopMonitoringPrecision: maxTimerMs });
     registerEventLoopMetrics(processMetrics);
     const release = [{ version }, 1] as const;
-    meterOf(processMetrics).labeledGauge("deposito_build_info", "1, with the release that runs", ["version"], () => [
-      release,
-    ]);
+    meterOf(processMetrics).labeledGauge(
+      "deposito_build_info",
+      "always 1; the label is the running release",
+      ["version"],
+      () => [release],
+    );
   }
   return Registry.merge([processMetrics]);
 }
 
 /**
- * How long the turns of the event loop take, by the names that dashboards know. prom-client measures them with a timer, which wakes an idle
- * process a hundred times a second.
+ * Replaces prom-client's event loop metrics, and keeps the names that dashboards expect. prom-client measures with a
+ * timer that wakes an idle process a hundred times per second.
  */
 function registerEventLoopMetrics(metrics: Metrics): void {
   const delays = monitorEventLoopDelay({ samplePerIteration: true });
@@ -45,21 +56,21 @@ function registerEventLoopMetrics(metrics: Metrics): void {
     p90: () => delays.percentile(90),
     p99() {
       const value = delays.percentile(99);
-      delays.reset(); // it is the last one that is read
+      delays.reset(); // p99 is the last value that a scrape reads
       return value;
     },
   };
   for (const [name, read] of Object.entries(values)) {
     const metric = `nodejs_eventloop_lag_${name}_seconds`;
     metrics.removeSingleMetric(metric);
-    const help = `how long turns of the event loop took since the last request, ${name}`;
+    const help = `duration of event loop ticks since the last scrape, ${name}`;
     meterOf(metrics).gauge(metric, help, () => (delays.count === 0 ? 0 : read() / 1e9));
   }
 }
 
 type LabeledValue<Label extends string> = readonly [labels: Readonly<Partial<Record<Label, string>>>, value: number];
 
-/** Makes the metrics of one part; without a registry they are counted and not shown. */
+/** Returns factories for a component's metrics. Without a registry, the metrics work but are not exported. */
 export function meterOf(metrics: Metrics | undefined) {
   const registers = metrics === undefined ? [] : [metrics];
   const collector =
@@ -77,7 +88,7 @@ export function meterOf(metrics: Metrics | undefined) {
         registers,
         collect() {
           this.reset();
-          if (labelNames.length === 0) this.remove(); // it would begin with 0
+          if (labelNames.length === 0) this.remove(); // an unlabeled metric would otherwise report 0 when it has no value
           for (const [labels, value] of values()) this.inc(labels as Record<Label, string>, value);
         },
       });
@@ -85,9 +96,9 @@ export function meterOf(metrics: Metrics | undefined) {
     counter: <Label extends string>(name: string, help: string, labelNames: Label[] = []) =>
       new Counter<Label>({ name, help, labelNames, registers }),
     histogram: (name: string, help: string, buckets: number[]) => new Histogram({ name, help, buckets, registers }),
-    /** A value that is read at each request for `/metrics`. */
+    /** A gauge whose value is read at each scrape. */
     gauge: (name: string, help: string, value: () => number) => collector(Gauge)(name, help, [], () => [[{}, value()]]),
-    /** The same for several values, each with its labels. */
+    /** Like `gauge`, with several labeled values. */
     labeledGauge: collector(Gauge),
     labeledCounter: collector(Counter),
   };
