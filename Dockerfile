@@ -1,3 +1,4 @@
+# Builds the container image from the Linux release archive:
 # npm run release -- --draft && docker build --tag deposito:0.4.0 .
 FROM debian:13-slim
 ARG TARGETARCH

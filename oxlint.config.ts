@@ -1,8 +1,10 @@
+/** The lint rules for `npm run check`. They also enforce the architecture: which folders may import which. */
+
 import { defineConfig } from "oxlint";
 
 /**
- * The layers of node/, lowest first: a folder imports only from folders before it. `also` narrows further what a folder may
- * touch.
+ * The layers of node/, lowest first. A layer may import only from the layers before it; `also` adds further
+ * restrictions.
  */
 const layers = [
   "base",
@@ -34,7 +36,10 @@ const also: Partial<Record<Layer, readonly Restriction[]>> = {
   ],
 };
 
-/** Both protocols stand on what the door decides for every request, and neither knows the other. */
+/**
+ * The HTTP API and S3 both build on the shared code in node/api/. Neither imports the other, and the shared code
+ * imports neither.
+ */
 const protocols = [
   {
     files: ["node/api/*.ts", "node/api/{admission,headers,observability,server,transfer}/**"],
@@ -51,7 +56,10 @@ interface Restriction {
   readonly message: string;
 }
 
-/** Outside node/, the door alone knows the wire types it shares with clients. Packages that one folder has to itself. LevelDB is narrower still: test/tidy.test.ts allows one file. */
+/**
+ * Packages that only the listed layers may import. LevelDB is restricted further: test/tidy.test.ts allows it in one
+ * file.
+ */
 const ownedPackages: Readonly<Record<string, readonly Layer[]>> = {
   express: ["api"],
   level: ["storage"],
@@ -62,6 +70,7 @@ function restrictionsOf(layer: Layer): Restriction[] {
   const foreign = Object.entries(ownedPackages).filter(([, owners]) => !owners.includes(layer));
   return [
     {
+      // Only api may import from client/, for the wire types that it shares with clients.
       regex: `^(\\.\\./)+(${[...above, ...(layer === "api" ? [] : ["client"]), "cli", "scripts", "test", "bench"].join("|")})/`,
       message: `${layer} imports only from the layers below it: ${layers.slice(0, layers.indexOf(layer)).join(", ")}.`,
     },
@@ -82,7 +91,7 @@ export default defineConfig({
   categories: { correctness: "error" },
   ignorePatterns: ["dist", "console/page", "data", "coverage"],
   rules: {
-    // A forgotten await on a sync is a lost deposit.
+    // A missing await on a sync can lose a deposit.
     "typescript/no-floating-promises": ["error", { ignoreVoid: true }],
     "typescript/no-misused-promises": "error",
     "typescript/await-thenable": "error",
@@ -91,7 +100,7 @@ export default defineConfig({
     "typescript/only-throw-error": ["error", { allowThrowingUnknown: true, allowThrowingAny: true }],
     "no-async-promise-executor": "error",
 
-    // A default is fine where strings come from outside; test/tidy.test.ts refuses it where a union's `type` is switched on.
+    // A default case is fine for strings from outside; test/tidy.test.ts forbids it in a switch on a union's `type`.
     "typescript/switch-exhaustiveness-check": [
       "error",
       { considerDefaultExhaustiveForUnions: true, requireDefaultForNonUnion: false },
@@ -101,7 +110,7 @@ export default defineConfig({
     "typescript/ban-ts-comment": "error",
     "typescript/consistent-type-imports": "error",
     "no-empty": "error",
-    "no-control-regex": "off", // control characters are what names and headers are searched for
+    "no-control-regex": "off", // names and headers are checked for control characters
     eqeqeq: "error",
     "no-var": "error",
     "prefer-const": "error",
@@ -124,12 +133,12 @@ export default defineConfig({
           },
         ],
         "typescript/no-non-null-assertion": "off",
-        "typescript/unbound-method": "off", // tests keep a real method while they put a failing one in its place
+        "typescript/unbound-method": "off", // tests save a real method while they replace it with a failing one
       },
     },
     { files: ["oxlint.config.ts"], rules: { "no-restricted-exports": "off" } },
     { files: ["node/**"], rules: { "no-console": "error" } },
-    // The page runs in browsers: of everything else here only the library does, too.
+    // The console runs in browsers, and the library is the only other code here that does.
     {
       files: ["console/**"],
       rules: {
@@ -146,7 +155,7 @@ export default defineConfig({
         ] as ["error", object],
       },
     },
-    // The library runs in browsers and in programs that have no node.
+    // The library runs in browsers and in programs that do not include the server.
     {
       files: ["client/**"],
       rules: {

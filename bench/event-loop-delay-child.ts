@@ -1,13 +1,17 @@
-// Loaded into each node of `event-loop-delay.ts`: on SIGUSR2 it writes down its longest turn since the last one.
+/**
+ * Preloaded into each node by `event-loop-delay.ts`. On SIGUSR2, it writes the longest event-loop delay since the
+ * previous signal to a file.
+ */
+
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isMainThread } from "node:worker_threads";
 
 /** The longest time between two runs of a timer. */
 export interface EventLoopDelay {
-  /** Processor time of the event loop's thread. */
+  /** CPU time of the event loop's thread. */
   readonly cpuMs: number;
-  /** By the clock, which also counts waiting for a core. */
+  /** Wall-clock time, which includes waiting for a core. */
   readonly wallMs: number;
 }
 

@@ -1,6 +1,7 @@
 /**
- * `node bench/event-loop-delay.ts [--files 200000]`: the longest turn of any event loop of three nodes, in each workload of the benchmark, and
- * while many small files are deposited and deleted. A turn as long as the election timeout would cost a leader its place.
+ * `node bench/event-loop-delay.ts [--files 200000]`: measures the longest event-loop delay on any of three nodes,
+ * during each benchmark workload and while many small files are deposited and deleted. A delay as long as the election
+ * timeout would depose the leader.
  */
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -18,7 +19,7 @@ const usage = "node bench/event-loop-delay.ts [--files COUNT]\n";
 const { values } = readOptions(usage, { options: { files: { type: "string" } } });
 const count = integerOption(usage, "files", values.files, { from: 1 }) ?? 200_000;
 const seconds = 5;
-/** Nodes delete the replicas of removed files, and give their segments back, within this time. */
+/** Within this time, nodes delete the replicas of removed files and reclaim their segments. */
 const cleanupMs = 30_000;
 const reportWaitMs = 1000;
 
@@ -34,10 +35,10 @@ process.env["DEPOSITO_BENCH_TURNS"] = folder;
 process.env["NODE_OPTIONS"] = `--import ${import.meta.resolve("./event-loop-delay-child.ts")}`;
 const checkout = join(import.meta.dirname, "..");
 const nodes = await startNodes(checkout, processes);
-delete process.env["NODE_OPTIONS"]; // the timer is for nodes, not for commands
+delete process.env["NODE_OPTIONS"]; // measure only the nodes, not CLI commands
 const system = await systemOf("deposito", checkout, nodes, processes);
 await storeSmallFiles(system);
-await readMaxDelay(); // that of the start
+await readMaxDelay(); // discard the delays during startup
 
 process.stdout.write("| | processor time | by the clock |\n| --- | --- | --- |\n");
 for (const { title, prepare } of workloads) {
@@ -74,7 +75,7 @@ async function measure(title: string, work: () => Promise<unknown>): Promise<voi
   process.stdout.write(`| ${title} | ${Math.round(cpuMs)} ms | ${Math.round(wallMs)} ms |\n`);
 }
 
-/** Of all nodes, since they were last asked. */
+/** The longest delay on any node since the previous call. */
 async function readMaxDelay(): Promise<EventLoopDelay> {
   for (const pid of processes.pids) process.kill(pid, "SIGUSR2");
   await delay(reportWaitMs);

@@ -1,7 +1,7 @@
 /**
- * `node bench/folders.ts [--files 10000]`: a folder of small files goes in, comes back, goes in again unchanged, is moved and deleted: by the
- * commands of deposito, by its single requests, and by rclone and `weed filer.copy` where these are installed. Three nodes on
- * this machine keep three synced copies.
+ * `node bench/folders.ts [--files 10000]`: measures how fast a folder of small files is uploaded, downloaded, uploaded
+ * again unchanged, moved and deleted. It compares the deposito CLI, one request per file, and rclone and
+ * `weed filer.copy` if installed. Three local nodes keep three synced replicas.
  */
 import { type SpawnSyncReturns, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -27,7 +27,7 @@ const { values } = readOptions(usage, {
   options: { files: { type: "string" }, commands: { type: "boolean" }, undo: { type: "boolean" } },
 });
 const count = Number(values.files ?? 10_000);
-/** The pause after a step, so that its rest does not count for the next one. */
+/** The pause between steps, so that background work from one step does not count towards the next. */
 const pauseMs = 2000;
 const concurrency = 64;
 
@@ -59,7 +59,7 @@ for (const [name, { pids }, method] of await methods()) {
 }
 process.exit();
 
-/** Files a second, and the processor time of all nodes for each. */
+/** Returns files per second, and the CPU time per file summed over all nodes. */
 async function measure(pids: readonly number[], action: () => void | Promise<void>): Promise<[string, string]> {
   const cpuSeconds = () => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
   await delay(pauseMs);
@@ -150,7 +150,7 @@ function isInstalled(command: string): boolean {
   return spawnSync(command, ["version"]).error === undefined;
 }
 
-/** @throws where it fails */
+/** @throws if the command fails */
 function run(
   command: string,
   args: readonly string[],

@@ -1,6 +1,7 @@
 /**
- * `npm run bench`: deposito on this machine, beside MinIO, SeaweedFS and etcd where they are installed, or beside another checkout
- * of deposito. Machines drift within minutes, so each workload goes to one system right after the other, round by round.
+ * `npm run bench`: benchmarks deposito on this machine against MinIO, SeaweedFS and etcd, if installed, or against
+ * another checkout of deposito. A machine's speed drifts within minutes, so in every round each workload runs on all
+ * systems back to back.
  */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -29,12 +30,12 @@ interface Comparison {
 
 const usage = `npm run bench [-- [--against DIR] [--s3] [--beside REGEXP] [--only REGEXP] [--rounds COUNT] [--quick]]
 
-  --against DIR    beside the deposito of another checkout, instead of MinIO, SeaweedFS and etcd
-  --s3             beside itself through S3; with --against, both through S3
-  --beside REGEXP  the tables whose titles match, such as 'MinIO, three'
-  --only REGEXP    the workloads whose names match, such as 'parts|idle'
-  --rounds COUNT   instead of five
-  --quick          a second for each figure instead of two, and one round unless --rounds is given
+  --against DIR    compares with another checkout of deposito, instead of MinIO, SeaweedFS and etcd
+  --s3             compares the HTTP API with S3; with --against, uses S3 for both checkouts
+  --beside REGEXP  only the tables whose titles match, such as 'MinIO, three'
+  --only REGEXP    only the workloads whose names match, such as 'parts|idle'
+  --rounds COUNT   number of rounds (default: 5)
+  --quick          one second per measurement instead of two, and one round unless --rounds is given
 `;
 const { values } = readOptions(usage, {
   options: {
@@ -48,9 +49,9 @@ const { values } = readOptions(usage, {
 });
 const roundCount = integerOption(usage, "rounds", values.rounds, { from: 1 }) ?? (values.quick === true ? 1 : 5);
 const seconds = values.quick === true ? 1 : 2;
-/** The pause after a load, so that its rest does not count for the next one. */
+/** The pause between loads, so that background work from one load does not count towards the next. */
 const pauseMs = 400;
-/** Systems finish their start within this time. */
+/** Systems finish their startup work within this time. */
 const settleMs = 2500 * seconds;
 const idleTitle = "idle, for a second";
 const emptyRound: Round = { perSecond: NaN, p50Ms: NaN, p99Ms: NaN, cpuMs: NaN, peakBytes: NaN, failures: [] };
@@ -132,7 +133,7 @@ async function compare({ peer, starts }: Comparison): Promise<readonly Result[]>
   }
   for (let round = 1; round <= roundCount; round++) {
     log(`round ${round} of ${roundCount}`);
-    // The order alternates: what a system does after its load slows the next one.
+    // Alternate the order, because one system's background work after its load slows down the next system.
     for (const results of byWorkload)
       for (const { system, rounds, measurement } of round % 2 === 1 ? results : results.toReversed())
         rounds.push(await measure(system, measurement));
@@ -149,7 +150,7 @@ async function prepare(start: Start): Promise<System> {
   started.push(processes);
   const system = await start(processes);
   await storeSmallFiles(system);
-  log(`${system.name} is up, and has files`);
+  log(`${system.name} is running and has its test files`);
   return system;
 }
 

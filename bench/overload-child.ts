@@ -1,25 +1,29 @@
-// The clients of `overload.ts`, in a thread of their own: each has a connection, sends what it is to send, and then waits for its answer, or stops.
+/**
+ * The worker thread that runs the clients of `overload.ts`. Each client opens a connection and sends one request, then
+ * either waits for the response or stalls.
+ */
+
 import { connect, type Socket } from "node:net";
 import { parentPort, workerData } from "node:worker_threads";
 
 export interface OverloadRequest {
   readonly port: number;
-  /** The address that it comes from. */
+  /** The source address. */
   readonly from: string;
   readonly head: string;
-  /** Which of the bodies is sent behind the head. */
+  /** The index in `bodies` of the body to send after the head. */
   readonly body: number;
-  /** Whether its client neither sends nor reads any more then. */
+  /** Whether the client then stalls: it stays connected, but neither sends nor reads. */
   readonly stalls: boolean;
 }
 
-/** What many clients do at once. */
+/** The requests to send concurrently. */
 export interface OverloadJob {
   readonly requests: readonly OverloadRequest[];
   readonly bodies: readonly Uint8Array[];
-  /** So long those stay at least that stop. */
+  /** The minimum time that stalled clients stay connected. */
   readonly holdMs: number;
-  /** Who has no answer by then leaves. */
+  /** Clients without a response after this time disconnect. */
   readonly timeoutMs: number;
 }
 
@@ -49,10 +53,10 @@ for (const socket of stalled) socket.destroy();
 await Promise.all(stalledClosed);
 parentPort?.postMessage(Object.fromEntries(outcomes));
 
-/** The connection ends with the answer, as the request asks. */
+/** Counts the outcome when the socket closes; every request has `Connection: close`. */
 function awaitResponse(socket: Socket): Promise<void> {
   return new Promise((resolve) => {
-    let status = "no answer";
+    let status = "no response";
     socket.once("data", (chunk: Buffer) => {
       const response = chunk.toString("latin1");
       const [problem = ""] = /(?<=\/problems\/)[a-z-]+|(?<=<Code>)\w+/.exec(response) ?? [];

@@ -1,9 +1,13 @@
+/**
+ * The kinds of HTTP API and S3 requests with which `overload.ts` floods a node, including requests that stall midway.
+ */
+
 import { request } from "undici";
 import { basicAuth, type Credentials } from "../cli/local/cluster-api.ts";
 import { signRequest } from "../test/api/s3/support/sign-request.ts";
 
 const mib = 2 ** 20;
-/** Each owner has a bucket with an object of 8 MiB and an unfinished upload in parts before the measurement. */
+/** Before the measurement, each owner gets this bucket, with an 8 MiB object and an unfinished multipart upload. */
 export const bucket = "full";
 export const readName = `${bucket}/read`;
 export const readBytes = 8 * mib;
@@ -27,7 +31,7 @@ export interface RequestKind {
   readonly head: (owner: Owner, ports: Ports, number: number) => string;
   /** The part of the body that is sent. */
   readonly body: Uint8Array;
-  /** Whether the client then stops, connected, instead of waiting for the answer. */
+  /** Whether the client then stalls with the connection open, instead of waiting for the response. */
   readonly stalls: boolean;
 }
 
@@ -45,7 +49,7 @@ function headOf(method: string, path: string, fields: Readonly<Record<string, st
   return `${method} ${path} HTTP/1.1\r\n${lines.join("")}\r\n`;
 }
 
-/** Of a request to the API. */
+/** Builds the head of an HTTP API request. */
 function httpRequest({ method, path, headers }: HttpRequest): Pick<RequestKind, "protocol" | "head"> {
   return {
     protocol: "api",
@@ -54,7 +58,7 @@ function httpRequest({ method, path, headers }: HttpRequest): Pick<RequestKind, 
   };
 }
 
-/** Of a request as programs send it that speak S3. */
+/** Builds the head of a signed S3 request. */
 function s3Request(
   method: string,
   url: (number: number, owner: Owner) => string,
@@ -178,13 +182,13 @@ export const requestKinds: readonly RequestKind[] = [
   },
 ];
 
-/** Begins an upload in parts, as programs do that speak S3. @throws when it is refused */
+/** Creates an S3 multipart upload and returns its id. @throws if the node refuses it */
 export async function createUpload(credentials: Credentials, port: number): Promise<string> {
   const url = `/${bucket}/parts?uploads=`;
   const headers = signRequest({ method: "POST", url, ...credentials, port, nowMs: Date.now() });
   const response = await request(`http://127.0.0.1:${port}${url}`, { method: "POST", headers });
   const text = await response.body.text();
   const uploadId = /<UploadId>(.+)<\/UploadId>/.exec(text)?.[1];
-  if (uploadId === undefined) throw new Error(`no upload was begun: ${text}`);
+  if (uploadId === undefined) throw new Error(`could not create a multipart upload: ${text}`);
   return uploadId;
 }

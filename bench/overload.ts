@@ -1,11 +1,11 @@
 /**
- * `node bench/overload.ts [--nodes 3] [--only KIND] [--mixed] [--seconds 600]`: measures the memory of a node, and its
- * answers to health checks, under as many requests as its doors admit: of one kind after the other, or with `--mixed`
- * of all kinds at once. They come from several addresses and clients, because one alone has only half of the places.
- * `--seconds` is how long clients wait for their answers.
+ * `node bench/overload.ts [--nodes 3] [--only KIND] [--mixed] [--seconds 600]`: measures a node's memory and
+ * health-check latency under as many requests as it admits. It sends one kind of request at a time, or all kinds at
+ * once with `--mixed`. The requests come from several addresses and clients, because a single one gets only half of the
+ * admission slots.
  *
- * Ends with 1 if a node takes more than 512 MiB of its own memory, or answers a health check so late that a supervisor
- * would restart it.
+ * `--seconds` is how long clients wait for a response. Exits with 1 if a node uses more than 512 MiB of anonymous
+ * memory, or answers a health check so late that a supervisor would restart it.
  */
 import { readFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -35,7 +35,7 @@ const { values } = parseArgs({
   },
 });
 const ownerCount = 8;
-/** With eight owners, each gets so many of 2,000 places. */
+/** Each owner's share of the 2,000 admission slots when there are eight owners. */
 const requestsPerOwner = 222;
 const maxAnonMiB = 512;
 const maxProbeMs = 10_000;
@@ -46,7 +46,7 @@ const probeEveryMs = 250;
 const selected = requestKinds.filter(({ name }) => name.includes(values.only));
 for (const phase of values.mixed ? [selected] : selected.map((kind) => [kind])) await runOnFreshCluster(phase);
 
-/** On nodes that have just been started: memory that was needed once is seldom given back. */
+/** Uses fresh nodes for each phase, because a process seldom returns memory to the system. */
 async function runOnFreshCluster(phase: readonly RequestKind[]): Promise<void> {
   const s3Ports = await freePorts(Number(values.nodes));
   const cluster = await Cluster.create({
@@ -63,7 +63,7 @@ async function runOnFreshCluster(phase: readonly RequestKind[]): Promise<void> {
     const others = await Promise.all(Array.from({ length: ownerCount - 1 }, () => cluster.registerClient()));
     const owners: Owner[] = [];
     for (const credentials of [lister, ...others.map((client) => client.credentials)]) {
-      // Half of them read what this node has, and half what another one has.
+      // Half of the owners read a file stored on the loaded node, and half a file stored on another node.
       const holder = cluster.node(owners.length % 2 === 0 ? 0 : s3Ports.length - 1).id;
       await cluster.clientOf(credentials).deposit(holder, readName, Buffer.alloc(readBytes), { replicas: 1 });
       owners.push({ credentials, uploadId: await createUpload(credentials, ports.s3) });
@@ -96,7 +96,7 @@ async function runPhase(
   });
   let isDone = false;
   const outcomes = finished.finally(() => (isDone = true));
-  outcomes.catch(() => undefined); // met below
+  outcomes.catch(() => undefined); // awaited below
   const peakMiB = new Map<string, number>();
   const probes: Promise<number>[] = [];
   while (!isDone) {
@@ -116,13 +116,13 @@ async function runPhase(
   if (Math.max(...peakMiB.values()) > maxAnonMiB || slowestProbeMs > maxProbeMs) process.exitCode = 1;
 }
 
-/** Without what is mapped from files: that is LevelDB's tables, which the system takes back at will. */
+/** Anonymous memory only. File mappings are LevelDB's tables, which the kernel can reclaim at any time. */
 function anonMiB({ pid }: ClusterMember): number {
   const kib = /^RssAnon:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, "latin1"))?.[1];
   return Number(kib) / 1024;
 }
 
-/** Over a connection of its own, as a supervisor asks. */
+/** Times a `/livez` request on a new connection, as a supervisor would send it. */
 function probeLivenessMs({ api }: ClusterMember): Promise<number> {
   const startMs = performance.now();
   return new Promise((resolve, reject) => {

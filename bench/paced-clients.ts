@@ -1,3 +1,8 @@
+/**
+ * Lightly loaded readers and writers that record their latencies. `proofs.ts` uses them to measure how background work
+ * affects clients.
+ */
+
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ApiClient } from "../test/support/api-client.ts";
@@ -10,14 +15,14 @@ export interface Latencies {
 
 export interface PacedClientsOptions {
   readonly client: ApiClient;
-  /** The nodes to ask, in turn. */
+  /** The nodes to send requests to, round-robin. */
   readonly coordinators: readonly string[];
   readonly readers: number;
   readonly writers: number;
-  /** Between an answer and the next request of the same client. */
+  /** The pause between a response and the same client's next request. */
   readonly pauseMs: number;
   readonly depositBytes: number;
-  /** A file that is there. */
+  /** Returns the name of an existing file. */
   readonly anyFile: () => string;
 }
 
@@ -40,13 +45,13 @@ export class PacedClients {
     ];
   }
 
-  /** What they had to wait since the last call. */
+  /** Returns the latencies recorded since the previous call. */
   takeLatencies(): Readonly<Record<"read" | "deposit", Latencies>> {
     const { read, deposit } = this.#latenciesMs;
     return { read: summary(read.splice(0)), deposit: summary(deposit.splice(0)) };
   }
 
-  /** @throws what a request failed with */
+  /** @throws the error of a failed request */
   async stop(): Promise<void> {
     this.#stopped = true;
     await Promise.all(this.#running);
@@ -65,7 +70,7 @@ export class PacedClients {
         coordinators[sequence % coordinators.length] ?? "n1",
         `paced/${clientIndex}/${sequence}`,
       );
-      if (status !== expected) throw new Error(`a ${operation} was answered ${status}`);
+      if (status !== expected) throw new Error(`a ${operation} failed with status ${status}`);
       this.#latenciesMs[operation].push(performance.now() - startMs);
       await delay(pauseMs);
     }

@@ -1,10 +1,10 @@
 /**
- * `node bench/proofs.ts [--files 10000] [--seconds 15] [--kib 4]`: the cost of proving another replica before one is
- * deleted, and its effect on clients.
+ * `node bench/proofs.ts [--files 10000] [--seconds 15] [--kib 4]`: before a node deletes a replica, it has another
+ * replica verified. This measures the cost of that rule and its effect on client latency.
  *
- *   fill, 3 replicas on 4 nodes ─► clients alone ─► clients beside every count lowered to 2 ─► clients beside a node being drained
+ *   fill 4 nodes, 3 replicas ─► clients alone ─► clients while all counts drop to 2 ─► clients while a node drains
  *
- * Run it on the same machine with a build from before that rule to compare: machines drift.
+ * To compare, run a build without that rule on the same machine, because machine speeds drift.
  */
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
@@ -81,7 +81,7 @@ async function measure(client: ApiClient): Promise<void> {
 
 type ReplicaCounts = { readonly present: number; readonly missing: number; readonly doomed: number };
 
-/** Nothing is to be made or deleted any more, but for what clients do beside. */
+/** Waits until no replicas remain to be created or deleted, apart from the few that the running clients cause. */
 async function waitSettled(isDone: (countsOf: (id: string) => ReplicaCounts | undefined) => boolean): Promise<void> {
   const leader = await cluster.waitForLeader();
   const checkSettled = async () => {
@@ -101,5 +101,5 @@ function cpuSeconds(): number {
 }
 
 function expectStatus(expected: number, status: number): void {
-  if (status !== expected) throw new Error(`answered ${status}`);
+  if (status !== expected) throw new Error(`expected status ${expected}, got ${status}`);
 }

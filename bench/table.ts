@@ -1,17 +1,19 @@
+/** Formats benchmark results as a Markdown table, with medians and ratios between the systems. */
+
 import { type Failure, percentile } from "./load/run.ts";
 
-/** A figure that a workload does not have is NaN. */
+/** The measurements of one round. A metric that does not apply to the workload is NaN. */
 export interface Round {
   readonly perSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
-  /** For one request, of all processes of the system. */
+  /** CPU time per request, summed over the system's processes. */
   readonly cpuMs: number;
   readonly peakBytes: number;
   readonly failures: readonly Failure[];
 }
 
-/** What one system reached with one workload, round by round. */
+/** The rounds of one workload on one system. */
 export interface Result {
   readonly title: string;
   readonly system: { readonly name: string };
@@ -23,7 +25,9 @@ type Metric = Exclude<keyof Round, "failures">;
 const head =
   "| | system | a second | ratio | p50 | ratio | p99 | processor time | ratio | peak memory | ratio | failed |";
 
-/** The medians of the rounds, as Markdown. A ratio is the first system's figure over this one's in the same round. */
+/**
+ * Renders the medians of the rounds. A ratio is the first system's value divided by this system's in the same round.
+ */
 export function tableOf(results: readonly Result[]): string {
   const lines = results.map(({ title, system, rounds }) => {
     const first = results.find((each) => each.title === title)?.rounds ?? [];
@@ -54,7 +58,7 @@ export function tableOf(results: readonly Result[]): string {
   return [head, rule, ...lines.map((cells) => `| ${cells.join(" | ")} |`)].join("\n");
 }
 
-/** Of all rounds together, by reason. */
+/** Counts the failures of all rounds by reason. */
 function failuresOf(rounds: readonly Round[]): string {
   const failures = rounds.flatMap((round) => round.failures);
   return [...Map.groupBy(failures, ({ reason }) => reason)]
@@ -66,12 +70,12 @@ function cell(value: number, format: (value: number) => string): string {
   return Number.isFinite(value) ? format(value) : "";
 }
 
-/** Of the rounds that have the figure. */
+/** Ignores rounds that lack the metric. */
 function median(values: readonly number[]): number {
   return percentile(Float64Array.from(values.filter((value) => Number.isFinite(value))).sort(), 0.5);
 }
 
-/** Two digits, or all before the point. */
+/** Rounds to two significant digits below 10, and to an integer otherwise. */
 function digits(value: number): string {
   return value < 10 ? `${Number(value.toPrecision(2))}` : Math.round(value).toLocaleString("en-US");
 }

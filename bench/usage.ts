@@ -1,14 +1,16 @@
+/** Measures the CPU time and peak memory of a benchmarked system's processes, using Linux's /proc. */
+
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { cpuSecondsOf, peakMemoryBytes } from "../test/support/process-stats.ts";
 
-/** What all processes of a system used in some time. */
+/** The resources that all processes of a system used during a measurement. */
 export interface Usage {
   readonly cpuMs: number;
   /** The sum of each process's highest resident memory. */
   readonly peakBytes: number;
 }
 
-/** Starts to measure. @returns what ends the measurement. */
+/** Starts a measurement. @returns a function that stops it and returns the usage. */
 export function measureUsage(pids: readonly number[]): () => Usage {
   for (const pid of pids) writeFileSync(`/proc/${pid}/clear_refs`, "5"); // resets the peak, see proc(5)
   const cpuMs = () => 1000 * sum(pids.map(cpuSecondsOf));
@@ -16,7 +18,10 @@ export function measureUsage(pids: readonly number[]): () => Usage {
   return () => ({ cpuMs: cpuMs() - before, peakBytes: sum(pids.map(peakMemoryBytes)) });
 }
 
-/** The same for idle processes, for which hundredths of a second are too coarse. It misses threads that exit meanwhile. */
+/**
+ * Like `measureUsage`, for idle processes, for which a resolution of 10 ms is too coarse. Misses threads that exit
+ * during the measurement.
+ */
 export function measureIdleUsage(pids: readonly number[]): () => Usage {
   const stopMeasuring = measureUsage(pids);
   const before = cpuMsByThread(pids);

@@ -1,3 +1,8 @@
+/**
+ * The workloads of `npm run bench`: deposits, retrievals, listings and replica-count changes, with various file sizes
+ * and numbers of clients.
+ */
+
 import { randomBytes, randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -6,18 +11,18 @@ import { makeSmallFiles } from "./small-files.ts";
 import { partOf } from "./systems/s3.ts";
 import type { Part, Request, System } from "./systems/system.ts";
 
-/** Runs for about so many seconds. The first outcome is what is measured; others are of clients that work beside it. */
+/** Runs for about `seconds`. The first outcome is the one reported; the others belong to background clients. */
 export type Measurement = (seconds: number) => Promise<readonly Outcome[]>;
 
 export interface Workload {
   readonly title: string;
-  /** Which other systems it is run beside. Every workload is run beside another deposito. */
+  /** The other systems to compare with. Every workload is also used to compare two checkouts of deposito. */
   readonly peers: readonly Peer[];
-  /** Stores what the workload needs. Undefined where the system has no such operation. */
+  /** Stores the files that the workload needs. Returns undefined if the system does not support the operation. */
   readonly prepare: (system: System, scratchFolder: string) => Promise<Measurement | undefined>;
 }
 
-/** etcd goes with SeaweedFS. */
+/** etcd runs the same workloads as SeaweedFS. */
 export type Peer = "MinIO" | "SeaweedFS";
 
 type Operation = (system: System) => Promise<(() => Request) | undefined>;
@@ -29,7 +34,7 @@ const [partBytes, partCount] = [8 * 1024 * 1024, 16];
 const smallFiles = 2000;
 const largeFiles = 8;
 const folderFiles = 10_000;
-/** A prime, so that files come in an order that no cache foresees. */
+/** A prime, so that files are read in an order that no cache predicts. */
 const stride = 7919;
 const storeAttempts = 5;
 
@@ -38,7 +43,7 @@ const depositSmall: Operation = async (system) => {
   return counted((at) => system.deposit(nameOf(folder, at), contentOf(smallBytes, at)));
 };
 
-/** The files replace each other, so that the disk has space for all rounds. */
+/** Overwrites a fixed set of files, so that the disk has space for all rounds. */
 const replace =
   (sizeBytes: number, files: number): Operation =>
   async (system) =>
@@ -55,7 +60,7 @@ const retrieveLarge: Operation = async (system) => {
   return counted((at) => system.retrieve(nameOf("large", at % largeFiles)));
 };
 
-/** Any file of the first half has a full page behind it. */
+/** Starts in the first half of the files, so that every page is full. */
 const list: Operation = async (system) =>
   counted((at) => system.list("small", numberText((at * stride) % (smallFiles / 2))));
 
@@ -65,7 +70,7 @@ const changeCounts: Operation = async ({ changeCount }) =>
 
 const all: readonly Peer[] = ["MinIO", "SeaweedFS"];
 
-/** Each needs `storeSmallFiles` first. */
+/** `storeSmallFiles` must run before any of these. */
 export const workloads: readonly Workload[] = [
   { title: "deposit 1 KiB, 1 client", peers: all, prepare: clients([1, depositSmall]) },
   { title: "deposit 1 KiB, 64 clients", peers: all, prepare: clients([64, depositSmall]) },
@@ -121,7 +126,7 @@ async function putFolder({ putFolder: put }: System, scratchFolder: string): Pro
   return async () => [await repeat(0, () => put(folder, `put/${randomUUID().slice(0, 8)}/`))];
 }
 
-/** @throws if a file fails each time. */
+/** @throws if a file fails on every attempt. */
 async function store(system: System, folder: string, sizeBytes: number, files: number): Promise<void> {
   let missing = Array.from({ length: files }, (_, at) => at);
   for (let attempt = 1; missing.length > 0; attempt++) {
@@ -131,7 +136,7 @@ async function store(system: System, folder: string, sizeBytes: number, files: n
     const load = { urls: system.urls, clients: 4, seconds: Infinity, maxRequests: numbers.length, request };
     const { failures } = await run(load);
     if (failures.length > 0 && attempt === storeAttempts)
-      throw new Error(`${system.name} does not store files: ${failures[0]?.reason}`);
+      throw new Error(`${system.name} failed to store files: ${failures[0]?.reason}`);
     missing = failures.map(({ number }) => numbers[number] ?? 0);
   }
 }
@@ -151,7 +156,7 @@ function numberText(number: number): string {
 
 const bases = new Map<number, Buffer>();
 
-/** Other bytes for each number, so that none is stored already. */
+/** Returns different bytes for each number, so that no system already has the content. */
 function contentOf(sizeBytes: number, number: number): Buffer {
   const base = bases.get(sizeBytes) ?? randomBytes(sizeBytes);
   bases.set(sizeBytes, base);

@@ -1,26 +1,31 @@
+/**
+ * Builds the self-contained Linux release archives: the npm package, its dependencies and a Node binary. They are for
+ * machines with neither Node nor network access.
+ */
+
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, relative } from "node:path";
 import { pack, run } from "./packages.ts";
 
-// The archives for Linux: the npm package with the packages that it depends on and a Node, for machines that have neither
-// a Node nor a network.
-
-/** The newest line of Node that runs on a plain Debian or Ubuntu: from 25 on it needs libatomic, which they lack. */
+/**
+ * The newest major version of Node that runs on a stock Debian or Ubuntu. Node 25 and later need libatomic, which these
+ * lack.
+ */
 const nodeVersion = "24.24.0";
 
-/** By the names that Debian and Docker have for them; the values are Node's. */
+/** Maps the architecture names of Debian and Docker to Node's. */
 export const processors = { amd64: "x64", arm64: "arm64" } as const;
 type Architecture = keyof typeof processors;
 export const architectures = Object.keys(processors) as readonly Architecture[];
 
-/** Finds its folder through links, and without a PATH. */
+/** The start script. It finds its own folder even when run through a symlink or without a PATH. */
 const launcher = `#!/bin/sh
 here=$(command -p dirname "$(command -p readlink -f "$0")")
 exec "$here/node/bin/node" "$here/dist/node/main.js" "$@"
 `;
 
-/** Makes the archive of an npm package, and answers its path. The same package gives the same bytes. */
+/** Builds the archive for an npm package and returns its path. The output is reproducible byte for byte. */
 export function makeArchive(root: string, packed: string, architecture: Architecture, outDir: string): string {
   const name = `${basename(packed, ".tgz")}-linux-${architecture}`;
   const stage = mkdtempSync(join(tmpdir(), "deposito-archive-"));
@@ -48,7 +53,10 @@ export function makeArchive(root: string, packed: string, architecture: Architec
   }
 }
 
-/** In the locked versions, and of them only what runs on this processor, and the licences. */
+/**
+ * Installs the locked dependencies, and keeps only their licences and the files needed at run time on this
+ * architecture.
+ */
 function addPackages(root: string, folder: string, processor: string): void {
   const lock = join(folder, "package-lock.json");
   copyFileSync(join(root, "package-lock.json"), lock);
@@ -66,7 +74,7 @@ function addPackages(root: string, folder: string, processor: string): void {
   keepOnly(join(folder, "dist"), (file) => !file.endsWith(".d.ts"));
 }
 
-/** Answers whether anything is left of the folder. */
+/** Deletes unneeded files and empty folders recursively. Returns whether any file is left. */
 function keepOnly(folder: string, isNeeded: (file: string) => boolean): boolean {
   let hasFiles = false;
   for (const entry of readdirSync(folder, { withFileTypes: true })) {

@@ -1,14 +1,17 @@
+/**
+ * Builds dist/deposito-client/: the client library as a separate npm package, without the Node binary and the server's
+ * dependencies. Part of `npm run build`.
+ */
+
 import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-// dist/deposito-client/: the library as a package of its own, without a Node and without the packages of nodes.
-
-/** Throws where the compiler finds something. */
+/** @throws if the compiler reports an error. */
 export function buildClient(root: string): void {
   const folder = join(root, "dist", "deposito-client");
   compile(root, ["-p", "client/tsconfig.json", "--rootDir", "client", "--outDir", folder]);
-  // Of the schemas clients need only the types.
+  // Clients need only the types of the schemas, not their code.
   for (const [name, types] of plainTypes(root)) {
     rmSync(join(folder, `${name}.js`), { force: true });
     writeFileSync(join(folder, `${name}.d.ts`), types);
@@ -29,14 +32,17 @@ export function buildClient(root: string): void {
   writeFileSync(join(folder, "package.json"), `${JSON.stringify(description, null, 2)}\n`);
   copyFileSync(join(root, "LICENSE"), join(folder, "LICENSE"));
   const manual = readFileSync(join(root, "docs", "library.md"), "utf8");
-  writeFileSync(join(folder, "README.md"), manual.replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1")); // the other pages are not there
+  writeFileSync(join(folder, "README.md"), manual.replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1")); // removes links, because the other pages are not in the package
 }
 
 const head = `type Plain<T> = T extends object ? { [Member in keyof T]: Plain<T[Member]> } & {} : T;
 const plain = <T>() => null as unknown as { [Member in keyof T]: Plain<T[Member]> } & {};
 `;
 
-/** The types of the files that derive them from schemas, by the names of these files, as the compiler writes them out for constants. */
+/**
+ * Returns plain type declarations for each file that derives types from zod schemas, keyed by file name. Each type is
+ * declared as a constant first, because the compiler writes out the types of constants in full.
+ */
 function plainTypes(root: string): ReadonlyMap<string, string> {
   const folder = join(root, "node_modules", ".cache", "client-types");
   rmSync(folder, { recursive: true, force: true });
@@ -78,5 +84,5 @@ function compile(root: string, args: readonly string[]): void {
     cwd: root,
     stdio: "inherit",
   });
-  if (status !== 0) throw new Error(`tsc ended with ${status}`);
+  if (status !== 0) throw new Error(`tsc exited with ${status}`);
 }

@@ -1,18 +1,24 @@
+/**
+ * Builds the web console with Vite, from console/ into the static files in console/page/. Every node serves these files
+ * (node/startup/console-page.ts).
+ */
+
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, type InlineConfig, type Plugin } from "vite";
 
-// The console, the page that every node serves: console/ becomes console/page/, plain files for node/startup/console-page.ts.
-
 const root = fileURLToPath(new URL("..", import.meta.url));
 const folder = join(root, "console");
 const page = join(folder, "page");
-/** The file in the page with the digest of its sources. */
+/** The file in the build output that holds the digest of the sources. */
 const stampName = "made-of";
 
-/** Adds hashes to the page's scripts, because the security policy allows only these. */
+/**
+ * Adds integrity hashes to the page's scripts, because the content security policy allows only scripts with a known
+ * hash.
+ */
 const withIntegrity: Plugin = {
   name: "integrity",
   transformIndexHtml: {
@@ -20,7 +26,7 @@ const withIntegrity: Plugin = {
     handler: (html, { bundle = {} }) =>
       html.replaceAll(/<script [^>]*src="\/console\/([^"]+)"/g, (tag, name: string) => {
         const script = bundle[name];
-        if (script?.type !== "chunk") throw new Error(`${name} is no script of the page`);
+        if (script?.type !== "chunk") throw new Error(`${name} is not a script of the page`);
         return `${tag} integrity="sha256-${createHash("sha256").update(script.code).digest("base64")}"`;
       }),
   },
@@ -34,17 +40,17 @@ export const viteConfig: InlineConfig = {
   plugins: [withIntegrity],
   build: {
     assetsDir: "",
-    // Everything is a file of its own: the page's security policy knows no data: URLs.
+    // Never inline assets: the content security policy forbids data: URLs.
     assetsInlineLimit: 0,
     modulePreload: { polyfill: false },
     target: "es2024",
     cssTarget: ["chrome123", "firefox121", "safari17.5"],
-    // `npm start` builds the page on a new clone: how busy the machine is then tells its user nothing.
+    // `npm start` builds the page in a fresh clone, where warnings about a busy machine would not help the user.
     rolldownOptions: { checks: { pluginTimings: false } },
   },
 };
 
-/** Builds the page unless it is there and made of the sources as they are; answers whether it had to. */
+/** Builds the page unless it is up to date. Returns whether it was built. */
 export async function buildConsole(): Promise<boolean> {
   const sources = digestOfSources();
   const stampPath = join(page, stampName);
@@ -53,7 +59,7 @@ export async function buildConsole(): Promise<boolean> {
   try {
     await build({ ...viteConfig, build: { ...viteConfig.build, outDir: tempDir, emptyOutDir: true } });
     writeFileSync(join(tempDir, stampName), sources);
-    // As a whole: a node that reads it meanwhile finds the old one, none, or the new one.
+    // Swap the whole folder, so that a running node finds the old page, none or the new one, but never a mix.
     rmSync(page, { recursive: true, force: true });
     renameSync(tempDir, page);
   } finally {

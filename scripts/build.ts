@@ -1,3 +1,5 @@
+/** `npm run build`: writes dist/, the content of the npm packages: JavaScript, type declarations and the console. */
+
 import { spawnSync } from "node:child_process";
 import { chmodSync, cpSync, readFileSync, rmSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -5,9 +7,7 @@ import { buildClient } from "./build-client.ts";
 import { buildConsole } from "./build-console.ts";
 import { readOptions } from "./options.ts";
 
-// Writes dist/, what the packages publish: plain JavaScript beside its type declarations.
-
-readOptions("npm run build: writes dist/, what the packages publish\n", {});
+readOptions("npm run build: writes dist/, the content of the npm packages\n", {});
 const root = fileURLToPath(new URL("..", import.meta.url));
 const bin = `${root}dist/node/main.js`;
 
@@ -19,7 +19,7 @@ const compiled = spawnSync(`${root}node_modules/.bin/tsc`, ["-p", "tsconfig.buil
 if (compiled.status !== 0) process.exit(compiled.status ?? 1);
 
 if (!readFileSync(bin, "utf8").startsWith("#!/usr/bin/env node\n")) {
-  process.stderr.write(`${bin} does not begin with #!/usr/bin/env node: it could not be run as a command.\n`);
+  process.stderr.write(`${bin} does not start with #!/usr/bin/env node, so it cannot be run as a command.\n`);
   process.exit(1);
 }
 chmodSync(bin, 0o755);

@@ -1,3 +1,5 @@
+/** `npm run campaign`: the command line of the fault-injection tests on real clusters (test/campaign/). */
+
 import { runCampaign } from "../test/campaign/campaign.ts";
 import { measureFailover } from "../test/campaign/failover.ts";
 import { integerOption, readOptions } from "./options.ts";
@@ -5,12 +7,12 @@ import { integerOption, readOptions } from "./options.ts";
 const usage = `npm run campaign [-- --minutes M] [--nodes 3|5] [--seed S]
 npm run campaign -- --failover N
 
-Real clusters are killed, paused, cut off, filled up and damaged while clients work, and every answer is judged.
-  --minutes M    how long; 10 if left out
-  --nodes 3|5    the size of the cluster; three and five in turn if left out
-  --seed S       draws the faults: kinds, pauses, durations, victims. Real timing still differs from run to run
-  --failover N   instead: kills the leader N times under load, and stops it N times; how long no deposit succeeds
-Ctrl-C ends it after the audits. Exit code 1: a promise was broken; it says where to look.
+Kills, pauses, partitions, fills and corrupts the nodes of real clusters under load, and checks every response.
+  --minutes M    duration (default: 10)
+  --nodes 3|5    cluster size (default: alternates between 3 and 5)
+  --seed S       determines the faults: kinds, pauses, durations, targets. Real timing still varies between runs
+  --failover N   instead, kills the leader N times and stops it N times under load, and measures the write outage
+Ctrl-C runs the audits and exits. Exit code 1 means that a guarantee was violated; the output says where to look.
 `;
 
 const { values } = readOptions(usage, {
@@ -24,7 +26,7 @@ const { values } = readOptions(usage, {
 
 const number = (option: "minutes" | "nodes" | "seed" | "failover", from = 1) =>
   integerOption(usage, option, values[option], { from });
-// Of fewer nodes none may be damaged.
+// With fewer than three nodes, no node may be damaged.
 const [minutes = 10, nodes, failovers] = [number("minutes"), number("nodes", 3), number("failover")];
 const seed = number("seed", 0) ?? Date.now() % 1_000_000;
 

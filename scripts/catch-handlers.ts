@@ -1,12 +1,14 @@
-/** What runs when something failed: the block of a `catch`, or the function handed to `.catch()`, or to `.then()` as the second. */
+/** Finds the error handlers in a source file, so that `coverage.ts` can report those that no test executes. */
+
+/** An error handler: a `catch` block, the argument of `.catch()`, or the second argument of `.then()`. */
 export interface CatchHandler {
-  /** From 1. */
+  /** Starts at 1. */
   readonly line: number;
-  /** Of a character inside it, in UTF-16 units, as V8 counts: types are stripped to blanks, so places stay. */
+  /** The offset of a character in the handler, in UTF-16 units as V8 counts them. Type stripping preserves offsets. */
   readonly offset: number;
 }
 
-/** How often V8 counted the characters from `startOffset` up to `endOffset`. */
+/** How often V8 executed the code from `startOffset` up to `endOffset`. */
 export interface CountedRange {
   readonly startOffset: number;
   readonly endOffset: number;
@@ -14,8 +16,8 @@ export interface CountedRange {
 }
 
 /**
- * Every handler of a source file, in the one format of this repository. Left out is a function from elsewhere that is
- * handed to `.catch()` by its name: its lines are counted where they stand.
+ * Returns every handler in a source file, which must be in this repository's format. Skips functions from other files
+ * that are passed to `.catch()` by name: their lines are counted in their own file.
  */
 export function catchHandlers(source: string): CatchHandler[] {
   const code = source.replace(/\/\*[^]*?\*\/|\/\/.*/g, (comment) => comment.replace(/[^\n]/g, " "));
@@ -28,7 +30,9 @@ export function catchHandlers(source: string): CatchHandler[] {
   );
 }
 
-/** Where the body begins of the function that is the argument at `at`; undefined if that is not in this file. */
+/**
+ * The offset of the body of the function passed as the argument at `at`; undefined if it is defined in another file.
+ */
 function handlerBodyOffset(code: string, at: number): number | undefined {
   const arrow = /^\s*(?:async )?\([^)]*\)(?:: [^=]+)? =>\s*\{?/.exec(code.slice(at));
   if (arrow !== null) return at + arrow[0].length;
@@ -37,7 +41,7 @@ function handlerBodyOffset(code: string, at: number): number | undefined {
   return named === null ? undefined : named.index + named[0].length;
 }
 
-/** How often the character at `offset` was reached: V8 nests its ranges, and the innermost one tells. */
+/** How often the code at `offset` was executed. V8 nests its ranges, and the innermost range has the count. */
 export function countAt(offset: number, ranges: readonly CountedRange[]): number {
   let innermost: CountedRange = { startOffset: 0, endOffset: Number.POSITIVE_INFINITY, count: 0 };
   for (const range of ranges) {

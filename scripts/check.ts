@@ -1,16 +1,18 @@
+/** `npm run check`: runs all static checks: types, lint, import layers, formatting, dead code and test/tidy.test.ts. */
+
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { exitWithUsage, readOptions } from "./options.ts";
 
 const usage = `npm run check [-- --since REV]: types, lint, layers, format, dead code, tidiness
 
-  --since REV   lint and format only of what differs from that revision, and no search for dead code: some seconds
+  --since REV   lints and checks the format of only the files changed since REV, and skips dead code; takes seconds
 `;
 const root = fileURLToPath(new URL("..", import.meta.url));
 const { since } = readOptions(usage, { options: { since: { type: "string" } } }).values;
 const changed = since === undefined ? undefined : filesSince(since);
 
-/** One question about the code, and the command that answers it by its exit code. */
+/** A check passes if its command exits with 0. */
 interface Check {
   readonly name: string;
   readonly command: readonly [tool: string, ...args: string[]];
@@ -26,7 +28,7 @@ const checks: readonly Check[] = [
   { name: "tidiness (test/tidy.test.ts)", command: ["node", "--test", "--test-reporter=dot", "test/tidy.test.ts"] },
 ];
 
-// All of them run even after one has failed, so that one look shows everything.
+// Continue after a failure, so that one run shows every problem.
 const failed: string[] = [];
 for (const { name, command } of checks) {
   process.stdout.write(`\n── ${name}\n`);
@@ -42,13 +44,13 @@ for (const { name, command } of checks) {
 process.stdout.write(failed.length === 0 ? "\nAll checks passed.\n" : `\nFailed: ${failed.join("; ")}\n`);
 process.exitCode = failed.length === 0 ? 0 : 1;
 
-/** Only what changed since the last time is looked at again. */
+/** An incremental type check, which rechecks only what changed since the last run. */
 function typesOf(project: string): Check["command"] {
   const buildInfoFile = `node_modules/.cache/types/${project.replaceAll("/", "-")}.tsbuildinfo`;
   return ["tsc", "-p", project, "--incremental", "--tsBuildInfoFile", buildInfoFile];
 }
 
-/** Of all files, if none is named. */
+/** The lint and format checks for `files`, or for all files if the list is empty. */
 function fileChecks(files: readonly string[]): readonly Check[] {
   return [
     { name: "lint, promises and layers (oxlint)", command: ["oxlint", "--type-aware", "--deny-warnings", ...files] },

@@ -1,3 +1,8 @@
+/**
+ * `npm run coverage`: runs the tests of the inner layers and reports their coverage, including that of child processes.
+ * Prints line and branch coverage per layer, and every error handler that no test executed.
+ */
+
 import { globSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
@@ -7,19 +12,16 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { type CatchHandler, type CountedRange, catchHandlers, countAt } from "./catch-handlers.ts";
 import { exitWithUsage, readOptions } from "./options.ts";
 
-// Runs the tests of the inner layers and reports their coverage, including the processes that they start: lines and branches
-// by layer, and each error handler that no test executed.
-
 const usage = `npm run coverage [-- [--missed] LAYER …]
 
-  LAYER      only this layer, by its own tests alone: raft, catalog, storage, peers, consensus
-  --missed   every line and every branch that was not executed
+  LAYER      measures only this layer, using only its own tests: raft, catalog, storage, peers, consensus
+  --missed   lists every line and branch that was not executed
 `;
 const layers = ["raft", "catalog", "storage", "peers", "consensus"];
-/** Tests of what stands on the layers, where a layer has parts for that alone. */
+/** Tests of higher-level features, for the parts of a layer that only those features use. */
 const extraTests = ["test/backup/*.test.ts"];
 const minPercent = 95;
-const fileTimeoutMs = 300_000; // whatever is counted takes longer
+const fileTimeoutMs = 300_000; // coverage slows tests down
 const root = fileURLToPath(new URL("..", import.meta.url));
 
 const { values, positionals } = readOptions(usage, {
@@ -32,7 +34,7 @@ interface Count {
   readonly count: number;
 }
 
-/** What Node's test runner says of a file, all processes together. */
+/** The coverage of one file as Node's test runner reports it, summed over all processes. */
 interface FileCoverage {
   readonly path: string;
   readonly totalLineCount: number;
@@ -43,13 +45,13 @@ interface FileCoverage {
   readonly branches: readonly Count[];
 }
 
-/** Of each file, by its URL, what every process counted in it. */
+/** Maps a file's URL to the ranges that each process counted in it. */
 type RawCounts = ReadonlyMap<string, readonly (readonly CountedRange[])[]>;
 
-/** Runs the tests; what V8 counted in each process lies in `rawFolder` afterwards. */
+/** Runs the tests, and leaves each process's raw V8 coverage in `rawFolder`. */
 async function runTests(selected: readonly string[], rawFolder: string) {
   process.env["NODE_V8_COVERAGE"] = rawFolder;
-  // What is counted in functions that were not compiled anew is less exact.
+  // Counts are less exact for functions loaded from the compile cache.
   process.env["NODE_DISABLE_COMPILE_CACHE"] = "1";
   const patterns = selected.map((layer) => `test/${layer}/**/*.test.ts`);
   if (selected === layers) patterns.push(...extraTests);
@@ -88,7 +90,7 @@ function readRawCounts(rawFolder: string): RawCounts {
   return counts;
 }
 
-/** One layer's line of the table, and what is wrong with it. */
+/** Returns a layer's table row and its coverage problems. */
 function checkLayer(
   layer: string,
   files: readonly FileCoverage[],
@@ -122,7 +124,7 @@ function checkLayer(
   return { row: `node/${layer}`.padEnd(18) + cells.map((cell) => cell.padStart(12)).join(""), problems };
 }
 
-/** Files of types alone are never loaded. */
+/** False for a file that has only types, which is never loaded. */
 function hasCode(source: string): boolean {
   return /^(export )?(async )?(const|function|class|let) /m.test(source);
 }

@@ -1,6 +1,8 @@
+/** Lists the project's Markdown documents and rewraps their text. Used by `npm run format`. */
+
 import { globSync } from "node:fs";
 
-/** Of text; tables, code and HTML have the lines they need. */
+/** The line width of prose. Tables, code and HTML are not wrapped. */
 const width = 120;
 
 /** Every document of the project, relative to its root. */
@@ -8,10 +10,10 @@ export function documents(root: string): readonly string[] {
   return globSync(["*.md", "docs/**/*.md", "test/**/*.md"], { cwd: root });
 }
 
-/** Fills the paragraphs and list items of a Markdown document up to the one width. */
+/** Rewraps the paragraphs and list items of a Markdown document to `width`. */
 export function wrapText(document: string): string {
   const lines: string[] = [];
-  /** The paragraph or item under way: its first line begins with the mark, the others are indented like its text. */
+  /** The current paragraph or list item. Its first line starts with `mark`; later lines are aligned with its text. */
   let open: { readonly indent: string; readonly mark: string; readonly texts: string[] } | undefined;
   let isCode = false;
   const close = () => {
@@ -36,14 +38,14 @@ export function wrapText(document: string): string {
   return lines.join("\n");
 }
 
-/** What stands between backquotes stays on one line. */
+/** Splits text into words. A code span counts as one word, so it is never broken across lines. */
 const wordsOf = (text: string): readonly string[] => text.match(/(?:`[^`]*`|\S)+/g) ?? [];
 
 function fillParagraph(indent: string, mark: string, words: readonly string[]): readonly string[] {
   const lines = [indent + mark + (words[0] ?? "")];
   for (const word of words.slice(1)) {
     const last = lines.at(-1) ?? "";
-    // A line that begins like this would be no text any more.
+    // At the start of a line, such a word would begin a new Markdown block.
     const startsBlock = /^([-+*#>|<]|\d+[.)]$|```)/.test(word);
     if (last.length + 1 + word.length <= width || startsBlock) lines[lines.length - 1] = `${last} ${word}`;
     else lines.push(indent + " ".repeat(mark.length) + word);

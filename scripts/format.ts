@@ -1,11 +1,11 @@
+/** `npm run format`: formats the named files, or all files, in place. `npm run check` only verifies the format. */
+
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { documents, wrapText } from "./documents.ts";
 import { readOptions } from "./options.ts";
-
-// Rewrites every file, or those that are named, in the one format; `npm run check` only looks.
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const named = readOptions("npm run format [-- FILE …]\n", { allowPositionals: true }).positionals;

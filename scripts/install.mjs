@@ -1,4 +1,8 @@
-// Plain JavaScript on purpose: whatever Node from 18 on the machine has must be able to read this file.
+/**
+ * Runs `npm ci` if node_modules does not match package-lock.json; run.mjs calls this before every script. It is plain
+ * JavaScript because it must run on any Node from version 18.
+ */
+
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
@@ -8,7 +12,7 @@ const limitSeconds = 600;
 const maxOutput = 20_000;
 const endSignals = ["SIGHUP", "SIGINT", "SIGTERM"];
 
-/** Installs what package-lock.json names, by `npm ci`, unless node_modules holds exactly that already. */
+/** Runs `npm ci` unless node_modules already matches package-lock.json. */
 export async function installIfNeeded(root) {
   if (isInstalled(root)) return;
   process.stderr.write("Installing the packages that package-lock.json names (npm ci), once …\n");
@@ -17,11 +21,11 @@ export async function installIfNeeded(root) {
   const { code, output } = await runNpmCi(root);
   stopProgress();
   if (code !== 0) throw new Error(explainFailure(code, output));
-  if (!isInstalled(root)) throw new Error("npm ci ended well, yet node_modules is not what package-lock.json names.");
+  if (!isInstalled(root)) throw new Error("npm ci succeeded, but node_modules does not match package-lock.json.");
   process.stderr.write(`Installed in ${seconds(startedAt)} s.\n`);
 }
 
-/** Whether every package of the lock file lies in node_modules in the locked version; optional ones may be absent. */
+/** Whether node_modules has every package of the lock file in the locked version. Optional packages may be absent. */
 function isInstalled(root) {
   const wanted = packagesOf(join(root, "package-lock.json"));
   const held = packagesOf(join(root, "node_modules", ".package-lock.json"));
@@ -39,7 +43,7 @@ function packagesOf(file) {
   try {
     return JSON.parse(readFileSync(file, "utf8")).packages;
   } catch {
-    return undefined; // no such file, or an installation that was broken off: the caller installs
+    return undefined; // the file is missing, or an installation was interrupted: the caller installs
   }
 }
 
@@ -47,7 +51,8 @@ function runNpmCi(root) {
   return new Promise((resolve) => {
     const npm = spawn("npm", ["ci", "--no-audit", "--no-fund", "--loglevel=error", "--fetch-retries=1"], {
       cwd: root,
-      // npm must not run on the very binary under node_modules that it is about to replace. What runs the source needs no build.
+      // npm must not run on the Node binary in node_modules that it is about to replace. Running from source needs no
+      // build.
       env: { ...process.env, PATH: pathWithoutModules(), DEPOSITO_PREPARE: "off" },
       stdio: ["ignore", "pipe", "pipe"],
     });
@@ -61,7 +66,8 @@ function runNpmCi(root) {
       output += `\ngave up after ${limitSeconds} s`;
       npm.kill("SIGTERM");
     }, limitSeconds * 1000);
-    // Told to end, npm may go on for minutes, and the next start would install beside it. That start replaces what is left here.
+    // After a gentler signal npm may keep running for minutes, and collide with the next start. That start replaces any
+    // partial installation.
     const end = (_signal, number) => {
       npm.on("exit", () => process.exit(128 + number));
       npm.kill("SIGKILL");
@@ -69,7 +75,7 @@ function runNpmCi(root) {
     for (const signal of endSignals) process.once(signal, end);
     const finish = (result) => {
       clearTimeout(timer);
-      for (const signal of endSignals) process.off(signal, end); // from here on they are for the script that runs next
+      for (const signal of endSignals) process.off(signal, end); // from here on, signals belong to the script that runs next
       resolve(result);
     };
     npm.on("error", (error) => finish({ code: 127, output: error.message }));
@@ -104,12 +110,12 @@ function explainFailure(code, output) {
     code === 127
       ? "npm was not found: install Node from https://nodejs.org, which brings npm, and run the command again."
       : isOffline
-        ? "The package registry was not reached. Check the network or `npm config get registry`, and run the command again."
-        : "Run `npm ci` by hand to see all of it.";
-  return `The packages could not be installed (npm ci ended with ${code}).\n\n${whatNpmSaid(output)}\n\n${advice}`;
+        ? "The package registry could not be reached. Check the network or `npm config get registry`, and run the command again."
+        : "Run `npm ci` yourself to see the full output.";
+  return `The packages could not be installed (npm ci exited with ${code}).\n\n${whatNpmSaid(output)}\n\n${advice}`;
 }
 
-/** Its own words, without the manual page that npm puts after some errors. */
+/** The first lines of npm's output, without the usage text that npm appends to some errors. */
 function whatNpmSaid(output) {
   const [words = ""] = output.split(/npm error\s+Clean install a project/);
   const lines = words.trimEnd().split("\n");

@@ -1,2 +1,6 @@
-// Says which Node runs the scripts, once run.mjs has made sure of the packages: the first step of .ci/run.
-process.stdout.write(`The packages are there; scripts run on Node ${process.version}.\n`);
+/**
+ * The first step of .ci/run. Prints the version of Node that runs the scripts, after run.mjs has installed the
+ * packages.
+ */
+
+process.stdout.write(`The packages are installed; scripts run on Node ${process.version}.\n`);

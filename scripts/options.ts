@@ -1,9 +1,8 @@
+/** Command-line parsing for the scripts and benchmarks: `--help`, integer options and usage errors. */
+
 import { type ParseArgsConfig, parseArgs } from "node:util";
 
-/**
- * The options and other arguments of a script, as `parseArgs` has them. `--help` is answered with the usage, and what the script does not know
- * is refused with it; both end the process.
- */
+/** Parses the script's arguments with `parseArgs`. On `--help` or an unknown option, prints the usage and exits. */
 export function readOptions<const Config extends ParseArgsConfig>(
   usage: string,
   config: Config,
@@ -20,7 +19,9 @@ export function readOptions<const Config extends ParseArgsConfig>(
   }
 }
 
-/** An option's whole number; undefined if it was left out. */
+/**
+ * Parses an integer option; undefined if it was omitted. Exits with the usage if the value is invalid or out of range.
+ */
 export function integerOption(
   usage: string,
   option: string,
@@ -30,11 +31,11 @@ export function integerOption(
   if (text === undefined) return undefined;
   const number = Number(text);
   if (text.trim() !== "" && Number.isInteger(number) && number >= from && number <= to) return number;
-  const range = to === Number.MAX_SAFE_INTEGER ? `from ${from} on` : `from ${from} to ${to}`;
-  return exitWithUsage(usage, `--${option} must be a whole number ${range}, not ${text}.`);
+  const range = to === Number.MAX_SAFE_INTEGER ? `of at least ${from}` : `from ${from} to ${to}`;
+  return exitWithUsage(usage, `--${option} must be an integer ${range}, not ${text}.`);
 }
 
-/** Ends the process: what was typed cannot be done. */
+/** Prints the reason and the usage, and exits with 1. */
 export function exitWithUsage(usage: string, reason: string): never {
   process.stderr.write(`${reason}\n\n${usage}`);
   process.exit(1);

@@ -1,8 +1,10 @@
+/** Isolates tests from the profiles and local clusters of the user who runs them. */
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-/** Gives the commands that are started from here profiles and clusters of their own, so that those of whoever starts them stay out of it. */
+/** Points the XDG configuration and data directories of this process and its children at a temporary folder. */
 export function useTemporaryHome(): void {
   const folder = mkdtempSync(join(tmpdir(), "deposito-home-"));
   process.env["XDG_CONFIG_HOME"] = join(folder, "config");

@@ -1,3 +1,9 @@
+/**
+ * `npm run packed`: tests the packages as users get them. It builds both npm packages, installs them into empty folders
+ * on the current Node and on Node 20, and uses them; it also runs this machine's archive with an empty PATH. Needs the
+ * npm registry for the Node binaries and the dependencies.
+ */
+
 import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -10,16 +16,12 @@ import { architectures, makeArchive, processors } from "./archive.ts";
 import { readOptions } from "./options.ts";
 import { packBoth } from "./packages.ts";
 
-// npm run packed: what users get. Both packages are built, packed and installed into empty folders, on this Node and on
-// Node 20, and used there; so is the archive for this machine, without any other program. Needs the registry, for those
-// Nodes and for the packages that ours depend on.
-
 readOptions("npm run packed: installs the packages into empty folders, as users do, and uses them there\n", {});
 const root = fileURLToPath(new URL("..", import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), "deposito-packed-"));
 const letter = "a letter\n".repeat(100_000);
 
-/** What a user writes. It says which Node runs it, too. */
+/** A sample user program. It also prints the version of Node that runs it. */
 const programWith = (library: string) => `
 import { DepositoClient, type FileRecordJson } from "${library}";
 declare const process: { env: { CLIENT: string }; version: string };
@@ -28,7 +30,7 @@ const record: FileRecordJson = await client.stat("letter.txt");
 console.log(process.version + (await (await client.get(record.name)).text()).trimEnd());
 `;
 
-/** Runs a program in a folder, and answers what it prints. */
+/** Runs a program in a folder and returns its output. */
 type Run = (cwd: string, program: string, ...args: string[]) => string;
 
 let server: ChildProcess | undefined;
@@ -56,7 +58,7 @@ try {
       `deposito-client works on Node ${version}, which stays the project's`,
     );
     const installed = readdirSync(join(project, "node_modules")).filter((name) => !name.startsWith("."));
-    assertEqual(installed.join(" "), "@noble deposito-client", "it brings one package");
+    assertEqual(installed.join(" "), "@noble deposito-client", "it has exactly one dependency");
     if (path !== currentNodeDir) continue;
     const legacyOutput = runProgram(run, install(run, join(home, "former"), "deposito", deposito), credentials);
     assertEqual(legacyOutput.slice(-letter.length), letter, "programs can import the library from deposito, too");
@@ -68,7 +70,7 @@ try {
   rmSync(folder, { recursive: true, force: true });
 }
 
-/** The archive finds all that it needs in itself: its environment is a home. */
+/** Checks that the archive is self-contained, by running it with only HOME set. */
 async function useArchive(deposito: string): Promise<void> {
   const architecture = architectures.find((each) => processors[each] === process.arch);
   if (process.platform !== "linux" || architecture === undefined) return;
@@ -80,7 +82,7 @@ async function useArchive(deposito: string): Promise<void> {
   const bare = { HOME: home, PATH: "" };
   const run = runIn(bare);
   const { stderr } = spawnSync(command, ["serve", "--help"], { env: bare, encoding: "utf8" });
-  assertEqual(stderr, "", "the archive's Node knows the flags that a node gives to V8");
+  assertEqual(stderr, "", "the archive's Node accepts the V8 flags that a node sets");
   const bareServer = await startServer(command, bare);
   try {
     writeFileSync(join(home, "letter.txt"), letter);
@@ -95,7 +97,7 @@ async function useArchive(deposito: string): Promise<void> {
   }
 }
 
-/** Answers the folder of its binary. */
+/** Installs Node 20 and returns the folder of its binary. */
 function installNode20(): string {
   const installDir = join(folder, "node-20");
   const { platform, arch } = process;
@@ -110,7 +112,7 @@ function installNode20(): string {
   return join(installDir, "node_modules", ".bin");
 }
 
-/** A project of a user with one package and one program, which is compiled with all checks. */
+/** Creates a user project with one package and the sample program, and compiles it in strict mode. */
 function install(run: Run, project: string, name: string, archive: string): string {
   mkdirSync(project);
   writeFileSync(join(project, "package.json"), '{ "type": "module", "scripts": { "use": "node use.js" } }\n');
@@ -125,15 +127,15 @@ function runProgram(run: Run, project: string, credentials: string): string {
   return run(project, "env", `CLIENT=${credentials}`, "npm", "run", "--silent", "use").trimEnd().concat("\n");
 }
 
-/** As a web page has it: without a module of Node. */
+/** Checks that the program bundles for a browser without importing any Node module. */
 async function bundle(project: string): Promise<void> {
   const page = await rolldown({ input: join(project, "use.js"), platform: "browser", logLevel: "warn" });
   const { output } = await page.generate({ minify: true });
   const [{ code, imports }] = output;
-  assertEqual(imports.join(), "", `a web page can have it, in ${Math.round(code.length / 1024)} KiB`);
+  assertEqual(imports.join(), "", `it bundles for a browser, in ${Math.round(code.length / 1024)} KiB`);
 }
 
-/** `deposito dev` with one node, once it is up. */
+/** Starts `deposito dev` with one node, and resolves once it is ready. */
 async function startServer(command: string, env: NodeJS.ProcessEnv): Promise<ChildProcess> {
   let port = 15_001;
   const areFree = () => Promise.all([0, 100, 200].map((offset) => isPortFree("127.0.0.1", port + offset)));
@@ -145,7 +147,7 @@ async function startServer(command: string, env: NodeJS.ProcessEnv): Promise<Chi
     output += String(text);
     if (output.includes("Ctrl-C stops the cluster")) return child;
   }
-  throw new Error(`deposito dev ended:\n${output}`);
+  throw new Error(`deposito dev exited:\n${output}`);
 }
 
 async function stopServer(child: ChildProcess): Promise<void> {
@@ -153,11 +155,11 @@ async function stopServer(child: ChildProcess): Promise<void> {
   const exited = once(child, "exit");
   child.kill("SIGTERM");
   const [code] = (await exited) as [number | null];
-  if (code !== 0) throw new Error(`deposito dev ended with ${code}`);
-  print("the cluster ended in order");
+  if (code !== 0) throw new Error(`deposito dev exited with ${code}`);
+  print("the cluster shut down cleanly");
 }
 
-/** `path` has the Node for it; if left out, the one that runs this. */
+/** Runs programs with the Node in the folder `path`; by default, with the current Node. */
 function runOn(path?: string): Run {
   return runIn(environment(path));
 }
@@ -179,7 +181,7 @@ function environment(path = dirname(process.execPath)): NodeJS.ProcessEnv {
 
 function assertEqual(actual: string, expected: string, claim: string): void {
   if (actual !== expected)
-    throw new Error(`not so: ${claim}: ${actual.slice(0, 99)} instead of ${expected.slice(0, 99)}`);
+    throw new Error(`check failed: ${claim}: expected ${expected.slice(0, 99)}, got ${actual.slice(0, 99)}`);
   print(claim);
 }
 

@@ -1,3 +1,8 @@
+/**
+ * `npm run release`: builds the npm packages, the Linux archives and their checksums into release/. It publishes
+ * nothing, but prints the commands that do.
+ */
+
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -7,15 +12,15 @@ import { architectures, makeArchive } from "./archive.ts";
 import { readOptions } from "./options.ts";
 import { packBoth, run } from "./packages.ts";
 
-const usage = `npm run release: writes into release/ what a release consists of, and says how to publish it
-  --draft  from any state of the source, to use or to try it
+const usage = `npm run release: builds the release files into release/, and prints how to publish them
+  --draft  builds even with uncommitted changes or without a changelog entry, for local use
 `;
 const { values } = readOptions(usage, { options: { draft: { type: "boolean", default: false } } });
 const root = fileURLToPath(new URL("..", import.meta.url));
 
 const blockers = values.draft ? [] : findBlockers();
 if (blockers.length > 0) {
-  process.stderr.write(`${blockers.join("\n")}\nWith -- --draft it is built all the same.\n`);
+  process.stderr.write(`${blockers.join("\n")}\nUse -- --draft to build anyway.\n`);
   process.exit(1);
 }
 
@@ -34,7 +39,7 @@ print("release/SHA256SUMS");
 
 if (!values.draft)
   print(`
-Nothing is published yet. These commands do it; the archives and SHA256SUMS go to where the tag can be downloaded:
+Nothing is published yet. Run these commands, and upload the archives and SHA256SUMS to the tag's download page:
 
   git tag v${version} && git push origin v${version}
   npm publish ./release/${basename(client)}

@@ -1,5 +1,8 @@
-// What every npm script goes through: `node scripts/run.mjs start …` makes sure of the packages and of a Node that reads
-// TypeScript, and then runs scripts/start.ts with it. Plain JavaScript that Node 18 can read.
+/**
+ * The launcher of every npm script. `node scripts/run.mjs start …` installs the packages if needed, finds a Node that
+ * can run TypeScript, and runs scripts/start.ts with it. It is plain JavaScript so that Node 18 can run it.
+ */
+
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -7,7 +10,7 @@ import process from "node:process";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { installIfNeeded } from "./install.mjs";
 
-const oldestNode = 24; // the first that runs TypeScript by itself and without a flag
+const oldestNode = 24; // the first version that runs TypeScript without a flag
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const [script = "", ...args] = process.argv.slice(2);
@@ -15,10 +18,10 @@ const file = join(root, script.includes("/") ? script : `scripts/${script}.ts`);
 
 await runWith(await prepare());
 
-/** Answers the Node to run the script with; whatever is missing for that is told in plain words. */
+/** Returns the Node binary for the script. If a prerequisite is missing, prints a plain message and exits. */
 async function prepare() {
   try {
-    if (!existsSync(file)) throw new Error(`There is no ${file}.`);
+    if (!existsSync(file)) throw new Error(`${file} does not exist.`);
     await installIfNeeded(root);
     return chooseNode();
   } catch (error) {
@@ -27,7 +30,7 @@ async function prepare() {
   }
 }
 
-/** The Node that came with the packages, or else the one that runs this, if it is young enough. */
+/** Prefers the Node in node_modules, and falls back to the current Node if that is new enough. */
 function chooseNode() {
   const own = join(root, "node_modules", ".bin", "node");
   const tried = existsSync(own) ? spawnSync(own, ["--version"], { encoding: "utf8" }) : undefined;

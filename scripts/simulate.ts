@@ -1,3 +1,8 @@
+/**
+ * `npm run simulate`: the command line of the deterministic simulator (test/simulator/). For each seed, it runs a whole
+ * cluster in virtual time with injected faults.
+ */
+
 import { availableParallelism } from "node:os";
 import { type CampaignReport, omittableNames, runCampaign, shrink } from "../test/simulator/campaign.ts";
 import { replayCommand, saveFinding } from "../test/simulator/findings.ts";
@@ -7,22 +12,20 @@ import type { PlanOverrides } from "../test/simulator/plan.ts";
 import { runSeed } from "../test/simulator/run-seed.ts";
 import { exitWithUsage, integerOption, readOptions } from "./options.ts";
 
-// Runs whole clusters in virtual time with injected faults, one for each seed (test/simulator/).
-
 const usage = `npm run simulate [-- [--seeds N] [--from S] [--minutes M] [--jobs J] [--nodes 3|5] [--seed S [--trace]]]
 
-  --seeds N     so many seeds; 200 if left out
-  --from S      the first of them; 1 if left out
-  --minutes M   no seed is begun after M minutes; without --seeds, as many as there is time for
-  --jobs J      so many seeds, or mutants, at a time, each in a process of its own; one for each core if left out
-  --nodes N     clusters of N nodes; else each seed draws it
-  --seed S      this one seed, and its trace hash: the same in every run
-  --trace       prints everything that happens in it
-  --mutants     plants known bugs in the production code, and says which check finds each
-  --mutant M    only those whose name has M in it
-  --without F   leaves the fault F out, as the shrinking of a failed seed found; may be given more than once
-  --copies      in each world copies rot and disks die, wherever another good copy is left; --no-copies: in none; else in two of five
-  --duration T  faults strike for T virtual milliseconds; else each seed draws it
+  --seeds N     number of seeds (default: 200)
+  --from S      first seed (default: 1)
+  --minutes M   starts no seed after M minutes; without --seeds, runs as many as fit
+  --jobs J      seeds or mutants to run in parallel, each in its own process (default: one per core)
+  --nodes N     cluster size (default: chosen by the seed)
+  --seed S      runs only this seed and prints its trace hash, which is the same in every run
+  --trace       prints every event of that seed
+  --mutants     plants known bugs in the production code, and reports which check finds each
+  --mutant M    only the mutants whose name contains M
+  --without F   omits the fault F, as suggested by shrinking a failed seed; can be repeated
+  --copies      corrupts replicas and fails disks, if an intact replica remains; --no-copies: never (default: 2 in 5 seeds)
+  --duration T  injects faults for T virtual milliseconds (default: chosen by the seed)
 `;
 
 const { values } = readOptions(usage, {
@@ -61,9 +64,9 @@ const overrides: PlanOverrides = {
 
 const unknownFault = values.without.find((name) => !omittableNames.includes(name));
 if (unknownFault !== undefined)
-  exitWithUsage(usage, `--without ${unknownFault}: there is no such fault, only ${omittableNames.join(", ")}.`);
+  exitWithUsage(usage, `--without ${unknownFault}: unknown fault; use one of ${omittableNames.join(", ")}.`);
 
-/** Where what was found is kept; not in git. */
+/** The folder for the reports of failed seeds. Git ignores it. */
 const findings = "simulator-findings";
 const progressMs = 60_000;
 
@@ -71,7 +74,7 @@ function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }
 
-/** One seed, in full. */
+/** Runs one seed and prints its details. */
 async function runOne(seed: number): Promise<boolean> {
   const report = await runSeed(seed, overrides, { keepsTrace: values.trace });
   for (const line of report.trace) print(line);
@@ -80,7 +83,7 @@ async function runOne(seed: number): Promise<boolean> {
   if (violation !== undefined) {
     print(`✖ ${violation.message}`);
     if (violation.cause instanceof Error) print(String(violation.cause.stack));
-    print(`kept in ${await saveFinding(findings, { seed, overrides, message: violation.message }, runSeed)}`);
+    print(`saved in ${await saveFinding(findings, { seed, overrides, message: violation.message }, runSeed)}`);
   }
   return violation === undefined;
 }
@@ -88,7 +91,7 @@ async function runOne(seed: number): Promise<boolean> {
 async function runMany(): Promise<boolean> {
   const count = seeds ?? (minutes === undefined ? 200 : Number.POSITIVE_INFINITY);
   let completed = 0;
-  setInterval(() => process.stderr.write(`${completed} seeds played\n`), progressMs).unref();
+  setInterval(() => process.stderr.write(`${completed} seeds done\n`), progressMs).unref();
   const interrupted = new AbortController();
   process.once("SIGINT", () => interrupted.abort());
   const signals = [interrupted.signal];
@@ -96,8 +99,8 @@ async function runMany(): Promise<boolean> {
   let saving = Promise.resolve();
   const keep = (seed: number, message: string) =>
     saveFinding(findings, { seed, overrides, message }, runSeed)
-      .then((path) => `kept in ${path}`)
-      .catch((error: unknown) => `not kept: ${String(error)}`)
+      .then((path) => `saved in ${path}`)
+      .catch((error: unknown) => `not saved: ${String(error)}`)
       .then((how) => print(`seed ${seed} is ${how}`));
   const report = await runCampaign({
     seeds: seedsFrom(from, count),
@@ -108,7 +111,7 @@ async function runMany(): Promise<boolean> {
       completed += 1;
       if (violation === undefined) return;
       print(`✖ seed ${seed}: ${violation.message}`);
-      saving = saving.then(() => keep(seed, violation.message)); // one world at a time
+      saving = saving.then(() => keep(seed, violation.message)); // saving replays the seed, so do one at a time
     },
   });
   await saving;
@@ -117,7 +120,7 @@ async function runMany(): Promise<boolean> {
   for (const failed of report.failed.slice(0, 3)) {
     const smaller = await shrink(failed, overrides);
     print(`\nreplay: ${replayCommand(failed.seed, overrides)}`);
-    print(`the least of it: ${replayCommand(failed.seed, smaller)} --trace`);
+    print(`minimal replay: ${replayCommand(failed.seed, smaller)} --trace`);
   }
   return report.failed.length === 0;
 }
@@ -138,7 +141,7 @@ function linesOf(report: CampaignReport): readonly string[] {
   ];
 }
 
-/** Every planted bug, and what found it. */
+/** Runs the simulator against each planted bug, and prints the check that caught it. */
 async function runMutants(): Promise<boolean> {
   const selected = mutants.filter(({ name }) => values.mutant === undefined || name.includes(values.mutant));
   if (selected.length === 0) exitWithUsage(usage, `--mutant ${values.mutant}: no mutant has that in its name.`);

@@ -1,18 +1,18 @@
+/** `npm start`: runs a local cluster from source in the foreground. */
+
 import { fileURLToPath } from "node:url";
 import { planCluster } from "../cli/local/cluster-file.ts";
 import { isExpectedError, runInForeground } from "../cli/local/foreground.ts";
 import { firstStepsText } from "../cli/local/startup-text.ts";
 import { integerOption, readOptions } from "./options.ts";
 
-// npm start: a cluster on this machine, in the foreground.
-
 const usage = `npm start [-- --nodes N] [--data DIR] [--base-port P]
 
 Starts the cluster of cluster-config/three-nodes.json, or another one on this machine:
-  --nodes N        so many nodes, 1 to 64
-  --data DIR       their folder; data/N-nodes-at-P if left out
-  --base-port P    clients are answered from port P on, nodes talk from P + 100 on,
-                   S3 is at P + 200 on; 4001 if left out
+  --nodes N        number of nodes, 1 to 64
+  --data DIR       data folder (default: data/N-nodes-at-P)
+  --base-port P    first API port (default: 4001); peer ports start at P + 100,
+                   S3 ports at P + 200
 `;
 const root = fileURLToPath(new URL("..", import.meta.url));
 
@@ -26,7 +26,7 @@ const options = {
 };
 
 async function main(): Promise<number> {
-  // Beside the starting nodes, which do not wait for it: they serve the page as soon as it is there.
+  // Build the console while the nodes start. They do not wait for it, and serve the page as soon as it exists.
   import("./build-console.ts")
     .then(({ buildConsole }) => buildConsole())
     .catch((error: unknown) => process.stderr.write(`The console could not be built: ${String(error)}\n`));

@@ -1,3 +1,8 @@
+/**
+ * `npm run test:console`: runs the console's tests in a real browser against real clusters. Unlike `npm test`, it needs
+ * Chromium.
+ */
+
 import { spawnSync } from "node:child_process";
 import { globSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -6,11 +11,9 @@ import { buildConsole } from "./build-console.ts";
 import { readOptions } from "./options.ts";
 import { useTemporaryHome } from "./own-home.ts";
 
-// The tests of the console, in a real browser on real clusters. Those that `npm test` runs need nothing but Node; these need Chromium.
-
 const usage = `npm run test:console [-- --pictures]
 
-  --pictures   makes the pictures of docs/pictures/ anew instead of testing
+  --pictures   regenerates the screenshots in docs/pictures/ instead of testing
 `;
 const root = fileURLToPath(new URL("..", import.meta.url));
 const { values } = readOptions(usage, { options: { pictures: { type: "boolean", default: false } } });
@@ -18,7 +21,7 @@ const { values } = readOptions(usage, { options: { pictures: { type: "boolean", 
 function main(): number {
   if (findChromium() === undefined) {
     process.stderr.write(
-      "These tests need Chromium or Chrome, and none was found.\nInstall it (on Debian: apt-get install chromium), or name its file in CHROMIUM.\n",
+      "These tests need Chromium or Chrome, and none was found.\nInstall it (on Debian: apt-get install chromium), or set CHROMIUM to its path.\n",
     );
     return 1;
   }

@@ -1,3 +1,8 @@
+/**
+ * `npm test`: runs the tests that need only Node, and prints one summary. It runs three processes at a time by default,
+ * because tests spend part of their time waiting.
+ */
+
 import { globSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { PassThrough } from "node:stream";
@@ -7,35 +12,32 @@ import { fileURLToPath } from "node:url";
 import { exitWithUsage, integerOption, readOptions } from "./options.ts";
 import { useTemporaryHome } from "./own-home.ts";
 
-// Runs tests, all of which need nothing but Node, three processes at a time, since each of them waits now and then. All of them end in one
-// summary.
-
 const usage = `npm test [-- [--all | --rest] [--name PATTERN] [--parallel N] FILE|FOLDER|GLOB …]
 
   --all            every test, in its long form
-  --rest           only what takes long: tests that are left out without it, and the long forms of others
+  --rest           only the slow tests that the default run skips, and the long forms of the others
   --name PATTERN   only tests whose title matches the regular expression
-  --parallel N     so many processes at a time; 3 if left out
+  --parallel N     number of processes at a time (default: 3)
 `;
 
-/** What `npm test` leaves to `npm run test:all`: most tests on real clusters, and those that take long. */
+/** Tests that only `npm run test:all` runs: most tests on real clusters, and other slow ones. */
 const slowTests = /^test\/cluster\/|\.long\.test\.ts$/;
-/** What `npm test` plays in a short form, and `npm run test:all` in a long one. */
+/** Matches the source of tests that `npm test` runs in a short form and `npm run test:all` in a long form. */
 const hasLongForm = /from ".*support\/long-form\.ts"/;
 /**
- * Tests that take more than one process, and those that stand for a browser's page, which has its process to itself. All others share one
- * with those of their folder, which loads what they import once.
+ * Test files that get a process of their own: those that spawn processes, and those that emulate a browser page. Other
+ * files share a process with files of the same folder, so that their imports load only once.
  */
 const isolatedTests = /^test\/(cluster|console|promises)\/|\.long\.test\.ts$/;
 const filesPerProcess = 12;
 const slowestTests = /^test\/(cluster|promises|simulator)\//;
-/** A process in which nothing has happened for so long hangs, even on a slow machine, and is ended. */
+/** A process without any test event for this long is hung, even on a slow machine, and is killed. */
 const idleTimeoutMs = 600_000;
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 const fixedSeed = new URL("../test/support/fixed-seed.ts", import.meta.url).href;
 const spreadGuard = new URL("../test/support/spread-guard.ts", import.meta.url).href;
-// Many processes load the same files, those of clusters too: the first of them compiles for all.
+// Test processes and cluster nodes load the same files, so let them share a compile cache.
 process.env["NODE_COMPILE_CACHE"] ??= join(root, "node_modules", ".cache", "compile");
 
 useTemporaryHome();
@@ -58,18 +60,18 @@ const totals: Counts = { tests: 0, suites: 0, passed: 0, failed: 0, cancelled: 0
 let hasFailed = false;
 const secondsOf = new Map<string, number>();
 
-/** Runs files in one process; hands each event on as it comes. */
+/** Runs files in one process, and passes each event to `report` as it arrives. */
 async function runProcess(files: readonly string[], report: (event: TestEvent) => void): Promise<void> {
   const idleAbort = new AbortController();
   let last = files.join(", ");
   const timer = setTimeout(() => {
-    idleAbort.abort(new Error(`ended, as nothing has happened for ${idleTimeoutMs / 60_000} minutes since: ${last}`));
+    idleAbort.abort(new Error(`killed after ${idleTimeoutMs / 60_000} minutes without progress; last test: ${last}`));
   }, idleTimeoutMs);
   const [file = "", ...others] = files;
   const stream = run({
     cwd: root,
     testNamePatterns: values.name,
-    // A suite of which no test is chosen does not run its `after`, so what it has started would keep the process alive.
+    // A suite with no selected test skips its `after` hook, so whatever it started would keep the process alive.
     forceExit: values.name.length > 0,
     signal: idleAbort.signal,
     execArgv: ["--import", fixedSeed, "--import", spreadGuard],
@@ -91,19 +93,19 @@ async function runProcess(files: readonly string[], report: (event: TestEvent) =
 }
 
 function recordDuration({ name, file = "", details }: Extract<TestEvent, { type: "test:complete" }>["data"]): void {
-  // Of several files in one process each is a suite with its name.
+  // When files share a process, each is a suite named after its path.
   const testFile = name.startsWith("test/") ? name : file;
   if (!testFile.startsWith("test/")) return;
   secondsOf.set(testFile, (secondsOf.get(testFile) ?? 0) + details.duration_ms / 1000);
 }
 
-/** `tests 5`, `pass 5` and so on of one process; the sums follow at the end. */
+/** Whether the event is a summary line of one process, such as `tests 5`. These are replaced by totals at the end. */
 function isClosingLine(event: TestEvent): boolean {
   if (event.type === "test:plan") return event.data.nesting === 0 && event.data.file === undefined;
   return event.type === "test:diagnostic" && event.data.nesting === 0 && event.data.file === undefined;
 }
 
-/** Runs the processes a few at a time; with more than one, a process's lines appear together once it has ended. */
+/** Runs `concurrency` processes at a time. If there are several, each one's output is buffered until it exits. */
 async function runAll(
   processes: readonly (readonly string[])[],
   concurrency: number,
@@ -120,12 +122,12 @@ async function runAll(
   await Promise.all(Array.from({ length: concurrency }, worker));
 }
 
-/** The layer, or whatever else it is that the folder's tests are of. */
+/** The file's top-level folder under test/. */
 function folderOf(file: string): string {
   return /^test\/(.+?)\//.exec(file)?.[1] ?? "";
 }
 
-/** Which files run in which process, those that take longest first: others fill the time beside them. */
+/** Assigns files to processes. The slowest come first, so that the short ones fill the remaining time. */
 function groupByProcess(files: readonly string[]): readonly (readonly string[])[] {
   const isolated = files.filter((file) => isolatedTests.test(file));
   const others = files.filter((file) => !isolatedTests.test(file));

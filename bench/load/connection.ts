@@ -1,10 +1,15 @@
+/**
+ * The load generator's minimal HTTP/1.1 client. It uses a raw socket, because it shares the CPU with the system being
+ * measured.
+ */
+
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { ResponseParser } from "./response-parser.ts";
 
 const readBytes = 256 * 1024;
 
-/** One kept-alive connection with one request under way: a socket and little else, since the machine that is measured pays for it. */
+/** A keep-alive connection with at most one request in flight. */
 export class Connection {
   readonly #socket: Socket;
   readonly #parser = new ResponseParser();
@@ -23,14 +28,17 @@ export class Connection {
     this.#socket.on("close", () => this.#fail(new Error(`${url.host} closed the connection`)));
   }
 
-  /** @throws when no process listens there. */
+  /** @throws if nothing listens at `url`. */
   static async open(url: string): Promise<Connection> {
     const connection = new Connection(new URL(url));
     await once(connection.#socket, "connect");
     return connection;
   }
 
-  /** Sends a request, and resolves with the answer's status once all of it has come. @throws when the connection breaks. */
+  /**
+   * Sends a request, and resolves with the status once the whole response has arrived.
+   * @throws if the connection breaks.
+   */
   async exchange(request: readonly Uint8Array[]): Promise<number> {
     if (this.#error !== undefined) throw this.#error;
     this.#pending = Promise.withResolvers();

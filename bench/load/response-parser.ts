@@ -1,20 +1,22 @@
+/** The load generator's minimal HTTP/1.1 response parser. It finds only the status and the end of each response. */
+
 const headEnd = Buffer.from("\r\n\r\n");
 const lastChunk = Buffer.from("0\r\n\r\n");
 const empty = Buffer.alloc(0);
 
 /**
- * Finds the status and the end of one HTTP/1.1 answer after the other, on a connection that has one request under way. Bodies in
- * chunks are JSON here, in which no line break stands: the last chunk is found by its bytes alone.
+ * Assumes one request in flight. Chunked bodies in the benchmark are JSON without line breaks, so the last chunk can be
+ * recognised by its bytes alone.
  */
 export class ResponseParser {
   status = 0;
-  /** What has come of a head; undefined in a body. */
+  /** The header bytes received so far; undefined while reading a body. */
   #head: Buffer | undefined = empty;
-  /** Of the body; undefined when it comes in chunks. */
+  /** The body bytes still expected; undefined for a chunked body. */
   #remainingBytes: number | undefined;
   #tail = empty;
 
-  /** @returns whether the answer is complete; then the next packet begins another one. */
+  /** @returns whether the response is complete. If so, the next packet starts a new response. */
   feed(packet: Buffer): boolean {
     let body = packet;
     if (this.#head !== undefined) {
@@ -43,7 +45,7 @@ export class ResponseParser {
   #endsWith(body: Buffer): boolean {
     if (this.#remainingBytes !== undefined) {
       this.#remainingBytes -= body.length;
-      if (this.#remainingBytes < 0) throw new Error("an answer is longer than it said");
+      if (this.#remainingBytes < 0) throw new Error("the response is longer than its Content-Length");
       return this.#remainingBytes === 0;
     }
     this.#tail = Buffer.concat([this.#tail, body]).subarray(-lastChunk.length);

@@ -1,18 +1,23 @@
+/**
+ * The benchmark's closed-loop load generator. It runs concurrent clients for a given time, and reports throughput,
+ * latency percentiles and failures.
+ */
+
 import { Connection } from "./connection.ts";
 
-/** What clients do at the same time, each on a connection of its own. */
+/** Describes a load: concurrent clients, each with its own connections. */
 export interface Load {
   readonly urls: readonly string[];
   readonly clients: number;
   readonly seconds: number;
-  /** Ends the load earlier, after so many requests. */
+  /** Stops the load early, after this many requests. */
   readonly maxRequests?: number;
   /** The bytes of the n-th request, from 0. */
   readonly request: (number: number) => readonly Uint8Array[];
 }
 
 export interface Failure {
-  /** Of the request, from 0. */
+  /** The number of the failed request, from 0. */
   readonly number: number;
   readonly reason: string;
 }
@@ -26,13 +31,13 @@ export interface Outcome {
   readonly failures: readonly Failure[];
 }
 
-/** Each client sends its next request when the last was answered, or its connection broke. */
+/** Runs the load. Each client sends its next request as soon as the previous one has succeeded or failed. */
 export async function run({ urls, clients, seconds, maxRequests = Infinity, request }: Load): Promise<Outcome> {
   const stats = new LoadStats(seconds);
   let started = 0;
   const client = async (index: number) => {
     const connections = await Promise.all(urls.map((url) => Connection.open(url)));
-    // Every client goes round the nodes, so that none is measured on the leader alone.
+    // Each client rotates through the nodes, so that no client measures only the leader.
     for (let attempt = index; stats.hasTime() && started < maxRequests; attempt++) {
       const [at, number] = [attempt % urls.length, started++];
       const parts = request(number);
@@ -53,7 +58,7 @@ export async function run({ urls, clients, seconds, maxRequests = Infinity, requ
   return stats.outcome();
 }
 
-/** Runs a job of several requests again and again, and at least once. Each run counts as one request. */
+/** Repeats a job of several requests for `seconds`, and at least once. Each run counts as one request. */
 export async function repeat(seconds: number, job: () => Promise<void>): Promise<Outcome> {
   const stats = new LoadStats(seconds);
   for (let number = 0; number === 0 || stats.hasTime(); number++) {
@@ -100,7 +105,7 @@ class LoadStats {
   }
 }
 
-/** By the nearest rank; NaN where there are no values. */
+/** The nearest-rank percentile; NaN if there are no values. */
 export function percentile(sorted: ArrayLike<number>, quantile: number): number {
   return sorted[Math.max(1, Math.ceil(sorted.length * quantile)) - 1] ?? Number.NaN;
 }

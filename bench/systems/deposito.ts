@@ -1,3 +1,5 @@
+/** Starts a deposito cluster for the benchmark, and builds the requests for its HTTP API or its S3 API. */
+
 import { execFile } from "node:child_process";
 import { randomBytes, randomUUID } from "node:crypto";
 import { writeFileSync } from "node:fs";
@@ -11,7 +13,7 @@ import { fetchWhenReady, pageLimit, requestOf, type System } from "./system.ts";
 export interface ClusterShape {
   readonly nodeCount: number;
   readonly replicas: number;
-  /** Uploads in parts go through S3 in any case. */
+  /** Whether to use the S3 API. Multipart uploads always use it. */
   readonly throughS3: boolean;
 }
 
@@ -21,7 +23,7 @@ export interface StartedNodes extends S3Access {
   readonly api: readonly string[];
 }
 
-/** Starts the nodes of the deposito in a folder, with the settings that users get, and registers a client. */
+/** Starts the nodes from the source in `checkout` with default settings, and registers a client. */
 export async function startNodes(
   checkout: string,
   processes: Processes,
@@ -61,7 +63,7 @@ export async function startDeposito(
   return await systemOf(name, checkout, nodes, processes);
 }
 
-/** As the library asks, and with it the commands and the console: each change counts once. */
+/** Uses the HTTP API as the library, the CLI and the console do: every write has an idempotency key. */
 export async function systemOf(
   name: string,
   checkout: string,

@@ -1,13 +1,15 @@
+/** Starts an etcd cluster for the benchmark to compare with, and builds the requests for its HTTP gateway. */
+
 import { join } from "node:path";
 import { freePorts } from "../../test/support/free-ports.ts";
 import type { Processes } from "./processes.ts";
 import { fetchWhenReady, pageLimit, type Request, requestOf, type System } from "./system.ts";
 
 const quotaBytes = 8 * 1024 ** 3;
-/** Its requests are limited to 1.5 MiB, and the gateway takes base64. */
+/** etcd limits requests to 1.5 MiB, and the gateway needs values in base64. */
 const maxBytes = 1 << 20;
 
-/** Starts three nodes of etcd with its defaults, which are synced writes and linearizable reads; asked over its HTTP gateway. */
+/** Starts three etcd nodes with their defaults: synced writes and linearizable reads. */
 export async function startEtcd(processes: Processes): Promise<System> {
   const ports = await freePorts(6);
   const nodes = [0, 1, 2].map((at) => ({

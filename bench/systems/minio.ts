@@ -1,3 +1,5 @@
+/** Starts MinIO, with one node or several, for the benchmark to compare with. */
+
 import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -12,8 +14,9 @@ const addressVariable = "DEPOSITO_BENCH_ADDRESS";
 const namespaceAddress = "198.18.0.1";
 
 /**
- * In a container, several MinIO nodes refuse loopback addresses. There this replaces the process with the same command in a network
- * namespace of its own, whose loopback device has a second address. Nothing outside can reach it.
+ * In a container, a multi-node MinIO refuses loopback addresses. In that case, this re-executes the benchmark in its
+ * own network namespace, whose loopback device has a second address. Nothing outside the namespace can reach that
+ * address.
  */
 export function ensureMinioAddress(): void {
   const isContainer = ["/.dockerenv", "/run/.containerenv"].some((path) => existsSync(path));
@@ -33,9 +36,9 @@ export async function startMinio(nodeCount: number, processes: Processes): Promi
   const environment = {
     MINIO_ROOT_USER: clientId,
     MINIO_ROOT_PASSWORD: secret,
-    MINIO_UPDATE: "off", // or it asks its makers for a newer release
+    MINIO_UPDATE: "off", // otherwise MinIO contacts its vendor to check for updates
     MINIO_BROWSER: "off",
-    MINIO_CI_CD: "1", // or it refuses drives on the root file system
+    MINIO_CI_CD: "1", // otherwise MinIO refuses drives on the root file system
   };
   for (const address of addresses) {
     const flags = [`--address=${address}`, `--certs-dir=${join(processes.folder, "certs")}`];

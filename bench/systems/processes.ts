@@ -1,3 +1,5 @@
+/** Starts and kills the child processes of a benchmarked system. */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, openSync } from "node:fs";
 import { join } from "node:path";
@@ -16,7 +18,7 @@ export class Processes {
     return this.#children.flatMap(({ pid }) => pid ?? []);
   }
 
-  /** Starts a program with flags `--name=value`. What it prints goes to a file in the folder. */
+  /** Starts a program, passing `flags` as `--name=value`. Its output goes to a log file in the folder. */
   start(
     command: string,
     args: readonly string[],

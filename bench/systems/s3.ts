@@ -1,3 +1,5 @@
+/** Builds the benchmark's signed S3 requests, modelled on those of an AWS SDK. Used for both deposito and MinIO. */
+
 import { createHash, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
@@ -17,7 +19,7 @@ type HeaderFields = Readonly<Record<string, string>>;
 
 const partConcurrency = 4;
 
-/** The requests of an SDK for S3. Each folder of the workloads is a bucket, which this creates. */
+/** Creates a bucket for each folder that the workloads use, and returns the request builders. */
 export async function s3Requests(
   access: S3Access,
 ): Promise<Pick<System, "urls" | "maxBytes" | "deposit" | "retrieve" | "list" | "uploadInParts">> {
@@ -38,7 +40,7 @@ export function partOf(bytes: Buffer): Part {
   return { bytes, sha256: createHash("sha256").update(bytes).digest("hex") };
 }
 
-/** The signature of a part covers its bytes, as over HTTP. The requests go to the nodes in turn. */
+/** Each part's signature covers its bytes, as SDKs do over plain HTTP. Requests go to the nodes round-robin. */
 async function uploadInParts(access: S3Access, file: string, parts: readonly Part[]): Promise<void> {
   const created = await send(access, 0, "POST", `/${file}?uploads=`);
   const query = `uploadId=${encodeURIComponent(/<UploadId>(.*?)</.exec(created.body)?.[1] ?? "")}`;
@@ -55,7 +57,7 @@ async function uploadInParts(access: S3Access, file: string, parts: readonly Par
   await send(access, parts.length, "POST", `/${file}?${query}`, partOf(list));
 }
 
-/** @throws unless it succeeds. A completion may fail with the status 200. */
+/** @throws if the request fails. CompleteMultipartUpload may report an error with status 200. */
 async function send(
   access: S3Access,
   nodeIndex: number,
@@ -81,7 +83,7 @@ function sign(
   bodyHeaders: HeaderFields,
 ): HeaderFields {
   const headers = {
-    // As over HTTPS, clients do not hash what they send: they run on the machine that is measured.
+    // Leave the payload unsigned, as SDKs do over HTTPS, because hashing would use the CPU of the measured machine.
     "x-amz-content-sha256": unsignedPayload,
     "amz-sdk-invocation-id": randomUUID(),
     "amz-sdk-request": "attempt=1; max=3",

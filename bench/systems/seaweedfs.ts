@@ -1,3 +1,5 @@
+/** Starts SeaweedFS for the benchmark to compare with, and builds the requests for its filer. */
+
 import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -5,7 +7,7 @@ import { freePorts } from "../../test/support/free-ports.ts";
 import type { Processes } from "./processes.ts";
 import { fetchWhenReady, pageLimit, requestOf, type System } from "./system.ts";
 
-/** Starts a master, three volume servers and a filer of SeaweedFS: three copies of each file, synced before the answer. */
+/** Starts a master, three volume servers and a filer. Each file gets three copies, synced before the response. */
 export async function startSeaweedfs(processes: Processes): Promise<System> {
   const ports = await freePorts(10);
   const addressFlags = (at: number) => ({
@@ -16,7 +18,7 @@ export async function startSeaweedfs(processes: Processes): Promise<System> {
   });
   const master = `127.0.0.1:${ports[0]}.${ports[1]}`;
   const { folder } = processes;
-  // Left alone, the master reports its statistics to the makers of SeaweedFS.
+  // By default, the master sends telemetry to the makers of SeaweedFS.
   processes.start("weed", ["master"], {
     ...addressFlags(0),
     mdir: folder,
@@ -29,15 +31,15 @@ export async function startSeaweedfs(processes: Processes): Promise<System> {
     processes.start("weed", ["volume"], { ...addressFlags(at), master, dir });
   }
   const filer = ports[8] ?? 0;
-  // `filer.copy` looks for the other port there.
+  // `filer.copy` expects the gRPC port at this offset.
   const grpc = { "port.grpc": filer + 10_000 };
   processes.start("weed", ["filer"], { ...addressFlags(4), ...grpc, master, defaultStoreDir: folder });
   const url = `http://127.0.0.1:${filer}`;
   await fetchWhenReady(`${url}/ready?fsync=true`, { method: "PUT", body: "ready" });
-  // Programs that speak to the volumes themselves, as `filer.copy` does, sync only by such a rule.
+  // Programs that write directly to the volume servers, such as `filer.copy`, sync only if this rule is set.
   const input = "fs.configure -locationPrefix=/ -fsync -apply\n";
   const { status } = spawnSync("weed", ["shell", `-master=${master}`, `-filer=127.0.0.1:${filer}`], { input });
-  if (status !== 0) throw new Error("weed shell did not have each file synced");
+  if (status !== 0) throw new Error("weed shell could not enable fsync for all files");
   const json = { accept: "application/json" };
   return {
     name: "SeaweedFS",

@@ -1,6 +1,11 @@
+/**
+ * The interface that each benchmarked system (deposito, MinIO, SeaweedFS, etcd) implements, and the HTTP helpers that
+ * they share.
+ */
+
 import { setTimeout as delay } from "node:timers/promises";
 
-/** A request as it goes over the wire. */
+/** The raw bytes of an HTTP request. */
 export type Request = readonly Uint8Array[];
 
 export interface Part {
@@ -9,23 +14,23 @@ export interface Part {
   readonly sha256: string;
 }
 
-/** A system that syncs its files before it responds, in processes of its own on this machine. */
+/** A running storage system on this machine. It syncs each file before it responds. */
 export interface System {
   readonly name: string;
   /** The URLs for clients. */
   readonly urls: readonly string[];
   readonly pids: readonly number[];
-  /** The largest file that it takes. */
+  /** The largest file that the system accepts. */
   readonly maxBytes: number;
   readonly deposit: (name: string, bytes: Buffer) => Request;
   readonly retrieve: (name: string) => Request;
-  /** The next thousand names of a folder. */
+  /** Lists the next 1,000 names in a folder. */
   readonly list: (folder: string, after: string) => Request;
-  /** Undefined where the number of copies is not each file's own. */
+  /** Undefined if the system has no replica count per file. */
   readonly changeCount?: (name: string, replicas: number) => Request;
-  /** A multipart upload of S3, from its creation to its completion. */
+  /** Runs an S3 multipart upload, from creation to completion. */
   readonly uploadInParts?: (name: string, parts: readonly Part[]) => Promise<void>;
-  /** Runs the system's own command for a folder of this machine. */
+  /** Uploads a local folder with the system's own CLI. */
   readonly putFolder?: (folder: string, prefix: string) => Promise<void>;
 }
 
@@ -45,7 +50,10 @@ export function requestOf(
 const startTimeoutMs = 60_000;
 const pollMs = 100;
 
-/** Asks until the answer is a success: a system that starts refuses connections, then requests. @throws after a minute. */
+/**
+ * Retries until the request succeeds, because a starting system refuses first connections and then requests.
+ * @throws after a minute.
+ */
 export async function fetchWhenReady(url: string, options: RequestInit = {}): Promise<string> {
   const deadlineMs = performance.now() + startTimeoutMs;
   for (;;) {
@@ -53,7 +61,7 @@ export async function fetchWhenReady(url: string, options: RequestInit = {}): Pr
     if (response instanceof Response && response.ok) return await response.text();
     const reason =
       response instanceof Response ? `${response.status} ${await response.text()}` : String(response.cause);
-    if (performance.now() > deadlineMs) throw new Error(`${url} does not start: ${reason}`);
+    if (performance.now() > deadlineMs) throw new Error(`${url} did not become ready: ${reason}`);
     await delay(pollMs);
   }
 }

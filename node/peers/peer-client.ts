@@ -1,3 +1,8 @@
+/**
+ * The calling side of peer RPC. Implements `PeerClient` (documented in `types.ts`) with one connection pool per peer;
+ * the individual calls are in `calls/`.
+ */
+
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import type { NodeId } from "../base/ids.ts";
@@ -22,11 +27,11 @@ import type { PeerClient, SnapshotChunk, SnapshotCursor } from "./types.ts";
 export interface PeerClientOptions extends ClusterSecrets {
   readonly directory: PeerDirectory;
   readonly clock: Clock;
-  /** Blob bytes in one batch. */
+  /** The maximum blob bytes in one batch of small blobs. */
   readonly maxSmallBatchBytes: number;
 }
 
-/** Calls over connections that this node dials. */
+/** Creates a `PeerClient` that dials peers over TCP. */
 export function createPeerClient(
   options: PeerClientOptions,
   { handshakeMs, ...deadlines }: PeerDeadlines & { readonly handshakeMs: number } = peerDeadlines,
@@ -39,7 +44,7 @@ export function createPeerClient(
   );
 }
 
-/** Calls to peers (see `types.ts` for what each does, `calls/` for both ends of each). */
+/** A `PeerClient` over whatever connections `dial` opens. */
 export class RpcPeerClient implements PeerClient {
   readonly #options: PeerClientOptions;
   readonly #dial: Dial;
@@ -65,13 +70,16 @@ export class RpcPeerClient implements PeerClient {
       if (hello === undefined) throw new DepositoError("peer-refused", `${name} sent a malformed hello`);
       return hello;
     } finally {
-      connection.close(new DepositoError("peer-unreachable", `${name}: it has said its name`));
+      connection.close(new DepositoError("peer-unreachable", `${name}: the hello call has finished`));
     }
   }
 
   async storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<StagedBlobs> {
     for (const { info, bytes } of blobs)
-      invariant(bytes.length === info.sizeBytes, () => `${bytes.length} bytes of a blob of ${info.sizeBytes}`);
+      invariant(
+        bytes.length === info.sizeBytes,
+        () => `expected a blob of ${info.sizeBytes} bytes, got ${bytes.length}`,
+      );
     let batcher = this.#batchers.get(to);
     if (batcher === undefined) {
       batcher = new SmallBlobBatcher({
@@ -102,8 +110,8 @@ export class RpcPeerClient implements PeerClient {
   }
 
   abortCalls(peer: NodeId): void {
-    const error = new DepositoError("peer-unreachable", `node ${peer}: is silent`);
-    // Waiting blobs first, or they would be sent as soon as the request under way has failed.
+    const error = new DepositoError("peer-unreachable", `node ${peer}: stopped responding`);
+    // Fail the queued blobs first, or they would be sent as soon as the request in flight fails.
     this.#batchers.get(peer)?.failAll(error);
     this.#pools.get(peer)?.abortAll(error);
   }

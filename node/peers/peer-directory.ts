@@ -1,7 +1,11 @@
+/**
+ * The interface through which the peer layer learns this node's identity, the cluster's members and their addresses.
+ */
+
 import type { ClusterId, Incarnation, NodeId } from "../base/ids.ts";
 import type { Address } from "../catalog/model/types.ts";
 
-/** The other nodes and their addresses; read for each connection, so that changes take effect. */
+/** Consulted for every new connection, so that changes of members and addresses take effect. */
 export interface PeerDirectory {
   readonly self: {
     readonly nodeId: NodeId;
@@ -11,6 +15,6 @@ export interface PeerDirectory {
   peers(): readonly { readonly id: NodeId; readonly address: Address }[];
   /** Whether this node knows `nodeId` as a member in this `incarnation`. */
   isMember(nodeId: NodeId, incarnation: Incarnation): boolean;
-  /** What answered at `address`, if anything did, was not `node`: `peers` may know of another one. */
+  /** Reports that `node` was not reached at `address`. `peers` may then return another address for it. */
   reportUnreachable(node: NodeId, address: Address): void;
 }

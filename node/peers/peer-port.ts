@@ -1,3 +1,8 @@
+/**
+ * The TCP server that other nodes connect to. It authenticates each connection, then either dispatches its calls to the
+ * handlers in `calls/` or hands it to the peer streams.
+ */
+
 import { createServer, type Server, type Socket } from "node:net";
 import { DepositoError } from "../base/errors.ts";
 import { encodeHello, type Hello } from "./calls/hello.ts";
@@ -17,15 +22,15 @@ import { type Refusal, refusalOf } from "./transport/refusal.ts";
 import { UnauthenticatedSockets } from "./transport/unauthenticated-sockets.ts";
 
 export interface PeerPortOptions extends ClusterSecrets, CallServerOptions {
-  /** Read for each call. */
+  /** Returns this node's current self-description, for each `hello` call. */
   readonly hello: () => Hello;
   /** Undefined until this node's stores are open. */
   readonly services: () => (PeerServices & { readonly streams: Pick<AcceptingPeerStreams, "accept"> }) | undefined;
-  /** The refusal until then. */
+  /** The error with which callers are refused while `services` returns undefined. */
   readonly unavailableError: () => DepositoError;
 }
 
-/** The calls of members. */
+/** The calls that members may make, by their wire names. */
 const callHandlers: Readonly<Record<string, CallHandler>> = {
   store: serveStore,
   discard: serveDiscard,
@@ -42,7 +47,7 @@ const callHandlers: Readonly<Record<string, CallHandler>> = {
   "remove-upload": serveRemoveUpload,
 };
 
-/** The refusal for this caller; undefined if it is accepted. */
+/** Returns why the caller is refused, or undefined if it is accepted. */
 export function refusalFor(
   { services, unavailableError }: Pick<PeerPortOptions, "services" | "unavailableError">,
   authenticator: PeerAuthenticator,
@@ -67,15 +72,15 @@ export function serveCaller(
     if (name === "hello") return { args: encodeHello(options.hello()) };
     const handler = Object.hasOwn(callHandlers, name) ? callHandlers[name] : undefined;
     if (handler === undefined || services === undefined || purpose === "hello")
-      throw new DepositoError("invalid-request", `there is no call "${name}" here`);
+      throw new DepositoError("invalid-request", `the call "${name}" is not supported on this connection`);
     return await handler({ ...request, services });
   });
 }
 
 /**
- * Creates the port for peers, which does not listen yet. `close` ends every connection.
+ * Creates the peer server; the caller starts listening. `close` closes every connection.
  *
- *   socket ─► encrypted? its first byte tells ─► handshake ─► calls of a peer, or its stream
+ *   socket ─► TLS or plain, by the first byte ─► handshake ─► the peer's calls, or its stream
  */
 export function createPeerPort(options: PeerPortOptions): {
   readonly server: Server;
@@ -127,11 +132,13 @@ export function createPeerPort(options: PeerPortOptions): {
   return { server, close };
 }
 
-const encryptionRequiredMessage =
-  "only encrypted connections are taken on this port: set peerEncryption of the caller to on";
-const detail = "only nodes are answered on this port; clients use the API port";
+const encryptionRequiredMessage = "this port accepts only encrypted connections: set the caller's peerEncryption to on";
+const detail = "this port is for cluster nodes only; clients use the API port";
 const problem = `{"type":"/problems/unauthenticated","title":"unauthenticated","status":401,"detail":"${detail}"}`;
-/** For a client that mistakes this port for the API's. Its first byte shows that it is no node. */
+/**
+ * The response to an HTTP client that mistakes this port for the API port. Such a client is recognised by its first
+ * byte.
+ */
 const httpResponse = `HTTP/1.1 401 Unauthorized\r\nContent-Type: application/problem+json\r\nConnection: close\r
 Content-Length: ${Buffer.byteLength(problem)}\r\n\r\n${problem}`;
 const handshakeMs = 10_000;

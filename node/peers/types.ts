@@ -1,3 +1,8 @@
+/**
+ * The interfaces that higher layers use to talk to other nodes: `PeerStreams` for one-way frames such as Raft messages,
+ * and `PeerClient` for request-response calls that move blobs and catalog snapshots.
+ */
+
 import type { BlobId, LogIndex, NodeId, Staged, Term } from "../base/ids.ts";
 import type { Address, BlobInfo } from "../catalog/model/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
@@ -10,51 +15,61 @@ import type { NodeStatus } from "./streams/node-status.ts";
 /** One-way frames of the long-lived stream between two nodes. Any of them may be lost. */
 export type PeerFrame =
   | { readonly type: "raft"; readonly message: RaftMessage }
-  /** Encoded proposals for the leader to append; the door waits for its own apply, and sends them again if it must. */
+  /**
+   * Encoded proposals for the leader to append. The coordinator waits until it applies them itself, and resends them if
+   * needed.
+   */
   | { readonly type: "proposals"; readonly proposals: readonly Uint8Array[] }
   | { readonly type: "status"; readonly status: NodeStatus };
 
-/** The long-lived streams, one to each peer, connected and reconnected by themselves. */
+/** The long-lived streams, one to each peer. They connect and reconnect automatically. */
 export interface PeerStreams {
-  /** Queues the frame for the peer; false when there is no connection or its queue is full, and the frame is dropped. */
+  /** Queues the frame for the peer. Drops it and returns false if there is no connection or the queue is full. */
   send(to: NodeId, frame: PeerFrame): boolean;
   isConnected(to: NodeId): boolean;
-  /** Bytes of frames for the peer that the kernel has not taken yet. */
+  /** Bytes queued for the peer and not yet handed to the kernel. */
   queuedBytes(to: NodeId): number;
   close(): Promise<void>;
 }
 
-/** The events of the streams. */
+/** The callbacks through which the streams report frames and connection changes. */
 export interface PeerStreamEvents {
   frame(from: NodeId, frame: PeerFrame): void;
   connected(peer: NodeId): void;
-  /** The peer has not answered for long: its process hangs, or the network is cut. The connection is given up. */
+  /** The peer stopped responding, because its process hangs or the network is partitioned. The connection is closed. */
   silent(peer: NodeId): void;
-  /** The connection broke; a new one is being tried. */
+  /** The connection broke, and the stream is reconnecting. */
   disconnected(peer: NodeId): void;
-  /** A connection was refused by the peer's host: no process listens there. */
+  /** The peer's host refused a connection, so no process is listening on that port. */
   refused(peer: NodeId): void;
 }
 
-/** One blob of those asked for. `peer-refused`: for another reason, which the peer's log has. */
+/** The result of reading one blob. `peer-refused` stands for any other failure; the peer's log has the cause. */
 export type BlobRead =
   | { readonly bytes: Uint8Array }
   | { readonly failed: "blob-not-found" | "blob-damaged" | "peer-refused" };
 
-/** The most blobs in one call. */
+/** The maximum number of blobs in one call. */
 export const maxBlobsPerRead = 512;
 
-/** Calls to peers. Every call has a deadline for progress and fails with a code. */
+/** Calls to peers. A call times out if it makes no progress, and every failure has an error code. */
 export interface PeerClient {
   hello(address: Address): Promise<Hello>;
-  /** Stores small blobs there; calls that wait together travel in one request. Undefined: that blob arrived damaged. */
+  /**
+   * Stores small blobs on the peer; concurrent calls share one request. An undefined result means that the blob arrived
+   * damaged.
+   */
   storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<readonly (Staged | undefined)[]>;
   /**
-   * The peer sets room aside for `expectedBytes`. `hasChecksum`: as `LocalHolder.openSink`.
+   * Opens a sink that writes a blob to the peer, which reserves `expectedBytes` of space. For `hasChecksum`, see
+   * `LocalHolder.openSink`.
    * @throws {DepositoError} `not-enough-space`, `peer-unreachable`
    */
   openSink(to: NodeId, blobId: BlobId, expectedBytes?: number, hasChecksum?: boolean): Promise<BlobSink>;
-  /** Verified bytes `[start, end)` of a blob there. @throws `blob-not-found`, `blob-damaged`, `peer-unreachable`, at once or in the middle. */
+  /**
+   * Reads the verified bytes `[start, end)` of a blob on the peer.
+   * @throws `blob-not-found`, `blob-damaged`, `peer-unreachable`, either at once or during iteration.
+   */
   readBlob(
     from: NodeId,
     blobId: BlobId,
@@ -62,70 +77,79 @@ export interface PeerClient {
     signal: AbortSignal,
   ): Promise<AsyncIterable<Uint8Array>>;
   /**
-   * Small blobs from there, each verified, or its error, in the order of `blobs`: at most `maxBlobsPerRead`, with no
-   * more bytes together than a batch may have. @throws what they all fail with, `peer-unreachable` also in the middle.
+   * Reads small blobs from the peer, and yields the verified bytes or the failure of each, in order. Pass at most
+   * `maxBlobsPerRead` blobs, with no more bytes in total than one batch may have.
+   * @throws an error that affects all blobs; `peer-unreachable` may also occur midway.
    */
   readBlobs(from: NodeId, blobs: readonly BlobInfo[], signal: AbortSignal): AsyncIterable<BlobRead>;
   /**
-   * Has `node` read its replicas to their end; returns whether each is whole, in the order of `blobs`, at most
-   * `maxBlobsPerRead`.
+   * Asks `node` to read its replicas of at most `maxBlobsPerRead` blobs in full. Returns, in order, whether each is
+   * intact; null if it cannot be read at the moment.
    */
   verify(node: NodeId, blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
-  /** Asks `node` to copy the blob from `from`; resolves once it is durable there. */
+  /** Asks `node` to copy the blob from the node `from`. Resolves once the copy is durable. */
   requestPull(node: NodeId, from: NodeId, info: BlobInfo): Promise<Staged>;
-  /** Asks `node` to make a blob with the bytes of its own replica of `source`. Nodes of older releases refuse it. */
+  /** Asks `node` to create a blob from its own replica of `source`. Older releases refuse this call. */
   requestCopy(node: NodeId, source: BlobId, info: BlobInfo): Promise<Staged>;
-  /** As `LocalHolder.linkParts`, on that node. Nodes of older releases refuse it. */
+  /** Runs `LocalHolder.linkParts` on `node`. Older releases refuse this call. */
   linkParts(node: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts>;
-  /** Asks to remove blobs that no command can name any more. */
+  /** Asks `node` to delete blobs that no command can refer to any more. */
   discard(node: NodeId, blobIds: readonly BlobId[]): Promise<void>;
-  /** The uploads that are kept there. Fails with `peer-unreachable` besides what the holder itself fails with. */
+  /** The uploads stored on `node`. Its methods throw the holder's own errors, or `peer-unreachable`. */
   uploads(node: NodeId): UploadHolder;
-  /** The next chunk of a catalog snapshot. Resumable: `session` and `after` of the chunk before; both undefined to begin. */
+  /**
+   * Fetches the next chunk of a catalog snapshot. Pass the cursor of the previous chunk to resume, or undefined to
+   * start.
+   */
   snapshotChunk(from: NodeId, cursor: SnapshotCursor | undefined): Promise<SnapshotChunk>;
-  /** Fails every call to a silent `peer` with `peer-unreachable`. */
+  /** Fails every call to an unresponsive `peer` with `peer-unreachable`. */
   abortCalls(peer: NodeId): void;
   close(): Promise<void>;
 }
 
-/** Rows of a catalog that a node has, from the end of the range before on. */
+/** A range of catalog rows that the receiver of a snapshot already has. It starts where the previous range ends. */
 export interface HeldRange {
-  /** The last key in it. */
+  /** The last key in the range. */
   readonly through: Uint8Array;
-  /** As `digestHex` writes it. */
+  /** The digest of the range's rows, in the format of `digestHex`. */
   readonly digest: string;
 }
 
-/** The progress of a snapshot transfer. A server that has ended the session answers with a new one, from the start. */
+/**
+ * The progress of a snapshot transfer. If the source has closed the session, it starts a new one from the first row.
+ */
 export interface SnapshotCursor {
   readonly session: string;
   /** The last key received. */
   readonly after: Uint8Array;
-  /** What need not be sent where the snapshot has the same. Older releases pass it over. */
+  /** Ranges that the source can skip if its snapshot has the same rows. Older releases ignore this. */
   readonly held?: readonly HeldRange[] | undefined;
 }
 
 export interface SnapshotChunk {
   readonly session: string;
-  /** The last applied entry when the session began; the same in every chunk. */
+  /** The last applied index when the session started; the same in every chunk. */
   readonly applied: LogIndex;
   /** The source's term at that time: no entry in the snapshot was committed in a later one. */
   readonly term: Term;
-  /** The rows of the catalog in key order, including its meta row, without those of `same`. The chunk's checksum was verified. */
+  /**
+   * Catalog rows in key order, including the meta row and excluding the ranges in `same`. The chunk's checksum is
+   * verified.
+   */
   readonly rows: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
-  /** The key up to which the chunk goes; older releases leave it out. */
+  /** The last key that the chunk covers. Older releases omit it. */
   readonly through?: Uint8Array | undefined;
-  /** Which of the ranges that were asked about are the same. */
+  /** The indexes of the cursor's `held` ranges that match the snapshot. */
   readonly same?: readonly number[] | undefined;
   readonly last: boolean;
 }
 
-/** Where a node's snapshot chunks come from: frozen views of its catalog, one per session. */
+/** Serves snapshot chunks from frozen views of this node's catalog, one view per session. */
 export interface SnapshotSource {
   /**
-   * The chunk after `cursor` for `peer`, or the first one. A session it does not know is answered with a new one, from the
-   * start. A peer has one session: with a new one, its former one ends.
-   * @throws {DepositoError} `node-busy` while too many others are being served.
+   * Returns the chunk after `cursor`, or the first chunk of a new session if the cursor is absent or unknown. A peer
+   * has only one session: starting a new one closes the previous one.
+   * @throws {DepositoError} `node-busy` while too many other peers are being served.
    */
   chunk(peer: NodeId, cursor: SnapshotCursor | undefined): Promise<SnapshotChunk>;
 }

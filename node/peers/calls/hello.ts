@@ -1,3 +1,8 @@
+/**
+ * The response to the `hello` call, in which a node describes itself and its cluster. Nodes use it to found a cluster,
+ * to join one, and to learn of membership changes.
+ */
+
 import { z } from "zod";
 import { idSchema } from "../../base/id-schema.ts";
 import { logIndex, parseBackupId, parseClusterId, parseIncarnation, parseNodeId } from "../../base/ids.ts";
@@ -13,14 +18,17 @@ const memberInfo = z.object({
   peer: address,
 });
 const index = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER).transform(logIndex);
-/** By a newer release: a member of a kind that is not known here has no vote, and one in an unknown state is still there. */
+/**
+ * Accepts values from newer releases: an unknown role counts as non-voting, and an unknown state as an ordinary member.
+ */
 const lenientMemberInfo = memberInfo.extend({ role: memberInfo.shape.role.catch("storage") });
 const member = lenientMemberInfo.extend({
   state: z.enum(["member", "draining", "leaving", "lost"]).catch("member"),
+  /** The membership epoch: the index of the log entry that added this member. The name is fixed by the wire format. */
   life: index,
 });
 
-/** The members of a group at the entry `applied`, which orders the rosters of a group. */
+/** A cluster's members as of the log index `applied`. Of two rosters, the one with the higher index is newer. */
 const roster = z.object({
   clusterId: idSchema(parseClusterId),
   clusterName: z.string().max(255),
@@ -28,34 +36,37 @@ const roster = z.object({
   members: z.array(member).max(1_000).readonly(),
 });
 
-/** A node's introduction to one that may not be a member of its group. */
+/** A node's self-description. The receiver need not be a member of the same cluster. */
 const hello = z
   .object({
-    /** This node as it describes itself, from its own configuration and data directory. */
+    /** The sender, according to its own configuration and data directory. */
     self: lenientMemberInfo,
-    /** The group as this node knows it; undefined while it belongs to none. */
+    /** The cluster as the sender knows it; undefined until the sender belongs to a cluster. */
     roster: roster.optional(),
-    /** The backup that the catalog of a node without a group came from. */
+    /** For a node without a cluster: the backup from which its catalog was restored. */
     restored: idSchema(parseBackupId).optional(),
-    /** The highest level (`catalog/model/level.ts`) that a node without a group can follow; the first release does not say. */
+    /**
+     * For a node without a cluster: the highest level (`catalog/model/level.ts`) it supports. The first release omits
+     * it.
+     */
     level: z.number().int().min(firstLevel).optional(),
-    /** The cluster that a node without a group is configured for. */
+    /** For a node without a cluster: the cluster name in its configuration. */
     clusterName: z.string().max(255).optional(),
   })
   .transform((fields) => ({ ...fields, roster: fields.roster }));
 
-/** Before a node founds or enters a group with it, both must mean the same by its role. */
+/** A node without a cluster must have a known role: both sides must agree on it before they found or join a cluster. */
 const newNodeHello = z.object({ self: memberInfo });
 
 export type Roster = Readonly<z.output<typeof roster>>;
 export type Hello = Readonly<z.output<typeof hello>>;
 
-/** A node's introduction as JSON, with the fields of the schema alone. */
+/** Encodes a `Hello` as JSON, dropping fields that are not in the schema. */
 export function encodeHello(introduction: Hello): string {
   return JSON.stringify(hello.parse(introduction));
 }
 
-/** The introduction, or undefined when the text is anything else. Fields of newer releases are ignored. */
+/** Parses a `Hello`; returns undefined if the text is invalid. Fields added by newer releases are ignored. */
 export function parseHello(text: string): Hello | undefined {
   try {
     const json: unknown = JSON.parse(text);

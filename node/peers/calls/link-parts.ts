@@ -1,3 +1,8 @@
+/**
+ * Both sides of the `link` call, which makes a peer join parts that it already stores into one blob, to complete a
+ * multipart upload.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { parseSha256, type Staged } from "../../base/ids.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
@@ -18,12 +23,12 @@ import {
 const checksumBytes = 4;
 
 /**
- * Has a peer make one blob of parts that it holds. Older releases refuse it.
+ * Asks a peer to link its parts into one blob. Older releases refuse this call.
  *
- *   caller   blob id, parts, whether to hash ─────────────────────────► facts, checksum
- *   peer                      verifies and links ─► checksum, sha256 ───────────────────► commits ─► staged
+ *   caller   blob id, parts, whether to hash ─────────────────────────► blob info, checksum
+ *   peer                      verifies and links ─► checksum, sha256 ───────────────────────► commits ─► staged
  *
- * The peer drops the blob when the call ends before the facts.
+ * The peer discards the blob if the call ends before the blob info arrives.
  */
 export async function linkParts(
   pool: ConnectionPool,
@@ -32,21 +37,21 @@ export async function linkParts(
 ): Promise<LinkedParts> {
   const { peer, deadlines } = pool;
   const exchange = await pool.startCall("own", "link", [blobId, parts.map(encodeBlobInfo), hashes]);
-  // Another holder may take hours longer to read its parts.
+  // The commit waits for all holders, and another holder may need hours longer to read its parts.
   const stopKeepAlive = exchange.startKeepAlive();
   const abandon = (reason: string) => {
     stopKeepAlive();
     exchange.abandon(unreachableError(`node ${peer}`, reason));
   };
-  const abort = () => abandon("the blob was given up");
+  const abort = () => abandon("the blob write was aborted");
   const commit = async (info: BlobInfo, checksum?: number): Promise<Staged> => {
     stopKeepAlive();
     exchange.end([encodeBlobInfo(info), checksum]);
-    const cancel = clock.after(deadlines.commitMs, () => abandon("does not make the blob durable"));
+    const cancel = clock.after(deadlines.commitMs, () => abandon("timed out syncing the blob"));
     try {
       return decodeStaged(
         peer,
-        (await exchange.withTimeout(deadlines.progressMs, "is silent", exchange.finalMessage, true)).args,
+        (await exchange.withTimeout(deadlines.progressMs, "stopped responding", exchange.finalMessage, true)).args,
       );
     } finally {
       cancel();
@@ -55,7 +60,12 @@ export async function linkParts(
   signal.addEventListener("abort", abort);
   try {
     signal.throwIfAborted();
-    const first = await exchange.withTimeout(deadlines.progressMs, "is silent", exchange.pieces().next(), true);
+    const first = await exchange.withTimeout(
+      deadlines.progressMs,
+      "stopped responding",
+      exchange.pieces().next(),
+      true,
+    );
     const piece = first.done === true ? Buffer.alloc(0) : first.value;
     const sha256 = parseSha256(piece.toString("hex", checksumBytes));
     if (piece.length < checksumBytes || (hashes && sha256 === undefined))
@@ -77,13 +87,13 @@ export const serveLink: CallHandler = async ({ args, exchange, services }) => {
     const checksumField = Buffer.alloc(checksumBytes);
     checksumField.writeUInt32BE(linked.checksum);
     await exchange.send(checksumField, Buffer.from(linked.sha256 ?? "", "hex"));
-    // Unlike `last`, this gives up on a caller that falls silent.
-    if ((await exchange.pieces().next()).done !== true) throw malformedCall("a blob");
+    // Wait through `pieces()`: unlike `finalMessage`, it times out if the caller stops responding.
+    if ((await exchange.pieces().next()).done !== true) throw malformedCall("the blob info as its next message");
     const last = (await exchange.finalMessage).args;
     const [row, checksum] = Array.isArray(last) ? (last as readonly unknown[]) : [];
     const info = decodeBlobInfo(row);
     if (info.blobId !== request.blobId || !isNonNegativeInteger(checksum))
-      throw malformedCall("the blob that was begun");
+      throw malformedCall("the id of the linked blob and a checksum");
     return { args: await linked.commit(info, checksum) };
   } catch (error) {
     await linked.abort();

@@ -1,3 +1,8 @@
+/**
+ * Both sides of the `read` call, which fetches a verified byte range of a blob from a peer. Small ranges come in one
+ * response; large ones are streamed.
+ */
+
 import { hasCode } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
@@ -18,26 +23,29 @@ interface RangeRequest {
   readonly signal: AbortSignal;
 }
 
-/** Reads up to this size are sent in one answer; larger ones in pieces, so that a slow client can make the peer wait. */
+/**
+ * Reads up to this size come in one response. Larger ones are streamed, so a slow client exerts backpressure on the
+ * peer.
+ */
 const maxSharedBytes = 64 * 1024;
 /**
- * The most reads from one peer that come as streams, each with about 1 MiB on the way; further ones are read part by
- * part.
+ * The maximum number of streamed reads from one peer, each with about 1 MiB in flight. Further reads fetch one block
+ * per call.
  */
 const maxStreams = 16;
 /** How many small blobs are read ahead. */
 const readsAhead = 8;
 const maxBufferedReadBytes = 8 * 1024 * 1024;
 const pieceBytes = 256 * 1024;
-/** Yielded first, to tell `readBlob` that the bytes have begun to arrive. */
+/** Yielded first, so that `readBlob` can wait until the read has started. */
 const startMarker = new Uint8Array();
 
-/** Verified bytes of a blob there. */
+/** Reads a verified byte range of a blob from the peer. */
 export async function readBlob(pool: ConnectionPool, request: RangeRequest): Promise<AsyncIterable<Uint8Array>> {
   request.signal.throwIfAborted();
   const isStream = request.end - request.start > maxSharedBytes && pool.activeReadStreams < maxStreams;
   const pieces = isStream ? readAsStream(pool, request) : readInParts(pool, request);
-  await pieces.next(); // what cannot be read at all is told at once
+  await pieces.next(); // reject here, not during iteration, if the blob cannot be read at all
   return pieces;
 }
 
@@ -46,7 +54,7 @@ async function* readInParts(
   { blobId, start, end, signal }: RangeRequest,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const readPartAt = (offset: number) => {
-    // Blocks are verified whole.
+    // Stop at a block boundary, because the peer verifies whole blocks.
     const blockEnd = offset - (offset % blockBytes) + blockBytes;
     const part = { blobId, start: offset, end: end - offset <= maxSharedBytes ? end : blockEnd };
     return unlessAborted(signal, readBuffered(pool, "shared", part));
@@ -79,10 +87,10 @@ async function* readAsStream(
     exchange = await pool.startCall("own", "read", [blobId, start, end, false]);
     signal.addEventListener("abort", abort);
     if (signal.aborted) abort();
-    // A slow client may take minutes for what is on the way, during which the peer can send nothing.
+    // A slow client may take minutes to consume the bytes in flight, and the peer cannot send until then.
     stopKeepAlive = exchange.startKeepAlive();
     const pieces = exchange.pieces();
-    const next = (from: Exchange) => from.withTimeout(deadlines.progressMs, "sends no bytes", pieces.next());
+    const next = (from: Exchange) => from.withTimeout(deadlines.progressMs, "stopped sending bytes", pieces.next());
     let piece = await next(exchange);
     hasStarted = true;
     yield startMarker;
@@ -90,23 +98,26 @@ async function* readAsStream(
       remainingBytes -= piece.value.length;
       if (remainingBytes >= 0) yield piece.value;
     }
-    if (remainingBytes !== 0) throw new Error(`it sent ${end - start - remainingBytes} of ${end - start} bytes`);
+    if (remainingBytes !== 0)
+      throw new Error(`expected ${end - start} bytes, received ${end - start - remainingBytes}`);
   } catch (error) {
     throw !hasStarted || signal.aborted ? error : interruptedReadError(peer, error);
   } finally {
     pool.activeReadStreams -= 1;
     stopKeepAlive();
     signal.removeEventListener("abort", abort);
-    exchange?.abandon(unreachableError(`node ${peer}`, "its answer is not read any more"));
+    exchange?.abandon(unreachableError(`node ${peer}`, "the read was cancelled"));
   }
 }
 
-/** The error for a replica that fails in the middle: the bytes before were right, and another holder can continue. */
+/**
+ * The error for a read that fails midway. The bytes received so far are correct, so another holder can supply the rest.
+ */
 function interruptedReadError(peer: NodeId, error: unknown): unknown {
   return hasCode(error, "peer-unreachable") ? error : unreachableError(`node ${peer}`, error);
 }
 
-/** Small blobs from there, each whole and verified, or why not, in their order. */
+/** Reads whole small blobs from the peer. Yields the verified bytes or the failure of each, in the order of `blobs`. */
 export async function* readBlobs(
   pool: ConnectionPool,
   blobs: readonly BlobInfo[],
@@ -117,7 +128,7 @@ export async function* readBlobs(
     for (const { blobId, sizeBytes } of blobs.slice(next, next + readsAhead - pending.length)) {
       const read = readBuffered(pool, "copies", { blobId, start: 0, end: sizeBytes });
       const result = read.then((bytes) => ({ bytes }), toFailedRead);
-      result.catch(() => undefined); // its turn may never come
+      result.catch(() => undefined); // the consumer may stop before it awaits this result
       pending.push(result);
       next += 1;
     }
@@ -138,11 +149,14 @@ async function readBuffered(
   { blobId, start, end }: Omit<RangeRequest, "signal">,
 ): Promise<Buffer> {
   const { bytes } = await pool.call(kind, "read", [blobId, start, end, true]);
-  if (bytes.length !== end - start) throw malformedResponse(pool.peer, "answer to a read");
+  if (bytes.length !== end - start) throw malformedResponse(pool.peer, "response to a read");
   return bytes;
 }
 
-/** `[blob id, start, end, whether all of it at once]`: verified before its first byte leaves, or piece by piece. */
+/**
+ * Serves `[blob id, start, end, buffered]`. A buffered range is verified in full before it is sent; any other range is
+ * verified and sent piece by piece.
+ */
 export const serveRead: CallHandler = async ({ args, exchange, services }) => {
   const [id, start, end, wantsBuffered] = Array.isArray(args) ? (args as readonly unknown[]) : [];
   if (
@@ -151,7 +165,7 @@ export const serveRead: CallHandler = async ({ args, exchange, services }) => {
     start > end ||
     (wantsBuffered === true && end - start > maxBufferedReadBytes)
   )
-    throw malformedCall("a range of a blob");
+    throw malformedCall("a valid byte range");
   const blobId = decodeBlobId(id);
   const buffered: Uint8Array[] = [];
   let readBytes = 0;
@@ -163,13 +177,13 @@ export const serveRead: CallHandler = async ({ args, exchange, services }) => {
       for await (const chunk of chunks) {
         readBytes += chunk.length;
         if (isBuffered) buffered.push(chunk);
-        // The next chunk may use the same buffer, so this one must have left.
+        // The next chunk may reuse this buffer, so wait until each piece is written.
         else
           for (let offset = 0; offset < chunk.length; offset += pieceBytes)
             await exchange.send(chunk.subarray(offset, offset + pieceBytes));
       }
     } finally {
-      // The peer left while the file was being opened: no read has begun that would close it.
+      // If the caller disconnected while the file was being opened, the loop never ran and did not close the file.
       await chunks[Symbol.asyncIterator]().return?.();
     }
   } catch (error) {

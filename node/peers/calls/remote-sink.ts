@@ -1,3 +1,8 @@
+/**
+ * Both sides of the `sink` call, which streams a blob to a peer's disk. The coordinator of a deposit uses it to write
+ * the remote replicas of a large file.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import type { BlobId, NodeId, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -19,10 +24,10 @@ import {
 } from "./arguments.ts";
 
 /**
- * Sends a blob to a peer's disk. With its id come two things that some older peers do not look at: eight bytes that say how large it will be,
- * where that is known, so that the peer sets room aside; and one more where its facts will end with a checksum, so that the peer does not hash
- * it. The peer's first piece, which is empty, says that it is ready; then follow the blob's pieces, and its facts at the end, without which
- * the peer drops it.
+ * A `BlobSink` that writes to a peer.
+ *
+ * The call carries the blob id and a `SinkHeader`. The peer sends an empty piece when it is ready. The caller then
+ * sends the blob in pieces, and finally its `BlobInfo`. The peer discards the blob if the `BlobInfo` never arrives.
  */
 export class RemoteSink implements BlobSink {
   readonly node: NodeId;
@@ -39,8 +44,12 @@ export class RemoteSink implements BlobSink {
     clock: Clock,
   ): Promise<RemoteSink> {
     const exchange = await pool.startCall("own", "sink", blobId, { bytes: encodeSinkHeader(header) });
-    const ready = exchange.withTimeout(pool.deadlines.progressMs, "did not take the blob", exchange.pieces().next());
-    if ((await ready).done === true) throw malformedResponse(pool.peer, "answer to a new blob");
+    const ready = exchange.withTimeout(
+      pool.deadlines.progressMs,
+      "timed out opening the blob",
+      exchange.pieces().next(),
+    );
+    if ((await ready).done === true) throw malformedResponse(pool.peer, "response to a new blob");
     return new RemoteSink(exchange, pool, clock);
   }
 
@@ -49,14 +58,14 @@ export class RemoteSink implements BlobSink {
     this.#exchange = exchange;
     this.#deadlines = deadlines;
     this.#clock = clock;
-    // A slow client may take minutes for the next piece, and one of many waits as long for its turn.
+    // The next piece may be minutes away: the client may be slow, or its upload may be queued behind many others.
     this.#stopKeepAlive = exchange.startKeepAlive();
   }
 
   async write(chunks: readonly Uint8Array[]): Promise<void> {
     invariant(!this.#commitStarted, () => `write to a blob on ${this.node} after its commit`);
     const { progressMs } = this.#deadlines;
-    await this.#exchange.withTimeout(progressMs, "takes no bytes", this.#exchange.send(...chunks));
+    await this.#exchange.withTimeout(progressMs, "stopped accepting bytes", this.#exchange.send(...chunks));
   }
 
   async commit(info: BlobInfo, checksum?: number): Promise<Staged> {
@@ -65,9 +74,14 @@ export class RemoteSink implements BlobSink {
     this.#stopKeepAlive();
     this.#exchange.end(encodeBlobInfo(info), checksum === undefined ? [] : [encodeChecksum(checksum)]);
     const { commitMs, progressMs } = this.#deadlines;
-    const cancel = this.#clock.after(commitMs, () => this.#abandon("does not make the blob durable"));
+    const cancel = this.#clock.after(commitMs, () => this.#abandon("timed out syncing the blob"));
     try {
-      const { args } = await this.#exchange.withTimeout(progressMs, "is silent", this.#exchange.finalMessage, true);
+      const { args } = await this.#exchange.withTimeout(
+        progressMs,
+        "stopped responding",
+        this.#exchange.finalMessage,
+        true,
+      );
       return decodeStaged(this.node, args);
     } finally {
       cancel();
@@ -75,7 +89,7 @@ export class RemoteSink implements BlobSink {
   }
 
   async abort(): Promise<void> {
-    this.#abandon("the blob was given up");
+    this.#abandon("the blob write was aborted");
   }
 
   #abandon(reason: string): void {
@@ -84,7 +98,12 @@ export class RemoteSink implements BlobSink {
   }
 }
 
-/** What is said of a blob before it comes. */
+/**
+ * Optional hints sent before the blob. Some older peers ignore them.
+ *
+ *   8 bytes   the expected size, if known, so that the peer can reserve space
+ *   1 byte    present if the last message will carry a checksum, so that the peer need not hash the blob
+ */
 interface SinkHeader {
   readonly expectedBytes: number | undefined;
   readonly hasChecksum: boolean;
@@ -96,12 +115,12 @@ function encodeSinkHeader({ expectedBytes, hasChecksum }: SinkHeader): readonly 
   return [size, Buffer.alloc(hasChecksum ? 1 : 0)];
 }
 
-/** Of an older node, nothing. */
+/** Older nodes send an empty header. */
 function decodeSinkHeader(bytes: Buffer): SinkHeader {
   const hasChecksum = bytes.length % sizeLength === 1;
   if (bytes.length < sizeLength) return { expectedBytes: undefined, hasChecksum };
   const expectedBytes = Number(bytes.readBigUInt64BE());
-  if (!isNonNegativeInteger(expectedBytes)) throw malformedCall("the size of a blob");
+  if (!isNonNegativeInteger(expectedBytes)) throw malformedCall("a valid blob size");
   return { expectedBytes, hasChecksum };
 }
 
@@ -130,7 +149,7 @@ export const serveSink: CallHandler = async ({ args, bytes, exchange, services }
     }
     const last = await exchange.finalMessage;
     const info = decodeBlobInfo(last.args);
-    if (info.blobId !== blobId) throw malformedCall("the blob that was begun");
+    if (info.blobId !== blobId) throw malformedCall("the id of the blob being written");
     return { args: await sink.commit(info, decodeChecksum(last.bytes)) };
   } catch (error) {
     await sink.abort();

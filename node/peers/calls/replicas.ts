@@ -1,3 +1,8 @@
+/**
+ * Both sides of the peer calls that create, check and delete replicas: `store` (a batch of small blobs), `discard`,
+ * `prove` (verify), `pull` (copy from a third node) and `copy` (copy locally).
+ */
+
 import { type BlobId, type NodeId, parseNodeId, type Staged, staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
@@ -16,8 +21,9 @@ import {
 } from "./arguments.ts";
 
 /**
- * Stores small blobs there, many in one call: facts of each, then the bytes of all. Besides come their checksums, null for none. One
- * result each, in order; undefined: it arrived damaged.
+ * Stores a batch of small blobs on the peer. The call carries the info of each blob, their checksums (null if there is
+ * none), and their concatenated bytes. Returns one result per blob, in order; undefined means that the blob arrived
+ * damaged.
  */
 export async function store(
   pool: ConnectionPool,
@@ -26,7 +32,7 @@ export async function store(
   const rows = blobs.map(({ info }) => encodeBlobInfo(info));
   const extra = blobs.map(({ checksum }) => checksum ?? null);
   const { args } = await pool.call("shared", "store", rows, { extra, bytes: blobs.map(({ bytes }) => bytes) });
-  if (!Array.isArray(args) || args.length !== blobs.length) throw malformedResponse(pool.peer, "answer to a batch");
+  if (!Array.isArray(args) || args.length !== blobs.length) throw malformedResponse(pool.peer, "response to a batch");
   return args.map((number: unknown) => (isNonNegativeInteger(number) ? staged(number) : undefined));
 }
 
@@ -39,13 +45,13 @@ export const serveStore: CallHandler = async ({ args, extra, bytes, services }) 
     const blobBytes = bytes.subarray(offset, (offset += info.sizeBytes));
     return { info, bytes: blobBytes, checksum: isNonNegativeInteger(checksum) ? checksum : undefined };
   });
-  if (offset !== bytes.length) throw malformedCall("blobs of so many bytes");
+  if (offset !== bytes.length) throw malformedCall("as many bytes as its blob sizes add up to");
   const results = await services.holder.storeSmall(blobs);
   invariant(results.length === blobs.length, () => `${results.length} results of ${blobs.length} blobs`);
   return { args: results.map((result) => ("staged" in result ? result.staged : null)) };
 };
 
-/** Removes blobs that no command can name any more. */
+/** Deletes blobs on the peer that no command can refer to any more. */
 export async function discard(pool: ConnectionPool, blobIds: readonly BlobId[]): Promise<void> {
   for (let offset = 0; offset < blobIds.length; offset += maxDiscardBatch)
     await pool.call("shared", "discard", blobIds.slice(offset, offset + maxDiscardBatch));
@@ -56,7 +62,10 @@ export const serveDiscard: CallHandler = async ({ args, services }) => {
   return {};
 };
 
-/** Has the peer read its replicas to their end; returns whether each is whole, in the order of `blobs`. */
+/**
+ * Asks the peer to read its replicas in full. Returns for each blob, in order, whether it is intact; null if the peer
+ * cannot read it at the moment.
+ */
 export async function verify(
   pool: ConnectionPool,
   blobs: readonly BlobInfo[],
@@ -67,7 +76,7 @@ export async function verify(
     Array.isArray(args) &&
     args.length === blobs.length &&
     args.every((verdict) => verdict === null || typeof verdict === "boolean");
-  if (!isValid) throw malformedResponse(pool.peer, "proof");
+  if (!isValid) throw malformedResponse(pool.peer, "verification result");
   return args as readonly (boolean | null)[];
 }
 
@@ -77,7 +86,7 @@ export const serveVerify: CallHandler = async ({ args, exchange, services }) => 
   return { args: await services.prove(blobs, exchange.signal) };
 };
 
-/** Asks the peer to copy the blob from `from`; resolves once it is durable there. */
+/** Asks the peer to copy the blob from the node `from`. Resolves once the copy is durable. */
 export async function requestPull(pool: ConnectionPool, from: NodeId, info: BlobInfo): Promise<Staged> {
   return decodeStaged(pool.peer, (await pool.call("own", "pull", [from, encodeBlobInfo(info)], { isLong: true })).args);
 }
@@ -85,11 +94,11 @@ export async function requestPull(pool: ConnectionPool, from: NodeId, info: Blob
 export const servePull: CallHandler = async ({ args, services }) => {
   const [node, info] = Array.isArray(args) ? (args as readonly unknown[]) : [];
   const from = typeof node === "string" ? parseNodeId(node) : undefined;
-  if (from === undefined) throw malformedCall("a node");
+  if (from === undefined) throw malformedCall("a source node id");
   return { args: await services.holder.pull(from, decodeBlobInfo(info)) };
 };
 
-/** Asks the peer to make a blob with the bytes of its own replica of `source`; resolves once it is durable there. */
+/** Asks the peer to create a blob from its own replica of `source`. Resolves once the new blob is durable. */
 export async function requestCopy(pool: ConnectionPool, source: BlobId, info: BlobInfo): Promise<Staged> {
   const kind = info.sizeBytes <= maxSharedCopyBytes ? "shared" : "own";
   return decodeStaged(
@@ -103,6 +112,6 @@ export const serveCopy: CallHandler = async ({ args, services }) => {
   return { args: await services.holder.copy(decodeBlobId(source), decodeBlobInfo(info)) };
 };
 
-/** Of so few bytes a copy is ready about as soon as any short call. */
+/** A copy up to this size finishes about as fast as any short call, so it can use the shared connection. */
 const maxSharedCopyBytes = 256 * 1024;
 const maxDiscardBatch = 10_000;

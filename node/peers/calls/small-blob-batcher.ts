@@ -1,14 +1,19 @@
+/**
+ * Merges concurrent writes of small blobs to one peer into a single `store` call. The peer client has one batcher per
+ * peer.
+ */
+
 import type { DepositoError } from "../../base/errors.ts";
 import type { Staged } from "../../base/ids.ts";
 import type { SmallBlob } from "../../storage/types.ts";
 
-/** One for each blob, in their order. Undefined: it arrived damaged. */
+/** One result per blob, in order; undefined means that the blob arrived damaged. */
 export type StagedBlobs = readonly (Staged | undefined)[];
 
 export interface BatcherOptions {
-  /** Blob bytes in one request; a larger batch travels alone. */
+  /** The maximum blob bytes per request. A batch that exceeds it is sent alone. */
   readonly maxBytes: number;
-  /** Makes one request. */
+  /** Sends one request. */
   readonly send: (blobs: readonly SmallBlob[]) => Promise<StagedBlobs>;
 }
 
@@ -18,7 +23,7 @@ interface PendingBatch extends PromiseWithResolvers<StagedBlobs> {
 
 const maxBlobs = 512;
 
-/** Keeps one request for small blobs in flight to a peer. The batches that come meanwhile share the next. */
+/** Keeps at most one request in flight. Batches that arrive in the meantime share the next request. */
 export class SmallBlobBatcher {
   readonly #options: BatcherOptions;
   readonly #pending: PendingBatch[] = [];
@@ -35,14 +40,14 @@ export class SmallBlobBatcher {
     return promise;
   }
 
-  /** Fails all waiting batches. */
+  /** Rejects all batches that have not been sent yet. */
   failAll(error: DepositoError): void {
     for (const { reject } of this.#pending.splice(0)) reject(error);
   }
 
   async #sendAll(): Promise<void> {
     this.#isSending = true;
-    await Promise.resolve(); // the batches of several clients begin at the same moment
+    await Promise.resolve(); // collect the batches that other clients submit in the same tick
     while (this.#pending.length > 0) {
       const batches = this.#takeNext();
       try {

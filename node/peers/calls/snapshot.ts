@@ -1,3 +1,8 @@
+/**
+ * Both sides of the `snapshot` call, with which a node downloads a peer's catalog chunk by chunk, and the wire format
+ * of a chunk.
+ */
+
 import { crc32 } from "node:zlib";
 import { logIndex, term as parseTerm } from "../../base/ids.ts";
 import type { ConnectionPool } from "../rpc/connection-pool.ts";
@@ -6,25 +11,28 @@ import { ByteReader, ByteWriter } from "../transport/byte-codec.ts";
 import { unreachableError } from "../transport/handshake.ts";
 import type { HeldRange, SnapshotChunk, SnapshotCursor } from "../types.ts";
 
-/** The next chunk of the catalog there. */
+/** Fetches the next chunk of the peer's catalog snapshot. */
 export async function pullSnapshot(pool: ConnectionPool, cursor: SnapshotCursor | undefined): Promise<SnapshotChunk> {
   const held = cursor?.held?.map(({ through, digest }) => [through, digest]);
   const { args, bytes } = await pool.call("own", "snapshot", cursor && [cursor.session, cursor.after, held]);
   const chunk = decodeSnapshotChunk(bytes);
-  // Thrown as a broken connection, so that the chunk is asked for again.
+  // Reported as a connection failure, so that the caller requests the chunk again.
   if (chunk === undefined) throw unreachableError(`node ${pool.peer}`, "a snapshot chunk arrived damaged");
   return { ...chunk, ...parseComparison(args) };
 }
 
 /**
- * `[session, last key, ranges that the caller has after it as [last key, digest]]`, or null to begin. The answer is the chunk, and
- * `[key up to which it goes, numbers of the ranges that are the same]`. Older nodes neither ask nor answer so, and pass it over.
+ * Serves `[session, last key received, held ranges]`, or null to start a transfer. Each held range is
+ * `[last key, digest]` and describes rows that the caller already has after the cursor.
+ *
+ * The response is the chunk and `[last key covered, indexes of the held ranges that match]`. Older nodes neither send
+ * nor read the held ranges and this pair.
  */
 export const serveSnapshot: CallHandler = async ({ caller, args, services }) => {
   const [session, after, held] = Array.isArray(args) ? (args as readonly unknown[]) : [];
   // Sessions are 16 random bytes in hexadecimal.
   const isCursor = typeof session === "string" && /^[0-9a-f]{32}$/.test(session) && after instanceof Uint8Array;
-  if (args !== null && !isCursor) throw malformedCall("a place in a snapshot");
+  if (args !== null && !isCursor) throw malformedCall("a valid snapshot cursor");
   const chunk = await services.snapshots.chunk(
     caller.nodeId,
     isCursor ? { session, after, held: parseHeldRanges(held) } : undefined,
@@ -36,12 +44,12 @@ function parseHeldRanges(value: unknown): readonly HeldRange[] {
   if (!Array.isArray(value)) return [];
   return value.map((range: unknown) => {
     const [through, digest] = Array.isArray(range) ? (range as readonly unknown[]) : [];
-    if (!(through instanceof Uint8Array) || typeof digest !== "string") throw malformedCall("ranges of a catalog");
+    if (!(through instanceof Uint8Array) || typeof digest !== "string") throw malformedCall("valid catalog ranges");
     return { through, digest };
   });
 }
 
-/** Damage here shows in the digest of the whole catalog. */
+/** The chunk's checksum does not cover these values. The digest of the whole catalog detects any damage to them. */
 function parseComparison(value: unknown): Pick<SnapshotChunk, "through" | "same"> {
   const [through, same] = Array.isArray(value) ? (value as readonly unknown[]) : [];
   if (!(through instanceof Uint8Array)) return {};
@@ -49,9 +57,9 @@ function parseComparison(value: unknown): Pick<SnapshotChunk, "through" | "same"
 }
 
 /**
- * A chunk as it travels:
+ * Encodes a chunk for the wire:
  *
- *   u32 CRC-32 of the rest │ u8 1 in the last one │ 16 bytes session │ u64 applied │ u64 term │ u32 count
+ *   u32 CRC-32 of the rest │ u8 1 in the last chunk │ 16 bytes session │ u64 applied │ u64 term │ u32 count
  *   count × (u32 key length, u32 value length, key, value)
  */
 export function encodeSnapshotChunk(chunk: SnapshotChunk): Buffer {
@@ -64,8 +72,8 @@ export function encodeSnapshotChunk(chunk: SnapshotChunk): Buffer {
 }
 
 /**
- * The chunk, or undefined when its checksum does not fit or it is anything else. Rows are views into `bytes`. What a newer
- * node says behind them is passed over.
+ * Decodes a chunk; returns undefined if it is malformed or its checksum does not match. Rows are views into `bytes`.
+ * Anything that a newer node appends after the rows is ignored.
  */
 export function decodeSnapshotChunk(bytes: Buffer): SnapshotChunk | undefined {
   const reader = new ByteReader(bytes);

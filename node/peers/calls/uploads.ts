@@ -1,3 +1,8 @@
+/**
+ * Both sides of the peer calls for resumable uploads: create, get status, append and remove. An unfinished upload is
+ * stored on one node, and other nodes forward client requests to it with these calls.
+ */
+
 import { z } from "zod";
 import { idSchema } from "../../base/id-schema.ts";
 import { parseClientId, parseUploadId } from "../../base/ids.ts";
@@ -15,12 +20,12 @@ import type { Exchange } from "../rpc/exchange.ts";
 import { type CallHandler, malformedCall } from "../rpc/serve-calls.ts";
 import { malformedResponse } from "./arguments.ts";
 
-/** The uploads that a peer keeps. */
+/** An `UploadHolder` that operates on the uploads stored on the peer. */
 export function remoteUploads(pool: ConnectionPool): UploadHolder {
   const { commitMs, progressMs } = pool.deadlines;
   const awaitState = async (exchange: Exchange, timeoutMs: number, signal?: AbortSignal): Promise<UploadState> => {
     const state = parseUploadState((await awaitResponse(exchange, timeoutMs, { isLong: true, signal })).args);
-    if (state === undefined) throw malformedResponse(pool.peer, "state of an upload");
+    if (state === undefined) throw malformedResponse(pool.peer, "upload state");
     return state;
   };
   return {
@@ -32,12 +37,12 @@ export function remoteUploads(pool: ConnectionPool): UploadHolder {
       try {
         for await (const chunk of bytes) {
           if (exchange.hasPeerFinished) break;
-          await exchange.withTimeout(commitMs, "takes no bytes", exchange.send(chunk));
+          await exchange.withTimeout(commitMs, "stopped accepting bytes", exchange.send(chunk));
           freeTransient([chunk]);
         }
         exchange.end(null);
       } catch (error) {
-        // An answer of the peer matters more than an error of the bytes.
+        // If the peer has already responded, report its response instead of this error.
         if (!exchange.hasPeerFinished) exchange.abandon(error as Error);
       }
       return await awaitState(exchange, commitMs, signal);
@@ -57,7 +62,7 @@ export const serveGetUpload: CallHandler = async ({ args, services }) => ({
 
 export const serveAppendToUpload: CallHandler = async ({ args, exchange, services }) => {
   const { offset, checksum, provenBy, ...upload } = parseArgs(appendArgs, args);
-  // A client whose connection breaks before the last byte has not left: what arrived is kept.
+  // A connection that breaks before the last byte does not abort the append, so the bytes received so far are kept.
   const aborter = new AbortController();
   exchange.signal.addEventListener("abort", () => {
     if (exchange.hasPeerFinished) aborter.abort();
@@ -73,15 +78,17 @@ export const serveRemoveUpload: CallHandler = async ({ args, services }) => {
 
 function parseArgs<T>(schema: z.ZodType<T>, args: unknown): T {
   const { data } = schema.safeParse(args);
-  if (data === undefined) throw malformedCall("an upload, or a part of one");
+  if (data === undefined) throw malformedCall("valid upload arguments");
   return data;
 }
 
+/** The fingerprint of the secret that authenticated the client's request. */
 const provenBy = z
   .string()
   .regex(/^[0-9a-f]{16}$/)
   .transform((mark) => mark as SecretFingerprint)
   .optional();
+/** `facts` is the wire name of the upload's `UploadInfo`. */
 const createArgs = z.object({ facts: uploadInfo, provenBy });
 const uploadKey = z.object({ clientId: idSchema(parseClientId), uploadId: idSchema(parseUploadId) });
 const appendArgs = uploadKey.extend({

@@ -1,3 +1,8 @@
+/**
+ * The connections on which this node calls one peer. `ConnectionPool` dials and reuses them; `CallConnection`
+ * multiplexes calls over one of them.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
@@ -7,18 +12,21 @@ import { type EncodedFrame, frameTypes } from "../transport/frames.ts";
 import { type DialTarget, unreachableError } from "../transport/handshake.ts";
 import { Exchange, encodeMessage, keepAliveEveryMs, type Message } from "./exchange.ts";
 
-/** Opens a line. @throws {DepositoError} `peer-unreachable`, `not-a-member` */
+/** Opens an authenticated connection. @throws {DepositoError} `peer-unreachable`, `not-a-member` */
 export type Dial = (target: DialTarget) => Promise<PeerConnection>;
 
-/** How long a peer may keep this node waiting, in each kind of wait. */
+/** Timeouts of calls: `progressMs` for any progress by the peer, `commitMs` for making a blob durable. */
 export interface PeerDeadlines {
   readonly progressMs: number;
   readonly commitMs: number;
 }
 
 /**
- * `shared`, `copies`: many short calls on one line each, so that calls for clients do not wait behind copies for nodes.
- * `options`: a line for one call, which lasts as long as a client takes to read or send.
+ * Which connection a call uses.
+ *
+ * - `shared`, `copies`: one connection each, for many short calls. They are separate so that client requests do not
+ * wait behind replica copies.
+ * - `own`: a dedicated connection, for a call that may last as long as a client takes to read or send.
  */
 export type ConnectionKind = "shared" | "copies" | "own";
 
@@ -27,23 +35,24 @@ export interface CallConnectionOptions {
   readonly connection: PeerConnection;
   readonly kind: ConnectionKind;
   readonly clock: Clock;
-  /** The last call under way has ended. */
+  /** Called when the last call in flight has finished. */
   readonly onIdle?: (connection: CallConnection) => void;
   readonly onClosed?: (connection: CallConnection) => void;
 }
 
-/** The caller's end of one line: its calls, by number. */
+/** The caller's end of one connection. Routes incoming frames to calls by call number. */
 export class CallConnection {
   readonly #options: CallConnectionOptions;
   readonly #exchanges = new Map<number, Exchange>();
   #lastCallId = 0;
-  /** Calls without an answer in time since the last frame of the peer. */
+  /** The number of calls abandoned without a response since the peer's last frame. */
   #unanswered = 0;
   #closedBy: Error | undefined;
 
   constructor(options: CallConnectionOptions) {
     this.#options = options;
-    // What the callee does not have yet waits for the link, whichever call's bytes are before it.
+    // A call that has not reached the peer yet is queued behind other calls' bytes, so any sending counts as its
+    // progress.
     let lastProgressMs = options.clock.monotonicMs();
     const noteSendProgress = () => {
       if (options.clock.monotonicMs() - lastProgressMs < keepAliveEveryMs) return;
@@ -56,7 +65,7 @@ export class CallConnection {
       frame: (frame) => {
         this.#unanswered = 0;
         if (frame.type === frameTypes.working && frame.number === 0) return noteSendProgress();
-        // Late answers are ignored.
+        // Responses to abandoned calls are ignored.
         this.#exchanges.get(frame.number)?.receive(frame);
         if (frame.type !== frameTypes.answer && frame.type !== frameTypes.refusal) return;
         if (this.#exchanges.delete(frame.number) && this.#exchanges.size === 0) this.#options.onIdle?.(this);
@@ -71,7 +80,7 @@ export class CallConnection {
     const onAbandoned = (error: Error) => this.#onAbandoned(number, error);
     const exchange = new Exchange({ ...this.#options, number, onAbandoned });
     if (this.#closedBy !== undefined) {
-      exchange.fail(this.#closedBy); // since the caller was given this line
+      exchange.fail(this.#closedBy); // the connection closed after the pool handed it out
       return exchange;
     }
     this.#exchanges.set(number, exchange);
@@ -82,7 +91,7 @@ export class CallConnection {
     return exchange;
   }
 
-  /** Ends the line, and every call on it. */
+  /** Closes the connection and fails every call on it. */
   close(error: Error): void {
     this.#closedBy ??= error;
     this.#options.connection.close();
@@ -92,7 +101,10 @@ export class CallConnection {
     this.#options.onClosed?.(this);
   }
 
-  /** Ends a line that only this call used, which tells the peer; and a shared one on which nothing is answered any more. */
+  /**
+   * Closes a dedicated connection, which cancels the call on the peer. A shared connection is closed only when the peer
+   * has stopped responding on it.
+   */
   #onAbandoned(number: number, error: Error): void {
     this.#exchanges.delete(number);
     this.#unanswered += 1;
@@ -108,11 +120,11 @@ export interface ConnectionPoolOptions {
   readonly deadlines: PeerDeadlines;
 }
 
-/** The lines on which this node calls one peer: dialed when they are needed, and kept for the next call. */
+/** Dials connections to one peer on demand, and keeps them open for later calls. */
 export class ConnectionPool {
   readonly peer: NodeId;
   readonly deadlines: PeerDeadlines;
-  /** Reads under way whose bytes come by themselves (`calls/read-blobs.ts`). */
+  /** The number of streamed reads in flight (`calls/read-blobs.ts`). */
   activeReadStreams = 0;
   readonly #options: ConnectionPoolOptions;
   readonly #shared = new Map<ConnectionKind, Promise<CallConnection>>();
@@ -126,12 +138,12 @@ export class ConnectionPool {
     this.deadlines = options.deadlines;
   }
 
-  /** The answer to a call without pieces. @throws what `startCall` and `awaitResponse` throw */
+  /** Makes a call without pieces and returns its response. @throws what `startCall` and `awaitResponse` throw */
   async call(kind: ConnectionKind, name: string, args: unknown, options: CallOptions = {}): Promise<Message> {
     return await awaitResponse(await this.startCall(kind, name, args, options), this.deadlines.progressMs, options);
   }
 
-  /** Begins a call. @throws {DepositoError} `peer-unreachable`, `not-a-member` */
+  /** Starts a call. @throws {DepositoError} `peer-unreachable`, `not-a-member` */
   async startCall(kind: ConnectionKind, name: string, args: unknown, attachments?: CallAttachments): Promise<Exchange> {
     const [idle] = kind === "own" ? this.#idle : [];
     if (idle !== undefined) {
@@ -151,7 +163,7 @@ export class ConnectionPool {
     return (await opened).call(name, args, attachments);
   }
 
-  /** Ends every line, and the calls on them; those to come dial anew. */
+  /** Closes every connection and fails its calls. Later calls dial again. */
   abortAll(error: DepositoError): void {
     this.#dialing.abort(error);
     this.#dialing = new AbortController();
@@ -176,7 +188,7 @@ export class ConnectionPool {
       clock,
       onIdle: (idleConnection) => {
         if (kind !== "own") return;
-        const end = () => idleConnection.close(new DepositoError("peer-unreachable", "an idle line was closed"));
+        const end = () => idleConnection.close(new DepositoError("peer-unreachable", "an idle connection was closed"));
         this.#idle.set(idleConnection, clock.after(idleTimeoutMs, end));
       },
       onClosed: (closed) => {
@@ -191,10 +203,10 @@ export class ConnectionPool {
   }
 }
 
-/** What goes with the arguments of a call. */
+/** Data sent with a call in addition to its arguments. */
 export interface CallAttachments {
   readonly bytes?: EncodedFrame;
-  /** What older nodes pass over. */
+  /** Additional arguments, which older nodes ignore. */
   readonly extra?: unknown;
 }
 
@@ -203,7 +215,7 @@ export interface CallOptions extends CallAttachments {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Waits for the answer to a call: for a short time, or with `isLong` as long as the peer signals that it is working. */
+/** Waits up to `timeoutMs` for a call's response. With `isLong`, every keep-alive of the peer restarts the timeout. */
 export async function awaitResponse(
   exchange: Exchange,
   timeoutMs: number,
@@ -213,7 +225,7 @@ export async function awaitResponse(
   if (signal?.aborted === true) abort();
   signal?.addEventListener("abort", abort);
   try {
-    return await exchange.withTimeout(timeoutMs, "does not answer", exchange.finalMessage, isLong);
+    return await exchange.withTimeout(timeoutMs, "did not respond in time", exchange.finalMessage, isLong);
   } finally {
     signal?.removeEventListener("abort", abort);
   }

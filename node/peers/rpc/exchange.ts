@@ -1,3 +1,8 @@
+/**
+ * The state of one call between two nodes: its messages, streamed pieces, keep-alives and timeouts. Caller and callee
+ * both use `Exchange`.
+ */
+
 import { Packr } from "msgpackr";
 import { type Clock, repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
@@ -7,7 +12,7 @@ import { type EncodedFrame, encodeFrame, type Frame, frameTypes } from "../trans
 import { unreachableError } from "../transport/handshake.ts";
 import { errorOfRefusal, type Refusal, refusalSchema } from "../transport/refusal.ts";
 
-/** The first message of a call, and the last one of either side: u32 length of `args` in msgpack │ `args` │ `bytes`. */
+/** A call's first message, or either side's last message: u32 length of `args` in msgpack │ `args` │ `bytes`. */
 export interface Message {
   readonly args: unknown;
   readonly bytes: Buffer;
@@ -27,14 +32,14 @@ export function encodeMessage(
   return encodeFrame(type, number, length, packed, ...bytes);
 }
 
-/** Undefined when it is none. */
+/** Returns undefined if the payload is malformed. */
 export function decodeMessage(payload: Buffer): Message | undefined {
   const end = payload.length < 4 ? 0 : 4 + payload.readUInt32BE(0);
   const args = end < 4 || end > payload.length ? undefined : unpack(payload.subarray(4, end));
   return args === undefined ? undefined : { args, bytes: payload.subarray(end) };
 }
 
-/** What stands in msgpack; undefined for bytes that are something else. */
+/** Decodes msgpack; returns undefined if the bytes are invalid. */
 export function unpack(bytes: Buffer): unknown {
   try {
     return packr.unpack(bytes);
@@ -49,28 +54,33 @@ export interface ExchangeOptions {
   readonly connection: PeerConnection;
   readonly clock: Clock;
   readonly onAbandoned: (error: Error) => void;
-  /** How long the other side may give no sign and neither send nor take pieces; left out: the caller has its own limit. */
+  /**
+   * How long the other side may go without sending a keep-alive, sending a piece or accepting one. If omitted, the user
+   * of the exchange sets its own timeouts.
+   */
   readonly idleMs?: number;
 }
 
 /**
- * One call, as either end has it.
+ * One call, as seen from either end.
  *
- *   caller   call ─► piece … ─► answer        the last message of each side; a call without pieces has none of the caller's
+ *   caller   call ─► piece … ─► answer        `answer` is a side's last message; a caller without pieces sends none
  *   callee   working … piece … ─► answer, or refusal
  *
- * The callee sends `working` about once a second, which distinguishes a long task from a dead node; so does a caller that takes
- * or sends a blob as slowly as its client. With a byte behind it, the answer is ready and waits for the link; with no number, bytes
- * of the other side arrive. While anything of a call moves, its time limits begin anew, so none depends on the link. A side that sends pieces waits until each has left; one that does not take them stops
- * the whole line.
+ * `working` is a keep-alive, which distinguishes a long task from a dead node. The callee sends it about once a second,
+ * and so does a caller that transfers a blob at a slow client's speed. With a one-byte payload, it means that the
+ * response is ready but still queued. With call number 0, it means that the other side's bytes are arriving.
+ *
+ * Timeouts restart whenever bytes of the call move, so they do not depend on the link's speed. A sender waits until
+ * each piece is written. A receiver that does not consume its pieces pauses the whole connection.
  */
 export class Exchange {
   readonly #options: ExchangeOptions;
   readonly #finalMessage = Promise.withResolvers<Message>();
   readonly #aborter = new AbortController();
-  /** The other side's last message. @throws {DepositoError} `peer-unreachable`, or what the peer refused with. */
+  /** The other side's last message. @throws {DepositoError} `peer-unreachable`, or the error of the peer's refusal. */
   readonly finalMessage = this.#finalMessage.promise;
-  /** Aborted when the call has failed, and its answer is not needed any more. */
+  /** Aborted when the call has failed, so that work on its response can stop. */
   readonly signal: AbortSignal = this.#aborter.signal;
   #pieces: Buffer[] = [];
   #bufferedBytes = 0;
@@ -78,7 +88,7 @@ export class Exchange {
   #failure: Error | undefined;
   #wake: () => void = () => {};
   #onKeepAlive: () => void = () => {};
-  /** Bytes of this call moved. */
+  /** Called when bytes of this call have moved. */
   #onProgress: () => void = () => {};
   #lastProgressMs = Number.NEGATIVE_INFINITY;
   #isDelivered = false;
@@ -87,7 +97,7 @@ export class Exchange {
 
   constructor(options: ExchangeOptions) {
     this.#options = options;
-    this.finalMessage.catch(() => undefined); // a failure is told to the next call that waits
+    this.finalMessage.catch(() => undefined); // a failure is reported to the next method that waits
   }
 
   /** Whether the other side has sent its last message. */
@@ -95,12 +105,12 @@ export class Exchange {
     return this.#hasPeerFinished;
   }
 
-  /** Whether the other side has the whole call. */
+  /** Whether the other side has received the call's first message. */
   get isDelivered(): boolean {
     return this.#isDelivered;
   }
 
-  /** Bytes of this call are moving: the other side is not silent. */
+  /** Restarts the running timeout because bytes of this call are moving. Acts at most once per keep-alive interval. */
   noteProgress(): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#lastProgressMs < keepAliveEveryMs) return;
@@ -108,7 +118,7 @@ export class Exchange {
     this.#onProgress();
   }
 
-  /** Sends one piece; resolves once its bytes have left, and may be used again. */
+  /** Sends one piece. Resolves once its bytes are written, so that their buffer can be reused. */
   async send(...piece: EncodedFrame): Promise<void> {
     this.#aborter.signal.throwIfAborted();
     this.#options.connection.send(encodeFrame("piece", this.#options.number, ...piece), "bulk");
@@ -123,8 +133,8 @@ export class Exchange {
   }
 
   /**
-   * The pieces that the other side sends before its last message. @throws like `finalMessage`, after the pieces that have
-   * arrived.
+   * Yields the pieces that the other side sends before its last message.
+   * @throws like `finalMessage`, after yielding the pieces already received.
    */
   async *pieces(): AsyncGenerator<Buffer> {
     for (;;) {
@@ -142,7 +152,7 @@ export class Exchange {
   async #withIdleTimeout(promise: Promise<void>): Promise<void> {
     const { idleMs, clock, peer } = this.#options;
     if (idleMs === undefined) return await promise;
-    const onTimeout = () => this.abandon(unreachableError(peer, "is silent"));
+    const onTimeout = () => this.abandon(unreachableError(peer, "stopped responding"));
     let cancel = clock.after(idleMs, onTimeout);
     this.#onProgress = this.#onKeepAlive = () => {
       cancel();
@@ -154,7 +164,7 @@ export class Exchange {
     });
   }
 
-  /** Shows the other side about once a second that this one is there; the result, or a failed call, ends that. */
+  /** Sends a keep-alive about once a second, until the returned function is called or the call fails. */
   startKeepAlive(): () => void {
     const { clock, connection, number } = this.#options;
     const end = repeatEvery(clock, keepAliveEveryMs, () =>
@@ -165,8 +175,8 @@ export class Exchange {
   }
 
   /**
-   * The result of `promise`, unless the call fails first. It is abandoned after `timeoutMs`, which begin anew while bytes of the call
-   * move, and with each frame if `resetOnKeepAlive`. One at a time.
+   * Awaits `promise`, and rejects if the call fails first. Abandons the call after `timeoutMs` without progress; with
+   * `resetOnKeepAlive`, every frame counts as progress. Only one such wait may run at a time.
    */
   async withTimeout<T>(
     timeoutMs: number,
@@ -211,9 +221,9 @@ export class Exchange {
       case frameTypes.answer: {
         const message = decodeMessage(payload);
         if (message === undefined)
-          return this.fail(new DepositoError("peer-refused", `${this.#options.peer} sent no answer`));
+          return this.fail(new DepositoError("peer-refused", `${this.#options.peer} sent a malformed response`));
         this.#hasPeerFinished = true;
-        this.#options.connection.resume(); // others may use it from now on
+        this.#options.connection.resume(); // other calls may use the connection from here on
         this.#finalMessage.resolve(message);
         return this.#wake();
       }
@@ -253,5 +263,5 @@ export class Exchange {
 const packr = new Packr({ useRecords: false });
 export const keepAliveEveryMs = 1_000;
 const responseReadyFlag = Buffer.of(1);
-/** The most bytes of pieces that wait to be taken. */
+/** When more bytes of pieces than this wait to be consumed, the connection is paused. */
 const maxBufferedBytes = 512 * 1024;

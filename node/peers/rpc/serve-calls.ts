@@ -1,3 +1,8 @@
+/**
+ * The serving side of peer RPC. Runs a handler for each call that arrives on a connection, and sends back its result or
+ * its error. The handlers are in `calls/`.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
@@ -15,24 +20,27 @@ import { refusalOf } from "../transport/refusal.ts";
 import type { SnapshotSource } from "../types.ts";
 import { decodeMessage, Exchange, keepAliveEveryMs } from "./exchange.ts";
 
-/** What members may use of a node. */
+/** The parts of this node that call handlers use. */
 export interface PeerServices {
   readonly holder: LocalHolder;
-  /** For blobs that peers read piece by piece, maybe thousands at once for clients that read slowly. */
+  /** Buffers for streamed reads. Slow clients may keep thousands of these reads open at once. */
   readonly buffers: ReadBufferPool;
-  /** Reads each blob from the disk to its end: whether it is whole, in the order of `blobs`; null: it cannot be read now. */
+  /**
+   * Reads each blob in full from disk. Returns, in the order of `blobs`, whether each is intact; null if it cannot be
+   * read at the moment.
+   */
   prove(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
   readonly uploads: UploadHolder;
   readonly snapshots: SnapshotSource;
-  /** Told of a replica that could not be read for a peer, because it is damaged or gone. */
+  /** Called when a read for a peer finds a replica damaged or missing. */
   readonly reportLost: (lost: LostReplica) => void;
 }
 
-/** A call as it arrived; `args`, `extra` and `bytes` are outside input. */
+/** A received call. `args`, `extra` and `bytes` are not validated yet. */
 export interface CallRequest {
   readonly caller: Caller;
   readonly args: unknown;
-  /** Undefined of an older node. */
+  /** Older nodes do not send this. */
   readonly extra?: unknown;
   readonly bytes: Buffer;
   readonly exchange: Exchange;
@@ -43,20 +51,20 @@ export interface CallResponse {
   readonly bytes?: EncodedFrame;
 }
 
-/** Answers one kind of call. @throws {DepositoError} a refusal, which is sent to the caller. */
+/** Handles one kind of call. @throws {DepositoError} which is sent to the caller as a refusal. */
 export type CallHandler = (request: CallRequest & { readonly services: PeerServices }) => Promise<CallResponse>;
 
 export interface CallServerOptions {
   readonly directory: PeerDirectory;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** How long a depositor may be silent at any door. */
+  /** How long any coordinator lets an uploading client stay idle. */
   readonly uploadIdleMs: number;
-  /** Ends this node: a call met a bug, a failed disk or a damaged catalog. */
+  /** Stops this node, after a call hit a bug, a failed disk or a damaged catalog. */
   readonly fatal: (error: unknown) => void;
 }
 
-/** Serves the calls that come over one line, each as it comes, by `handle`. */
+/** Serves the calls on one connection concurrently, passing each to `handle`. */
 export function serveCalls(
   options: CallServerOptions,
   connection: PeerConnection,
@@ -64,7 +72,7 @@ export function serveCalls(
   handle: (name: string, request: CallRequest) => Promise<CallResponse>,
 ): void {
   const { directory, clock, logger } = options;
-  // A blob may pause whenever its depositor does, and the door must be the first to give up.
+  // A blob transfer pauses whenever the uploading client does, and the coordinator must time out first.
   const idleMs = options.uploadIdleMs + idleMarginMs;
   const peer = `node ${caller.nodeId}`;
   const exchanges = new Map<number, Exchange>();
@@ -76,7 +84,8 @@ export function serveCalls(
   const serve = async ({ number, payload }: Frame) => {
     const message = decodeMessage(payload);
     const [name, args, extra] = Array.isArray(message?.args) ? (message.args as readonly unknown[]) : [];
-    if (message === undefined || typeof name !== "string" || exchanges.has(number)) return closeAll("sent no call");
+    if (message === undefined || typeof name !== "string" || exchanges.has(number))
+      return closeAll("sent a malformed call");
     const onAbandoned = (error: Error) => closeAll(error.message);
     const exchange = new Exchange({ number, peer, connection, clock, onAbandoned, idleMs });
     let hasBytes = false;
@@ -85,21 +94,21 @@ export function serveCalls(
     try {
       const response = await handle(name, { caller, args, extra, bytes: message.bytes, exchange });
       hasBytes = response.bytes !== undefined;
-      // Answers without bytes overtake those with bytes: the caller needs them to go on.
+      // Responses without bytes overtake bulk data, because the caller needs them to continue.
       exchange.end(response.args, response.bytes, response.bytes === undefined ? "urgent" : "bulk");
     } catch (error) {
       if (isFatal(error)) {
         options.fatal(error);
-        return closeAll("this node ends");
+        return closeAll("this node is stopping after a fatal error");
       }
       const refusal = refusalOf(error);
       if (refusal === undefined && !exchange.signal.aborted) logger.error({ call: name, err: error }, "call failed");
-      exchange.refuse(refusal ?? { code: "internal-error", detail: `${name} failed; the node's log has more` });
+      exchange.refuse(refusal ?? { code: "internal-error", detail: `${name} failed; see the node's log` });
     } finally {
       if (hasBytes) void connection.written().then(stopKeepAlive);
       else stopKeepAlive();
       exchanges.delete(number);
-      connection.resume(); // skips what was not read of this call
+      connection.resume(); // discards the unread rest of this call
     }
   };
   let lastKeepAliveMs = clock.monotonicMs();
@@ -111,10 +120,10 @@ export function serveCalls(
     },
     frame: (frame) => {
       if (frame.type !== frameTypes.call) return exchanges.get(frame.number)?.receive(frame);
-      // The caller was a member when it dialed; it may have been removed since, and another node may have its id now.
+      // The caller was a member when it dialed, but it may have been removed since, and its id may have been reused.
       if (caller.to === undefined || directory.isMember(caller.nodeId, caller.incarnation)) return void serve(frame);
-      logger.info({ peer: caller.nodeId }, "line closed: its caller is no member any more");
-      closeAll("is no member any more");
+      logger.info({ peer: caller.nodeId }, "connection closed: the caller is no longer a member");
+      closeAll("is no longer a member");
     },
     closed: closeAll,
   });
@@ -125,14 +134,14 @@ function isFatal(error: unknown): boolean {
   return error instanceof InvariantError || hasCode(error, "storage-failed") || hasCode(error, "catalog-damaged");
 }
 
-/** Reports a replica of this node that could not be read for a peer because it is damaged or gone. */
+/** Reports a local replica as lost if `error` shows that it is damaged or missing. */
 export function reportLoss({ reportLost }: Pick<PeerServices, "reportLost">, blobId: BlobId, error: unknown): void {
   if (hasCode(error, "blob-damaged")) reportLost({ blobId, how: "damaged" });
   if (hasCode(error, "blob-not-found")) reportLost({ blobId, how: "gone" });
 }
 
 export function malformedCall(what: string): DepositoError {
-  return new DepositoError("invalid-body", `the call does not name ${what}`);
+  return new DepositoError("invalid-body", `malformed call: expected ${what}`);
 }
 
 const idleMarginMs = 90_000;

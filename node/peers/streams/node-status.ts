@@ -1,3 +1,8 @@
+/**
+ * The schema and codec of the status that each node gossips to its peers about once a second: log progress, disk usage,
+ * traffic and more. The field names are part of the wire format and cannot change.
+ */
+
 import { Packr } from "msgpackr";
 import { z } from "zod";
 import { idSchema } from "../../base/id-schema.ts";
@@ -8,13 +13,13 @@ const nonNegativeInt = z.number().int().min(0).max(Number.MAX_SAFE_INTEGER);
 const index = nonNegativeInt.transform(logIndex);
 const node = idSchema(parseNodeId);
 const duration = z.number().min(0).max(Number.MAX_SAFE_INTEGER);
-/** Checked at once: a schema for each of the counts would take longer than the rest of a status. */
+/** Validated in one function, because a schema per count would cost more than the rest of the status. */
 const latencyCounts = z.custom<readonly number[]>(
   (value) =>
     Array.isArray(value) && value.length <= 64 && value.every((count) => Number.isSafeInteger(count) && count >= 0),
 );
 
-/** What a newer release says there in a way that is not known here counts as left out: the rest of the status is kept. */
+/** Treats a value that only a newer release understands as absent, so that the rest of the status stays usable. */
 const lenient = <T extends z.ZodType>(schema: T) => schema.or(z.undefined()).catch(undefined);
 
 const states = z.enum(["probe", "replicate", "snapshot"]);
@@ -24,20 +29,22 @@ const followers = z
   .transform((all) => all.filter((each) => each !== undefined))
   .readonly();
 
-/** A node's part in consensus, besides term and indexes. Counts begin with its process. */
+/** A node's Raft state, apart from its term and its match and applied indexes. Counters start at process start. */
 const consensus = z.object({
-  /** One that only a newer release knows does not lead. */
+  /** A role that only a newer release knows counts as follower. */
   role: z.enum(["follower", "pre-candidate", "candidate", "leader"]).catch("follower"),
   commitIndex: index,
-  /** What its log on disk holds. */
+  /** The size of the log on disk. */
   log: z.object({ entries: nonNegativeInt, sizeBytes: nonNegativeInt }),
-  /** How long the last writes of its log took with their syncs; zeros before the first. */
+  /** The duration of recent log writes, including their syncs; zeros before the first write. */
   syncs: z.object({ meanMs: duration, longestMs: duration }),
-  /** Elections in which it was a candidate, and those that it won. */
+  /** How many elections the node started and won. */
   elections: z.object({ started: nonNegativeInt, won: nonNegativeInt }),
-  /** Transfers of a catalog under way: to how many peers, and whether to itself. */
+  /**
+   * Snapshot transfers in flight: how many peers the node is serving, and whether it is installing a snapshot itself.
+   */
   snapshots: z.object({ serving: nonNegativeInt, installing: z.boolean() }),
-  /** How many wait in each queue: changes and reads of its door, entries for the log's next write and for the catalog. */
+  /** Queue lengths: this node's pending proposals and reads, and the entries waiting to be written and applied. */
   queues: z.object({
     proposals: nonNegativeInt,
     reads: nonNegativeInt,
@@ -49,48 +56,57 @@ const consensus = z.object({
 });
 
 /**
- * How many clients a node's door has answered since its process started, by how long they waited: the places are those of
- * `node/service/cluster/request-latencies.ts`. `atMs` is by the monotonic clock there.
+ * Latency histograms of the client requests that the node has served since it started; the buckets are those of
+ * `node/service/cluster/request-latencies.ts`. `atMs` is the time of the sample on the sender's monotonic clock.
  */
 const door = z.object({ atMs: duration, deposits: latencyCounts, retrievals: latencyCounts });
 
-/** The position of a node's last accepted replica report, as of the entry `applied`. */
+/**
+ * The position of a node's last accepted replica report, as of the log index `applied`. `life` is that node's
+ * membership epoch.
+ */
 const heardReport = z.object({ life: index, position: nonNegativeInt, applied: index.optional() });
 
-/** How often a node's hard state was written, which it is before each vote and each acknowledgement. */
+/**
+ * An acknowledgement counter: how often a node has written its hard state, which it does before every vote and
+ * acknowledgement.
+ */
 const promises = z.object({ incarnation: idSchema(parseIncarnation), writes: nonNegativeInt });
 
-/** The status that a node sends to every peer about once a second. msgpackr keeps undefined as undefined. */
+/** A node's status. msgpackr preserves undefined, so fields may be present with that value. */
 const status = z.object({
   node,
-  /** Its release, and the highest level of a group that it can follow. Older nodes leave it out. */
+  /** The node's release, and the highest cluster level that it supports. Older nodes omit it. */
   build: lenient(z.object({ version: z.string().max(64), level: nonNegativeInt })).optional(),
   api: z.object({ host: z.string().min(1).max(255), port: z.number().int().min(0).max(65_535) }),
-  /** When the certificate ends with which it speaks TLS there; left out: it speaks HTTP without TLS. */
+  /** When the API's TLS certificate expires; omitted if the API serves plain HTTP. */
   certificateEndsMs: lenient(nonNegativeInt).optional(),
-  /** By its clock. Older nodes leave it out. */
+  /** The sender's wall clock. Older nodes omit it. */
   wallMs: lenient(nonNegativeInt).optional(),
   term: nonNegativeInt.transform(term),
-  /** The last index synced in its log. */
+  /** The last log index that the node has synced. */
   match: index,
   applied: index,
-  /** Its log lost entries that it had acknowledged, so it cannot lead before peers have restored them. */
+  /** Whether the log lost entries that the node had acknowledged. It cannot lead until peers have restored them. */
   lostPromises: z.boolean(),
   files: nonNegativeInt,
   bytes: nonNegativeInt,
   /**
-   * Whether `files` is complete: false until they were counted, and while a part of the disk cannot be read. Older
-   * nodes leave it out.
+   * Whether `files` is complete: false until the files are counted, and while part of the disk is unreadable. Older
+   * nodes omit it.
    */
   isCounted: z.boolean().optional(),
-  /** False where the catalog came from a backup, until it knows what this disk does not have. Older nodes leave it out. */
+  /**
+   * False after a restore from a backup, until the node has compared the catalog with its disk to find missing
+   * replicas. Older nodes omit it.
+   */
   isCompared: z.boolean().optional(),
   freeBytes: nonNegativeInt,
-  /** False below `minFreeBytes`, or while its catalog is being installed. */
+  /** Whether the node accepts new blobs: false below `minFreeBytes`, and while it installs a catalog snapshot. */
   takesBytes: z.boolean(),
   /** The catalog digest at a checkpoint, to be compared at equal indexes; hexadecimal. */
   checkpoint: lenient(z.object({ index, digest: z.string().regex(/^[0-9a-f]{1,128}$/) })),
-  /** The progress of its scrub; undefined before it serves. */
+  /** Scrub progress; undefined until the node serves requests. */
   scrub: lenient(
     z.object({
       roundStartedAt: nonNegativeInt,
@@ -98,13 +114,22 @@ const status = z.object({
       previousRoundStartedAt: nonNegativeInt.or(z.undefined()),
     }),
   ),
-  /** Undefined before it serves. */
+  /** Client traffic (`TrafficReport`); undefined until the node serves requests. */
   door: lenient(door),
-  /** The receiver's last accepted report, by which it recognises before a vote that its data directory is an older copy. */
+  /**
+   * The receiver's last accepted replica report, as the sender knows it. It lets the receiver detect, before voting,
+   * that its data directory is a stale copy.
+   */
   heardReport: lenient(heardReport).optional(),
-  /** Left out until the receiver has sent the `heardPromises` of this node. */
+  /**
+   * The sender's acknowledgement counter (`AckCounter`). Omitted until the receiver has sent its `heardPromises` for
+   * the sender.
+   */
   promises: lenient(promises).optional(),
-  /** The receiver's own last `promises`, by which it recognises an older copy of its data directory. */
+  /**
+   * The last acknowledgement counter that the sender got from the receiver. It lets the receiver detect that its data
+   * directory is a stale copy.
+   */
   heardPromises: lenient(promises).optional(),
   consensus,
 });
@@ -117,12 +142,12 @@ export type ConsensusReport = Readonly<z.output<typeof consensus>>;
 
 const packr = new Packr({ useRecords: false });
 
-/** In msgpack: sent about once a second, so it is not worth a layout of its own. */
+/** Uses msgpack: a status is sent only about once a second, so a binary layout is not worth it. */
 export function encodeStatus(nodeStatus: NodeStatus): Buffer {
   return packr.pack(nodeStatus);
 }
 
-/** The status, or undefined when the bytes are anything else. What only newer releases understand is passed over. */
+/** Returns undefined if the bytes are not a valid status. Ignores what only newer releases understand. */
 export function decodeStatus(bytes: Buffer): NodeStatus | undefined {
   return status.safeParse(unpack(bytes)).data;
 }

@@ -1,3 +1,8 @@
+/**
+ * The long-lived connection on which this node sends Raft messages, proposals and statuses to one peer. It detects a
+ * dead peer with pings, and reconnects with backoff.
+ */
+
 import { type Clock, type Random, repeatEvery } from "../../base/clock.ts";
 import { hasCode } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
@@ -29,7 +34,7 @@ export interface PeerStreamsOptions extends ClusterSecrets {
   readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Metrics | undefined;
-  /** Beyond this many waiting bytes, frames for that peer are dropped. */
+  /** Frames for a peer are dropped while more bytes than this are queued for it. */
   readonly maxQueuedBytes: number;
 }
 
@@ -37,16 +42,16 @@ export interface PeerStreamsOptions extends ClusterSecrets {
 export interface StreamContext extends PeerStreamsOptions {
   readonly dial: (target: DialTarget) => Promise<AuthenticatedSocket>;
   readonly timing: StreamTiming;
-  /** A ping, or the answer to one, was queued for the peer. */
+  /** Called when a ping or pong was queued for the peer. */
   readonly onPing: (peer: NodeId) => void;
 }
 
 export interface StreamTiming {
   readonly handshakeMs: number;
   readonly pingMs: number;
-  /** After so many pings without an answer the stream is dialed anew. */
+  /** The stream reconnects after this many unanswered pings. */
   readonly maxUnansweredPings: number;
-  /** Bulk may delay what is urgent for so long: a fraction of the usual election timeout. */
+  /** How long bulk frames may delay urgent ones: a fraction of the usual election timeout. */
   readonly maxBulkDelayMs: number;
 }
 
@@ -54,14 +59,14 @@ interface StreamSession {
   readonly connection: SocketConnection;
   readonly sinceMs: number;
   readonly version: number;
-  /** Of the last whole status that was queued on it. */
+  /** The fingerprint of the last full status queued on this connection. */
   statusFingerprint: string | undefined;
 }
 
 /**
- * This node's own stream to one peer: dialed again whenever it is gone.
+ * This node's stream to one peer. Reconnects whenever the connection is lost.
  *
- *   dialing ──proved──► connected ──closed──► dialing, at once
+ *   dialing ──authenticated──► connected ──closed──► dialing, at once
  *      └──failed──► waiting 20 ms … 500 ms ──► dialing
  */
 export class OutgoingStream {
@@ -71,12 +76,12 @@ export class OutgoingStream {
   #session: StreamSession | undefined;
   #backoffMs = minBackoffMs;
   #cancelTimer: () => void = () => {};
-  /** Where the peer was last found. */
+  /** The address of the last successful connection. */
   #lastAddress: Address | undefined;
   #pings: PingSchedule;
-  /** Refusals in a row, by the peer or by this node. */
+  /** Consecutive handshakes that either side refused. */
   #refusals = 0;
-  /** Since when no stream could be opened, and whether the log says so. */
+  /** When dialing started to fail, and whether that has been logged. */
   #outage: { readonly sinceMs: number; isLogged: boolean } | undefined;
 
   constructor(peer: NodeId, context: StreamContext) {
@@ -90,7 +95,7 @@ export class OutgoingStream {
     return this.#session !== undefined;
   }
 
-  /** Bytes of frames that the kernel has not taken yet. */
+  /** Queued bytes not yet handed to the kernel. */
   get queuedBytes(): number {
     return this.#session?.connection.queue.queuedBytes ?? 0;
   }
@@ -103,12 +108,12 @@ export class OutgoingStream {
     return mayUpdate ? offerStatus(session, frame.status) : offer(session, frame);
   }
 
-  /** A frame has arrived on the peer's own stream. */
+  /** Records that a frame arrived on the peer's stream to this node. */
   notePeerActivity(): void {
     this.#pings.notePeerActivity();
   }
 
-  /** Ends the stream for good, without an event. */
+  /** Closes the stream permanently, without emitting an event. */
   close(): void {
     this.#closing.abort(new Error("closed"));
     this.#cancelTimer();
@@ -141,14 +146,14 @@ export class OutgoingStream {
     this.#pings = new PingSchedule(timing.maxUnansweredPings);
     this.#refusals = 0;
     connection.listen({
-      // Whatever it says shows that the peer answers.
+      // Any frame shows that the peer is responding.
       frame: ({ type }) => {
         this.#pings.noteResponse();
         if (type === frameTypes.pong) connection.queue.onPong();
       },
       closed: () => this.#onDisconnected(),
     });
-    connection.queue.ping(); // with nothing else on the way it shows how long that is
+    connection.queue.ping(); // measures the round-trip time while nothing else is in flight
     this.#startPinging();
     if (this.#outage?.isLogged === true) logger.info({ peer: this.#peer }, "peer reached again");
     else logger.debug({ peer: this.#peer }, "stream connected");
@@ -156,7 +161,7 @@ export class OutgoingStream {
     events.connected(this.#peer);
   }
 
-  /** Finds out whether the peer still answers. */
+  /** Pings the peer periodically, and reconnects if it stops responding. */
   #startPinging(): void {
     const { clock, timing, logger, events, onPing } = this.#context;
     this.#cancelTimer = repeatEvery(clock, timing.pingMs, () => {
@@ -164,7 +169,7 @@ export class OutgoingStream {
       const action = this.#pings.tick();
       if (action === "skip") return;
       if (action === "give-up") {
-        logger.warn({ peer: this.#peer }, "stream is silent: dialing anew");
+        logger.warn({ peer: this.#peer }, "peer stopped responding on the stream; reconnecting");
         this.#session.connection.close();
         events.silent(this.#peer);
         this.#onDisconnected();
@@ -183,8 +188,8 @@ export class OutgoingStream {
     this.#cancelTimer();
     logger.debug({ peer: this.#peer }, "stream lost");
     events.disconnected(this.#peer);
-    // Dial at once, to notice within milliseconds that the peer's process has ended; but not if the peer closes new
-    // connections.
+    // Redial at once, to notice within milliseconds that the peer's process has exited. Back off instead if the peer
+    // closes connections right after accepting them.
     if (uptimeMs < minStableMs) return this.#dialWithBackoff();
     this.#backoffMs = minBackoffMs;
     this.#dial();
@@ -193,20 +198,20 @@ export class OutgoingStream {
   #onDialFailed(error: unknown, { host, port }: Address): void {
     if (this.#closing.signal.aborted) return;
     const { events, logger, clock } = this.#context;
-    // It may be from the configuration or from the roster.
+    // Log the address, because it may come from either the configuration or the roster.
     const logFields = { peer: this.#peer, address: { host, port }, err: error };
     const nowMs = clock.monotonicMs();
     this.#outage ??= { sinceMs: nowMs, isLogged: false };
     this.#refusals = hasCode(error, "not-a-member") ? this.#refusals + 1 : 0;
-    // Each is logged once, since it lasts until an operator does something. Short ones while a group begins, or a node is
-    // started again, are not logged.
+    // Warn only once, because such a failure lasts until an operator acts. Brief failures, as during bootstrap or a
+    // restart, get no warning.
     const isRefused = this.#refusals === warnAfterRefusals;
     if (isRefused || (!this.#outage.isLogged && nowMs - this.#outage.sinceMs >= warnAfterMs)) {
       this.#outage.isLogged = true;
       logger.warn(logFields, isRefused ? "stream refused" : "peer cannot be reached");
     } else logger.debug(logFields, "stream not opened");
     this.#dialWithBackoff();
-    // Elsewhere a refusal says nothing of the peer.
+    // A refused connection shows that the peer is down only at the address where it was last reached.
     const isLastAddress = this.#lastAddress?.host === host && this.#lastAddress.port === port;
     if (isLastAddress && socketErrorCode(error) === "ECONNREFUSED") events.refused(this.#peer);
   }
@@ -221,7 +226,7 @@ export class OutgoingStream {
   }
 }
 
-/** Whether an idle cluster sends such frames. */
+/** Whether the frame is a heartbeat or a status, which even an idle cluster sends. */
 function isIdleTraffic(frame: PeerFrame): boolean {
   if (frame.type !== "raft") return frame.type === "status";
   return frame.message.type === "heartbeat-request" || frame.message.type === "heartbeat-response";
@@ -244,5 +249,5 @@ const minBackoffMs = 20;
 const maxBackoffMs = 500;
 const warnAfterRefusals = 10;
 const warnAfterMs = 10_000;
-/** A stream that lived this long ended for a reason of its own. */
+/** A stream that lasted at least this long is redialed without backoff. */
 const minStableMs = 100;

@@ -1,3 +1,13 @@
+/**
+ * Manages the long-lived streams that carry Raft messages, proposals and statuses between this node and all its peers.
+ *
+ * A node sends on the streams that it dialed, and receives on those that it accepted. Each pair of nodes thus has two
+ * streams with one writer each, and never has to agree on which connection to keep.
+ *
+ *   n1 ═══ frames of n1 ═══► n2          the acceptor only answers pings
+ *   n1 ◄══ frames of n2 ════ n2
+ */
+
 import type { Duplex } from "node:stream";
 import { alignedDelay, repeatEvery } from "../../base/clock.ts";
 import type { NodeId } from "../../base/ids.ts";
@@ -12,15 +22,9 @@ import { OutgoingStream, type PeerStreamsOptions, type StreamContext, type Strea
 import { applyStatusUpdate } from "./status-updates.ts";
 import { decodeStreamFrame, encodeStreamFrame, type ReceivedFrame } from "./stream-frames.ts";
 
-/**
- * The streams between this node and its peers. Each node dials every peer and sends on the stream it dialed; on the ones
- * that were dialed to it, it only receives. So a pair has two, each with one writer, and need not agree which to keep.
- *
- *   n1 ═══ frames of n1 ═══► n2          the acceptor answers pings, nothing else
- *   n1 ◄══ frames of n2 ════ n2
- */
+/** `PeerStreams` that also accept incoming streams from the peer port. */
 export interface AcceptingPeerStreams extends PeerStreams {
-  /** Takes over a connection on which a member wants to send its frames. */
+  /** Takes over an authenticated connection on which a member will send its frames. */
   accept(socket: Duplex, caller: Caller): void;
 }
 
@@ -29,11 +33,11 @@ type FrameCounts = Record<"sent" | "pings" | "dropped", number>;
 interface IncomingStream {
   readonly peer: NodeId;
   readonly connection: SocketConnection;
-  /** What a status update on this connection refers to. */
+  /** The last full status on this connection, to which status updates apply. */
   status: NodeStatus | undefined;
 }
 
-/** Starts dialing every peer at once, and goes on until closed. */
+/** Dials every peer on construction, and keeps the streams connected until closed. */
 export class SocketPeerStreams implements AcceptingPeerStreams {
   readonly #context: StreamContext;
   readonly #outgoing = new Map<NodeId, OutgoingStream>();
@@ -73,7 +77,7 @@ export class SocketPeerStreams implements AcceptingPeerStreams {
     const { nodeId: peer, incarnation } = caller;
     const connection = new SocketConnection(socket, { maxQueuedBytes: maxReplyBytes, isFireAndForget: true });
     if (this.#closed) return connection.close();
-    // The peer dials again because it has lost its former stream.
+    // A peer dials again only after it has lost its previous stream.
     this.#incoming.get(peer)?.close();
     this.#incoming.set(peer, connection);
     let lastReceivedMs = clock.monotonicMs();
@@ -88,13 +92,14 @@ export class SocketPeerStreams implements AcceptingPeerStreams {
       connection.close();
       forget();
     };
-    // The dialer sends statuses or pings, so a line that is silent for so long is dead.
+    // The dialer sends statuses or pings regularly, so a connection that is idle this long is dead.
     const idleTimeoutMs = 2 * timing.pingMs * (timing.maxUnansweredPings + 1);
     const stopIdleTimer = repeatEvery(clock, idleTimeoutMs, () => {
-      if (clock.monotonicMs() - lastReceivedMs >= idleTimeoutMs) end("it is silent");
+      if (clock.monotonicMs() - lastReceivedMs >= idleTimeoutMs) end("idle timeout");
     });
     connection.listen({
-      // A dialer of an older release sends frames that take longer than it waits for the answer to a ping behind them.
+      // An older release sends large frames unsplit, and a ping queued behind one could time out. Send keep-alives
+      // while such a frame arrives.
       receiving: () => {
         lastReceivedMs = clock.monotonicMs();
         if (clock.monotonicMs() - lastKeepAliveMs < timing.pingMs) return;
@@ -104,7 +109,7 @@ export class SocketPeerStreams implements AcceptingPeerStreams {
       frame: (received) => {
         lastReceivedMs = clock.monotonicMs();
         // Frames of a removed node must not count for a later incarnation of its id.
-        if (!directory.isMember(peer, incarnation)) return end("its dialer is no member any more");
+        if (!directory.isMember(peer, incarnation)) return end("the peer is no longer a member");
         this.#outgoing.get(peer)?.notePeerActivity();
         // Updates must not revive an earlier status if this one cannot be decoded.
         if (received.type === frameTypes.status) incoming.status = undefined;
@@ -149,14 +154,14 @@ export class SocketPeerStreams implements AcceptingPeerStreams {
       case "ping":
         connection.queue.offer(encodeStreamFrame({ type: "pong" }), "urgent");
         return onPing(peer);
-      // No node of today sends these here, so they can only mean something to a newer one.
+      // This release never sends these to an acceptor, so they must come from a newer one.
       case "pong":
       case "unknown":
         return;
     }
   }
 
-  /** Follows the directory: streams to new peers begin, those to former ones end. */
+  /** Opens streams to peers that were added to the directory, and closes those to removed peers. */
   #refresh(): void {
     const { directory, clock } = this.#context;
     const wanted = new Set(directory.peers().map((peer) => peer.id));
@@ -195,14 +200,14 @@ function registerStreamMetrics(
   gauge("deposito_peer_connected", "1 while this node's stream to the peer is open", (to) => (to.isConnected ? 1 : 0));
   gauge(
     "deposito_peer_queue_bytes",
-    "bytes of frames for the peer that its connection has not taken yet",
+    "bytes queued for the peer and not yet written to its connection",
     (to) => to.queuedBytes,
   );
-  counter("deposito_peer_frames_sent_total", "frames queued for the peer, without pings", "sent");
-  counter("deposito_peer_pings_sent_total", "pings queued for the peer, and answers to its own", "pings");
+  counter("deposito_peer_frames_sent_total", "frames queued for the peer, excluding pings", "sent");
+  counter("deposito_peer_pings_sent_total", "pings and pongs queued for the peer", "pings");
   counter(
     "deposito_peer_frames_dropped_total",
-    "frames dropped: no stream to the peer, or too much waiting for it",
+    "frames dropped because the peer's stream was disconnected or its queue was full",
     "dropped",
   );
 }

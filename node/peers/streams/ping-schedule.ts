@@ -1,10 +1,15 @@
-/** An idle stream is pinged at least at every so many ticks: it may be broken although the peer's own stream works. */
+/** Decides when an outgoing stream pings its peer, and when it treats the connection as dead. */
+
+/**
+ * An idle stream is pinged at least once in this many ticks, because it may be broken even though the peer's stream
+ * works.
+ */
 const idlePingTicks = 5;
 
 /**
- * When to ping a stream, and when to give it up. A stream in use is pinged at every tick. On an idle one, the frames that the peer
- * sends anyway stand in for most answers, so a peer that falls silent is given up just as soon. Ticks are counted, not timed, so
- * that a pause of this process does not count against the peer.
+ * A busy stream is pinged on every tick. On an idle stream, the frames that the peer sends anyway replace most pongs,
+ * so an unresponsive peer is detected just as fast. The schedule counts ticks instead of time, so that a pause of this
+ * process does not count against the peer.
  */
 export class PingSchedule {
   readonly #maxUnanswered: number;
@@ -23,13 +28,13 @@ export class PingSchedule {
     this.#hasTraffic = true;
   }
 
-  /** Something has arrived on this stream. */
+  /** A frame arrived on this stream. */
   noteResponse(): void {
     this.#unansweredPings = 0;
     this.#silentTicks = 0;
   }
 
-  /** Something has arrived on the peer's own stream. */
+  /** A frame arrived on the peer's stream to this node. */
   notePeerActivity(): void {
     this.#silentTicks = 0;
   }

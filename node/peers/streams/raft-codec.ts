@@ -1,10 +1,14 @@
-// Not msgpack like the calls: released nodes speak these bytes, and a group is upgraded one node at a time.
+/**
+ * The binary wire format of Raft messages. Unlike calls, they do not use msgpack: released nodes expect these exact
+ * bytes, and a cluster is upgraded one node at a time.
+ */
+
 import { type LogIndex, logIndex, type NodeId, parseNodeId, type Term, term } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Entry, EntryKind, LogPosition, RaftMessage } from "../../raft/types.ts";
 import { ByteReader, ByteWriter } from "../transport/byte-codec.ts";
 
-/** How one field travels; `message` has those before it. */
+/** The codec of one field. `message` holds the fields that precede it. */
 interface Field<T> {
   write(writer: ByteWriter, value: T, message: object): void;
   read(reader: ByteReader, message: object): T;
@@ -33,7 +37,7 @@ const optionalIndex: Field<LogIndex | undefined> = {
   write: (writer, value) => void (value === undefined ? writer.u8(0) : writer.u8(1).u64(value)),
   read: (reader) => (flag.read(reader, {}) ? logIndex(reader.u64()) : undefined),
 };
-/** Its length, 0 for none, and the id. */
+/** An optional node id: u8 length (0 if absent), then the id. */
 const node: Field<NodeId | undefined> = {
   write: (writer, id = "" as NodeId) => void writer.u8(id.length).raw(Buffer.from(id, "latin1")),
   read: (reader) => {
@@ -43,13 +47,18 @@ const node: Field<NodeId | undefined> = {
     return id;
   },
 };
-/** They follow `previous` without a gap, so none has an index; their bytes are those they were proposed as. */
+/**
+ * Entries carry no index, because they follow `previous` without gaps. Their data is sent exactly as it was proposed.
+ */
 const entries: Field<readonly Entry[]> = {
   write: (writer, batch, message) => {
     const { previous } = message as { readonly previous: LogPosition };
     writer.u32(batch.length);
     for (const [at, entry] of batch.entries()) {
-      invariant(entry.index === previous.index + at + 1, () => `entry ${entry.index} sent behind ${previous.index}`);
+      invariant(
+        entry.index === previous.index + at + 1,
+        () => `entry ${entry.index} is out of sequence after ${previous.index}`,
+      );
       writer.u64(entry.term).u8(entryKinds.indexOf(entry.kind)).u32(entry.data.length).raw(entry.data);
     }
   },
@@ -88,7 +97,10 @@ type Layouts = {
   };
 };
 
-/** A message is the place of its type here as u8, from 1 on, its term, and its fields in this order. */
+/**
+ * A message is encoded as its type (u8: the position in this table, from 1), its term, and its fields in the order
+ * listed.
+ */
 const layouts: Layouts = {
   "pre-vote-request": { last: position },
   "pre-vote-response": { granted: flag },
@@ -116,8 +128,8 @@ export function encodeRaftMessage(message: RaftMessage): Buffer {
 }
 
 /**
- * The message, or undefined when the bytes are none that is known here. Entries are views into `bytes`. What a newer node says behind
- * the known fields is passed over.
+ * Returns undefined for a malformed or unknown message. Entries are views into `bytes`. Anything that a newer node
+ * appends after the known fields is ignored.
  */
 export function decodeRaftMessage(bytes: Buffer): RaftMessage | undefined {
   const reader = new ByteReader(bytes);

@@ -1,6 +1,7 @@
 /**
- * An idle node's status changes only in its clocks and its free space. Decoding and checking all of it each second would take
- * much of an idle node's processor time, so a stream then carries only those:
+ * Delta encoding for node statuses. An idle node's status changes only in its clocks and its free space. Decoding and
+ * validating a full status every second would take much of an idle node's CPU time, so the stream sends only those
+ * fields:
  *
  *   status-update   f64 wallMs │ f64 door.atMs │ f64 freeBytes        the rest is as in the connection's last status
  */
@@ -22,7 +23,7 @@ export function toStatusUpdate({ wallMs = 0, door, freeBytes }: NodeStatus): Sta
   return { wallMs, trafficAtMs: door?.atMs ?? 0, freeBytes };
 }
 
-/** The status with the update's values in the fields that it has. */
+/** Returns a copy of the status with the update's values. Fields that the status lacks stay absent. */
 export function applyStatusUpdate(status: NodeStatus, { wallMs, trafficAtMs, freeBytes }: StatusUpdate): NodeStatus {
   const next = { ...status };
   next.freeBytes = freeBytes;
@@ -44,7 +45,7 @@ export function encodeStatusUpdate({ wallMs, trafficAtMs, freeBytes }: StatusUpd
   return bytes;
 }
 
-/** Undefined when the bytes are anything else. What a newer release appends is passed over. */
+/** Returns undefined if the bytes are invalid. Ignores anything that a newer release appends. */
 export function decodeStatusUpdate(bytes: Buffer): StatusUpdate | undefined {
   if (bytes.length < updateBytes) return undefined;
   const wallMs = bytes.readDoubleBE(0);

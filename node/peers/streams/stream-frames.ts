@@ -1,3 +1,8 @@
+/**
+ * Encodes and decodes the frames of peer streams (Raft messages, proposals, statuses, pings), and assigns each its send
+ * priority.
+ */
+
 import { ByteReader, ByteWriter } from "../transport/byte-codec.ts";
 import type { Lane } from "../transport/frame-queue.ts";
 import { type EncodedFrame, encodeFrame, type Frame, frameTypes } from "../transport/frames.ts";
@@ -13,7 +18,7 @@ export type StreamFrame =
   | { readonly type: "ping" }
   | { readonly type: "pong" };
 
-/** `proposals`: u32 count, count × (u32 length, bytes). */
+/** The payload of `proposals` is u32 count, count × (u32 length, bytes). */
 export function encodeStreamFrame(frame: StreamFrame): EncodedFrame {
   switch (frame.type) {
     case "raft":
@@ -33,10 +38,12 @@ export function encodeStreamFrame(frame: StreamFrame): EncodedFrame {
   }
 }
 
-/** A frame as it arrives. `unknown`: of a newer node, or with something in it that only a newer one understands. */
+/** A decoded frame. It is `unknown` if only a newer release understands its type or its content. */
 export type ReceivedFrame = StreamFrame | { readonly type: "unknown" };
 
-/** What is not understood is passed over, since any frame may be lost (`docs/decisions/0018`). */
+/**
+ * Unknown frames can safely be ignored, because the protocol tolerates the loss of any frame (`docs/decisions/0018`).
+ */
 export function decodeStreamFrame(frame: Frame): ReceivedFrame {
   return decodeKnownFrame(frame) ?? { type: "unknown" };
 }
@@ -77,7 +84,10 @@ function decodeProposals(payload: Buffer): readonly Uint8Array[] | undefined {
   return reader.failed ? undefined : proposals;
 }
 
-/** What has the bytes of clients is bulk. Nothing else waits behind it, or a slow link would look like a dead leader. */
+/**
+ * Frames that carry client data are bulk. Other frames must not wait behind them, or a slow link would look like a dead
+ * leader.
+ */
 export function laneOf(frame: StreamFrame): Lane {
   const isBulk = frame.type === "proposals" || (frame.type === "raft" && frame.message.type === "append-request");
   return isBulk ? "bulk" : "urgent";

@@ -1,3 +1,8 @@
+/**
+ * A writer and a bounds-checked reader of big-endian integers and raw bytes, for the binary formats that nodes
+ * exchange.
+ */
+
 import { invariant } from "../../base/invariant.ts";
 
 const twoTo32 = 0x1_0000_0000;
@@ -21,9 +26,9 @@ export class ByteWriter {
     return this;
   }
 
-  /** A whole number up to 2^53 - 1, in 8 bytes. */
+  /** Writes a non-negative integer up to 2^53 - 1 in 8 bytes. */
   u64(value: number): this {
-    invariant(Number.isSafeInteger(value) && value >= 0, () => `cannot send ${value} as a whole number`);
+    invariant(Number.isSafeInteger(value) && value >= 0, () => `cannot encode ${value} as an unsigned integer`);
     return this.u32(Math.floor(value / twoTo32)).u32(value % twoTo32);
   }
 
@@ -33,12 +38,12 @@ export class ByteWriter {
     return this;
   }
 
-  /** All that was written. */
+  /** Returns the bytes written so far. */
   finish(): Buffer {
     return this.#bytes.subarray(0, this.#sizeBytes);
   }
 
-  /** The offset of the next `sizeBytes` bytes. */
+  /** Reserves `sizeBytes` bytes, growing the buffer if needed, and returns their offset. */
   #reserve(sizeBytes: number): number {
     const offset = this.#sizeBytes;
     this.#sizeBytes += sizeBytes;
@@ -52,8 +57,8 @@ export class ByteWriter {
 }
 
 /**
- * Reads outside input. Instead of throwing at a missing byte it returns zeros: check `failed` at the end, and in
- * loops whose length was read too.
+ * Reads untrusted input. Reading past the end returns zeros and sets `failed` instead of throwing. Check `failed` at
+ * the end, and in every loop whose count came from the input.
  */
 export class ByteReader {
   readonly #bytes: Buffer;

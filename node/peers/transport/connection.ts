@@ -1,3 +1,5 @@
+/** A framed, two-way connection between two nodes after the handshake. Both peer calls and peer streams run over it. */
+
 import type { Duplex } from "node:stream";
 import { FrameQueue, type FrameQueueOptions, type Lane } from "./frame-queue.ts";
 import { type EncodedFrame, type Frame, FrameDecoder } from "./frames.ts";
@@ -5,26 +7,26 @@ import { type EncodedFrame, type Frame, FrameDecoder } from "./frames.ts";
 export interface ConnectionEvents {
   readonly frame: (frame: Frame) => void;
   readonly closed: (reason: string) => void;
-  /** Some kilobytes came, and the frame of this call that the last of them are of is not whole yet. */
+  /** Called when a few more kilobytes have arrived and a frame is still incomplete, with that frame's call number. */
   readonly receiving?: (number: number) => void;
-  /** More has left this process of what had to wait for the link. */
+  /** Called when the socket has written more of the data that was queued behind a slow link. */
   readonly drained?: () => void;
 }
 
-/** A connection whose two ends have authenticated each other: frames go both ways, each way in order. */
+/** A connection whose ends have authenticated each other. Frames arrive in order in each direction. */
 export interface PeerConnection {
   send(frame: EncodedFrame, lane: Lane): void;
-  /** Resolves once all that was sent has left this process, or the connection is gone. */
+  /** Resolves once everything sent has left this process, or the connection is closed. */
   written(): Promise<void>;
-  /** Stops reading, so that the other side has to wait. */
+  /** Stops reading, which exerts backpressure on the other side. */
   pause(): void;
   resume(): void;
-  /** Sets the handlers. `closed` is called once with the reason, unless this side has closed. */
+  /** Sets the handlers. `closed` is called once with the reason, unless this side closed the connection. */
   listen(events: ConnectionEvents): void;
   close(): void;
 }
 
-/** A line over a socket from which only the handshake was read. */
+/** A `PeerConnection` over a socket from which nothing but the handshake has been read. */
 export class SocketConnection implements PeerConnection {
   readonly queue: FrameQueue;
   readonly #socket: Duplex;
@@ -55,7 +57,7 @@ export class SocketConnection implements PeerConnection {
       const { frames, malformed } = decoder.push(chunk);
       receivedBytes += chunk.length;
       for (const received of frames) {
-        // A handler may have closed the line.
+        // A handler may have closed the connection.
         if (this.#isClosed) return;
         frame(received);
       }
@@ -76,5 +78,8 @@ export class SocketConnection implements PeerConnection {
   }
 }
 
-/** Fewer say nothing of a link: with a byte now and then, no frame would ever be whole. */
+/**
+ * Fewer bytes do not count as progress: a trickle of single bytes would keep a call alive without ever completing a
+ * frame.
+ */
 const minProgressBytes = 4 * 1024;

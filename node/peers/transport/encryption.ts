@@ -1,3 +1,8 @@
+/**
+ * TLS 1.3 for connections between nodes. Both ends authenticate with a pre-shared key derived from the cluster secret
+ * (RFC 8446 §2.2), so nodes need no certificates.
+ */
+
 import { hkdfSync } from "node:crypto";
 import { connect as connectPlainly, type Socket } from "node:net";
 import {
@@ -13,11 +18,11 @@ import { singleFlightLookup as lookup } from "./host-lookup.ts";
 /**
  * Which connections between nodes are encrypted.
  *
- *              dials encrypted     takes others
- *   auto       but for loopback    yes
- *   on         always              yes
- *   required   always              no
- *   off        never               yes
+ *              dials with TLS        accepts plaintext
+ *   auto       except on loopback    yes
+ *   on         always                yes
+ *   required   always                no
+ *   off        never                 yes
  */
 export const encryptionModes = ["auto", "on", "required", "off"] as const;
 export type PeerEncryption = (typeof encryptionModes)[number];
@@ -25,15 +30,15 @@ export type PeerEncryption = (typeof encryptionModes)[number];
 /** The secrets for proofs of membership and for encryption. */
 export interface ClusterSecrets {
   readonly secret: string;
-  /** Accepted from peers, and not used for own proofs, so that the secret can be changed node by node. */
+  /** Accepted from peers but never used for this node's own proofs, so that the secret can be rotated node by node. */
   readonly otherSecret?: string | undefined;
-  /** Left out: `auto`. */
+  /** Defaults to `auto`. */
   readonly peerEncryption?: PeerEncryption | undefined;
 }
 
 /**
- * TLS 1.3 between nodes, authenticated by a key that both derive from the cluster's secret instead of by certificates (RFC 8446
- * §2.2). Each connection encrypts with fresh keys, so a recorded one cannot be read by learning the secret later.
+ * Opens and accepts TLS connections. Each connection uses fresh session keys, so recorded traffic cannot be decrypted
+ * even if the secret leaks later.
  */
 export class Encryption {
   readonly mode: PeerEncryption;
@@ -54,9 +59,13 @@ export class Encryption {
     return connectEncrypted({ host, port, lookup, secureContext, pskCallback, rejectUnauthorized: true });
   }
 
-  /** Accepts encrypted connections, and passes on those whose other side proves within `timeoutMs` that it has the key. */
+  /**
+   * Returns a function that runs the server side of TLS on a socket. It calls `onSocket` if the other side proves
+   * within `timeoutMs` that it has the key.
+   */
   createAcceptor(onSocket: (socket: Socket) => void, clock: Clock, timeoutMs: number): (socket: Socket) => void {
-    // By origin, because the encrypted connection has another socket. TLS has no time limit while single bytes arrive.
+    // Keyed by address, because TLS wraps the socket in another object. TLS's own timeout does not fire while single
+    // bytes keep arriving.
     const deadlines = new Map<string, () => void>();
     const pskCallback = (_socket: Socket, identity: string) =>
       this.#acceptedKeys.find((key) => key.identity === identity)?.psk ?? null;
@@ -78,17 +87,16 @@ export class Encryption {
   }
 }
 
-/** Identifies a connection, the same for an encrypted one and the socket below it. */
+/** Identifies a connection. A TLS socket has the same key as its underlying socket. */
 export function connectionKeyOf({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`;
 }
 
-/** The first byte of an encrypted connection, that of a TLS handshake record. No plain connection begins with it. */
+/** The first byte of a TLS handshake record. No plaintext connection starts with it. */
 export const firstEncryptedByte = 0x16;
 
 /**
- * Whether an encrypted connection failed because the other end answered in plain text, so it is no node of this
- * protocol.
+ * Whether TLS failed because the other end responded in plaintext, which means that it does not speak this protocol.
  */
 export function isPlaintextPeerError(error: unknown): boolean {
   return isKeyMismatchError(error) && /wrong version number/.test(String(error));
@@ -107,11 +115,11 @@ function presharedKey(secret: string) {
   return { identity: derive("tls identity", 16).toString("hex"), psk: derive("tls key", 32) };
 }
 
-/** Whether only this machine is meant. */
+/** Whether `host` is a loopback name or address. */
 export function isLoopback(host: string): boolean {
   return host === "localhost" || host === "::1" || /^(::ffff:)?127(\.\d+){1,3}$/.test(host);
 }
 
-/** No certificate is trusted: only the key counts. */
+/** No certificate is trusted; only the pre-shared key authenticates. */
 const protocol: SecureContextOptions = { minVersion: "TLSv1.3", ciphers: "TLS_AES_128_GCM_SHA256", ca: [] };
 const secureContext = createSecureContext(protocol);

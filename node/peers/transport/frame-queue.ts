@@ -1,3 +1,8 @@
+/**
+ * The send queue of one peer connection. It coalesces frames into few socket writes, and lets urgent frames such as
+ * heartbeats overtake bulk data.
+ */
+
 import type { Duplex } from "node:stream";
 import { totalLength } from "../../base/chunks.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -5,26 +10,28 @@ import { type EncodedFrame, encodeFrame, splitFrame } from "./frames.ts";
 import type { SendWindow } from "./send-window.ts";
 
 export interface FrameQueueOptions {
-  /** `offer` refuses a frame behind more waiting bytes than this; `add` needs no bound. */
+  /** `offer` refuses a frame that would take the queue beyond this size. `add` ignores the limit. */
   readonly maxQueuedBytes?: number | undefined;
-  /** How much bulk may be under way, where the other end answers pings; left out: as much as the kernel takes. */
+  /**
+   * Limits the bulk bytes in flight; requires a receiver that answers pings. If omitted, only the kernel limits them.
+   */
   readonly window?: SendWindow | undefined;
-  /** Whether the other end puts frames together that come in parts. */
+  /** Whether the other end can reassemble frames that are split into parts. */
   readonly supportsParts?: boolean | undefined;
-  /** `written` is never called, so writes need no callback, which costs a tick each. */
+  /** Set if `written` is never called. Writes then need no callback, which would cost a tick each. */
   readonly isFireAndForget?: boolean | undefined;
-  /** The kernel has taken more, after what was added had to wait for it. */
+  /** Called when the socket drains while frames are waiting. */
   readonly onDrain?: (() => void) | undefined;
 }
 
 /**
- * The frames that wait to be written to one connection.
+ * The frames waiting to be written to one connection.
  *
  *   urgent   votes, heartbeats, acknowledgements, reads, statuses ──┐
- *   bulk     appends, proposals, in parts of 16 KiB               ──┴─► socket, as much as its link carries soon ─► kernel
+ *   bulk     appends, proposals, in parts of 16 KiB               ──┴─► socket, limited by the send window ─► kernel
  *
- * Frames queued in one turn leave in one write; urgent ones overtake bulk ones that the socket has not got yet. Bounded: a
- * frame with too much before it is refused; the protocols above repeat what matters.
+ * Frames queued in the same tick go out in one write. Urgent frames overtake bulk frames that have not reached the
+ * socket yet. `offer` refuses a frame when the queue is full; the protocols above resend what matters.
  */
 export class FrameQueue {
   readonly #socket: Duplex;
@@ -33,9 +40,9 @@ export class FrameQueue {
     urgent: { frames: [], sizeBytes: 0 },
     bulk: { frames: [], sizeBytes: 0 },
   };
-  /** The rest of a frame that has begun to leave. */
+  /** The unsent rest of a partly written frame. */
   #partialFrame: readonly Uint8Array[] = [];
-  /** A flush is due in this turn, or once the socket has written what it got. */
+  /** Whether a flush is scheduled, either for this tick or for when the socket drains. */
   #isFlushDue = false;
   #isPingRequested = false;
   #isClosed: boolean;
@@ -46,7 +53,7 @@ export class FrameQueue {
     this.#socket = socket;
     this.#options = options;
     this.#onWrite = options.isFireAndForget === true ? undefined : () => this.#notifyWritten();
-    // Read when the event comes, because repeated writes would delay it.
+    // Tracked through the `close` event, which repeated writes would delay.
     this.#isClosed = socket.closed;
     socket.on("close", () => {
       this.#isClosed = true;
@@ -54,12 +61,14 @@ export class FrameQueue {
     });
   }
 
-  /** Bytes that the kernel has not taken yet. */
+  /** Queued bytes not yet handed to the kernel. */
   get queuedBytes(): number {
     return this.#lanes.bulk.sizeBytes + this.#bytesAhead("urgent");
   }
 
-  /** False when the frame was refused. A frame larger than the bound is taken when nothing waits before it. */
+  /**
+   * Queues the frame, or returns false if it does not fit. An oversized frame is accepted if nothing is ahead of it.
+   */
   offer(frame: EncodedFrame, lane: Lane): boolean {
     if (!this.#socket.writable) return false;
     const aheadBytes = lane === "urgent" ? this.#bytesAhead(lane) : this.queuedBytes;
@@ -68,7 +77,10 @@ export class FrameQueue {
     return true;
   }
 
-  /** Queues the frame without a bound; for the few that distinguish a slow connection from a dead one. */
+  /**
+   * Queues the frame regardless of the size limit, as for the few frames that distinguish a slow connection from a dead
+   * one.
+   */
   add(frame: EncodedFrame, lane: Lane): void {
     const queue = this.#lanes[lane];
     const shouldSplit = lane === "bulk" && this.#options.supportsParts === true;
@@ -79,19 +91,19 @@ export class FrameQueue {
     this.#flushSoon();
   }
 
-  /** Asks the other end for a sign, behind what leaves next. */
+  /** Appends a ping to the next write. */
   ping(): void {
     this.#isPingRequested = true;
     this.#flushSoon();
   }
 
-  /** The oldest ping was answered: more may leave. */
+  /** Handles the pong for the oldest ping, which opens the send window. */
   onPong(): void {
     this.#options.window?.onPong();
     if (this.#lanes.bulk.frames.length > 0) this.#flushSoon();
   }
 
-  /** Resolves once the kernel has all that was added, or the connection is gone. */
+  /** Resolves once the kernel has taken every queued frame, or the connection is closed. */
   written(): Promise<void> {
     invariant(this.#onWrite !== undefined, () => "this queue does not track its writes");
     return new Promise((resolve) => {
@@ -161,7 +173,10 @@ export type Lane = "urgent" | "bulk";
 
 type LaneQueue = { frames: EncodedFrame[]; sizeBytes: number };
 
-/** Moves frames into `parts` until these are about `maxBytes`; one at least while there is room at all. */
+/**
+ * Moves whole frames into `parts` until `maxBytes` is reached, and returns their size. Moves at least one frame if
+ * `maxBytes` is positive.
+ */
 function dequeueFrames(queue: LaneQueue, maxBytes: number, parts: Uint8Array[]): number {
   let count = 0;
   let takenBytes = 0;
@@ -176,7 +191,7 @@ function dequeueFrames(queue: LaneQueue, maxBytes: number, parts: Uint8Array[]):
   return takenBytes;
 }
 
-/** Takes the first `sizeBytes` bytes out of `chunks`, which have more. */
+/** Removes and returns the first `sizeBytes` bytes of `chunks`, which must hold more than that. */
 function takeFirstBytes(chunks: Uint8Array[], sizeBytes: number): Uint8Array[] {
   const first: Uint8Array[] = [];
   let remainingBytes = sizeBytes;
@@ -195,7 +210,7 @@ function takeFirstBytes(chunks: Uint8Array[], sizeBytes: number): Uint8Array[] {
   return first;
 }
 
-/** Up to here one copy is cheaper than a vector of many parts. */
+/** Up to this size, copying the parts into one buffer is cheaper than a vectored write. */
 const maxConcatBytes = 64 * 1024;
-/** More than a socket's high-water mark, so that it tells when it has written that much. */
+/** Larger than a socket's high-water mark, so that a write of this size is followed by a `drain` event. */
 const maxWriteBytes = 256 * 1024;

@@ -1,18 +1,21 @@
+/**
+ * The frame format that connections between nodes use after the handshake (`handshake.ts`), with its encoder and
+ * decoder:
+ *
+ *   u32 length of the rest │ u8 type │ u32 number of the call, or 0 │ payload
+ */
+
 import { splitChunks, totalLength } from "../../base/chunks.ts";
 import { invariant } from "../../base/invariant.ts";
 import { concatAndFree } from "../../base/transient-buffers.ts";
 
 /**
- * What a connection between nodes carries once its two ends have proved themselves (`handshake.ts`):
+ * The values of a frame's type byte. Other values come from a newer release and are ignored.
  *
- *   u32 length of the rest │ u8 type │ u32 number of the call, or 0 │ payload
- *
- *   1 raft, 2 proposals, 3 status, 4 ping, 5 pong         between streams (`stream-frames.ts`)
- *   6 call, 7 piece, 8 working, 9 answer, 10 refusal      of calls (`exchange.ts`)
- *   11 part                                               of a large frame, so that urgent ones can come between
- *   12 status-update                                      in place of a status that has hardly changed (`status-updates.ts`)
- *
- * Frames of other types are of a newer node, and passed over.
+ *   1 raft, 2 proposals, 3 status, 4 ping, 5 pong         streams (`stream-frames.ts`)
+ *   6 call, 7 piece, 8 working, 9 answer, 10 refusal      calls (`exchange.ts`); `working` is a keep-alive
+ *   11 part                                               part of a large frame; urgent frames can go between parts
+ *   12 status-update                                      replaces a nearly unchanged status (`status-updates.ts`)
  */
 export const frameTypes = {
   raft: 1,
@@ -35,19 +38,18 @@ export interface Frame {
   readonly payload: Buffer;
 }
 
-/** A frame as it goes over the wire. */
+/** The bytes of a frame, as a list of buffers. */
 export type EncodedFrame = readonly Uint8Array[];
 
-/** The largest frame, its length field not counted. */
+/** The maximum frame size, excluding the length field. */
 export const maxFrameBytes = 16 * 1024 * 1024;
 const lengthBytes = 4;
 const typeAndNumberBytes = 5;
-/** What stands before a payload. */
 export const frameHeaderBytes = lengthBytes + typeAndNumberBytes;
 
 export function encodeFrame(type: keyof typeof frameTypes, number: number, ...payload: EncodedFrame): EncodedFrame {
   const sizeBytes = typeAndNumberBytes + totalLength(payload);
-  invariant(sizeBytes <= maxFrameBytes, () => `a frame of type ${type} with ${sizeBytes} bytes`);
+  invariant(sizeBytes <= maxFrameBytes, () => `a ${type} frame of ${sizeBytes} bytes is too large`);
   const head = Buffer.allocUnsafe(lengthBytes + typeAndNumberBytes);
   head.writeUInt32BE(sizeBytes, 0);
   head.writeUInt8(frameTypes[type], 4);
@@ -55,7 +57,7 @@ export function encodeFrame(type: keyof typeof frameTypes, number: number, ...pa
   return [head, ...payload];
 }
 
-/** The frame in parts that a slow link carries quickly, each a frame of its own; a small one as it is. */
+/** Splits a large frame into `part` frames that even a slow link sends quickly. Returns a small frame unchanged. */
 export function splitFrame(frame: EncodedFrame): readonly EncodedFrame[] {
   if (totalLength(frame) <= partBytes) return [frame];
   return splitChunks(partBytes, frame).map((part) => encodeFrame("part", 0, ...part));
@@ -63,22 +65,27 @@ export function splitFrame(frame: EncodedFrame): readonly EncodedFrame[] {
 
 const partBytes = 16 * 1024;
 
-/** Cuts a byte stream into frames, however it was cut into chunks. A frame inside one chunk is a view of it. */
+/**
+ * Splits a byte stream into frames, regardless of chunk boundaries. A frame within one chunk is a view of that chunk.
+ */
 export class FrameDecoder {
   #chunks: Buffer[] = [];
   #sizeBytes = 0;
   #isMalformed = false;
-  /** Puts together what comes in parts, which are a byte stream of their own. */
+  /** Reassembles split frames: the payloads of `part` frames form a byte stream of their own. */
   #partsDecoder: FrameDecoder | undefined;
 
-  /** The call of a frame of which a part has arrived; 0 where that is not known. */
+  /** The call number of the partly received frame; 0 if it is not known yet, undefined if there is no such frame. */
   get partialFrameNumber(): number | undefined {
     if (this.#sizeBytes === 0) return this.#partsDecoder?.partialFrameNumber;
     const [first] = this.#chunks;
     return first !== undefined && first.length >= lengthBytes + typeAndNumberBytes ? first.readUInt32BE(5) : 0;
   }
 
-  /** The frames that the chunk completed, in order; after them the connection must be closed if it is `malformed`. */
+  /**
+   * Returns the frames that the chunk completes, in order. If `malformed` is set, close the connection after handling
+   * them.
+   */
   push(chunk: Buffer): { readonly frames: readonly Frame[]; readonly malformed: boolean } {
     const frames: Frame[] = [];
     if (this.#isMalformed) return { frames, malformed: true };
@@ -102,12 +109,15 @@ export class FrameDecoder {
   }
 
   #peekLength(): number {
-    // Joined only where the field is torn over chunks.
+    // Concatenate only if the length field spans chunks.
     if ((this.#chunks[0] as Buffer).length < lengthBytes) this.#chunks = [Buffer.concat(this.#chunks)];
     return (this.#chunks[0] as Buffer).readUInt32BE(0);
   }
 
-  /** The next `sizeBytes` bytes, which are here: joined once, or a view where one chunk has them all. */
+  /**
+   * Removes the next `sizeBytes` buffered bytes. Returns a view if they are in one chunk, and otherwise copies them
+   * once.
+   */
   #take(sizeBytes: number): Buffer {
     this.#sizeBytes -= sizeBytes;
     const first = this.#chunks[0] as Buffer;
@@ -115,7 +125,7 @@ export class FrameDecoder {
       this.#chunks[0] = first.subarray(sizeBytes);
       return first.subarray(0, sizeBytes);
     }
-    // Only the last chunk goes beyond the frame: it is taken as soon as it is whole.
+    // Only the last chunk can extend beyond the frame, because a frame is taken as soon as it is complete.
     const last = this.#chunks.at(-1) as Buffer;
     const surplusBytes = this.#sizeBytes;
     const parts = [...this.#chunks.slice(0, -1), last.subarray(0, last.length - surplusBytes)];

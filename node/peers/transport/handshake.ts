@@ -1,3 +1,18 @@
+/**
+ * The handshake that starts every connection between nodes, encrypted or not. Both sides prove that they know the
+ * cluster secret, and agree on a protocol version.
+ *
+ *   dialer                                                          acceptor
+ *     │  version, purpose, both ids, addresses, nonce, proof  ────►  wrong secret or not a member: refused and closed
+ *     │  ◄────  version, acceptor's id, addresses, nonce, proof over both messages
+ *     │  proof over all of the above                          ────►  wrong: closed. Right: frames (`frames.ts`)
+ *
+ * The acceptor verifies the dialer before it reveals anything. Each side's proof then covers both nonces, so a recorded
+ * handshake cannot be replayed.
+ *
+ * Each message is u32 length of the rest │ 32 bytes proof │ JSON. Later versions may add fields to the JSON.
+ */
+
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -14,26 +29,17 @@ import { type AddressBook, type Caller, PeerAuthenticator, proofBytes } from "./
 import { errorOfRefusal, isUnknownRefusal, type Refusal, refusalSchema, secretMismatchError } from "./refusal.ts";
 
 /**
- * How every connection between nodes begins, whether it is encrypted or not. The dialer is checked before it is told
- * anything, then each side proves over the nonces of both, so a recorded handshake is worth nothing.
- *
- *   dialer                                                        acceptor
- *     │  version, purpose, who dials whom, where nodes are, nonce, proof  ────►  wrong secret, or no member: refused, and closed
- *     │  ◄────  version, who answers, where nodes are, nonce, proof over both messages
- *     │  proof over all of it                            ────►  wrong: closed. Right: frames (`frames.ts`)
- *
- * Each message is u32 length of the rest │ 32 bytes proof │ JSON, to which later versions may add fields. The acceptor answers
- * with the highest version that both speak. Version 2 puts frames together that come in parts, version 3 takes status
- * updates.
+ * The highest protocol version of this release. The acceptor responds with the highest version that both sides support.
+ * Version 2 added split frames, and version 3 added status updates.
  */
 export const wireVersion = 3;
 
-/** Whether the other end of a connection in this `version` puts frames together that come in parts. */
+/** Whether a peer of this protocol version can reassemble split frames. */
 export function supportsParts(version: number): boolean {
   return version >= 2;
 }
 
-/** Whether the other end of a connection in this `version` understands a status update. */
+/** Whether a peer of this protocol version understands status updates. */
 export function supportsStatusUpdates(version: number): boolean {
   return version >= 3;
 }
@@ -45,13 +51,18 @@ export interface AuthenticatedSocket {
   readonly version: number;
 }
 
-/** `hello` is open to every node that knows the secret, since before the founding there are no members. */
+/**
+ * What a connection is for. `hello` is open to any node that knows the secret, because a cluster has no members before
+ * it is founded.
+ */
 export type Purpose = z.output<typeof purposes>;
 const purposes = z.enum(["hello", "calls", "stream"]);
 
 export type HandshakeContext = ReturnType<typeof createHandshakeContext>;
 
-/** What a node needs for its handshakes, each of which may take `handshakeMs` from dialing to the last proof. */
+/**
+ * Builds the state that a node's handshakes share. `handshakeMs` limits each handshake, from dialing to the last proof.
+ */
 export function createHandshakeContext(
   options: ClusterSecrets & { readonly directory: PeerDirectory & Partial<AddressBook>; readonly clock: Clock },
   handshakeMs: number,
@@ -75,8 +86,9 @@ export interface DialTarget {
 }
 
 /**
- * Opens a connection.
- * @throws {DepositoError} `peer-unreachable`, the socket's error as its cause; `not-a-member` when one side refused the other.
+ * Opens a connection and runs the dialer's side of the handshake.
+ * @throws {DepositoError} `peer-unreachable`, with the socket's error as its cause; `not-a-member` if either side
+ * refused the other.
  */
 export async function dial(
   context: HandshakeContext,
@@ -84,15 +96,14 @@ export async function dial(
 ): Promise<AuthenticatedSocket> {
   const { directory, membership, encryption, clock } = context;
   const name = describePeer(to, address);
-  const authenticationError = () =>
-    new DepositoError("not-a-member", `what answered in place of ${name} did not prove to be it`);
+  const authenticationError = () => new DepositoError("not-a-member", `could not verify the identity of ${name}`);
   signal.throwIfAborted();
   const socket = encryption.connect(address);
   const abort = () => socket.destroy(signal.reason);
   signal.addEventListener("abort", abort);
   let cancelDeadline = () => {};
-  // The operating system accepts connections even for a busy node, so silence here means that it cannot be reached. That a
-  // name server is slow says nothing of the node.
+  // The kernel accepts connections even for a busy node, so a connect timeout means that the node is unreachable. The
+  // timer starts after the DNS lookup, because slow DNS says nothing about the node.
   socket.once("connectionAttempt", () => {
     cancelDeadline = clock.after(connectTimeoutMs, () => socket.destroy(new Error(connectTimeoutMessage)));
   });
@@ -113,9 +124,9 @@ export async function dial(
       const { proof, text, json } = await receive(socket);
       if (proof === noProof) throw protocolMismatchError(name);
       const refused = refusedSchema.safeParse(json).data?.refused;
-      // A refusal is not authenticated, so only codes are taken that cannot do harm: not, for example, that a blob is gone.
+      // A refusal is not authenticated, so accept only harmless codes and never, for example, `blob-not-found`.
       if (refused !== undefined && isUnknownRefusal(refused))
-        throw unreachableError(name, `it answered ${refused.code}: ${refused.detail}`);
+        throw unreachableError(name, `refused the connection with ${refused.code}: ${refused.detail}`);
       if (refused !== undefined)
         throw harmlessRefusalCodes.has(refused.code) ? errorOfRefusal(name, refused) : authenticationError();
       const welcome = welcomeSchema.safeParse(json).data;
@@ -131,7 +142,7 @@ export async function dial(
     if (to !== undefined && !signal.aborted) directory.reportUnreachable(to, address);
     if (error instanceof DepositoError) throw error;
     if (isPlaintextPeerError(error)) throw protocolMismatchError(name, error);
-    if (isKeyMismatchError(error)) throw secretMismatchError(`${name} does not take this node's key`, error);
+    if (isKeyMismatchError(error)) throw secretMismatchError(`${name} rejected this node's key`, error);
     throw unreachableError(name, error);
   } finally {
     cancelDeadline();
@@ -140,8 +151,9 @@ export async function dial(
 }
 
 /**
- * Accepts a caller that proves to know the secret, and that `admit` does not refuse. Without the proof it is not told why.
- * @throws the reason of a refusal; the connection is closed then.
+ * Runs the acceptor's side of the handshake. The caller must prove that it knows the secret, and `admit` must not
+ * refuse it. A caller without a valid proof gets only a generic refusal.
+ * @throws the reason for a refusal, after closing the connection.
  */
 export async function accept(
   context: HandshakeContext,
@@ -153,11 +165,11 @@ export async function accept(
     const { proof, text, json } = await receive(socket);
     const greeting = membership.verify(["dial", text], proof) ? greetingSchema.safeParse(json).data : undefined;
     if (greeting === undefined)
-      throw refuse(socket, { code: "unauthenticated", detail: "only members of the group are answered on this port" });
+      throw refuse(socket, { code: "unauthenticated", detail: "this port is for cluster members only" });
     const { purpose: requestedPurpose, version, places, ...caller } = greeting;
     const purpose = purposes.safeParse(requestedPurpose).data;
     if (purpose === undefined) {
-      const detail = `this node is of a release without connections for ${JSON.stringify(requestedPurpose)}`;
+      const detail = `this node's release does not support connections for ${JSON.stringify(requestedPurpose)}`;
       throw refuse(socket, { code: "invalid-request", detail });
     }
     const refusal = admit(caller, purpose);
@@ -174,13 +186,13 @@ export async function accept(
     const welcomeProof = membership.prove(["accept", welcome, hex(proof)]);
     send(socket, welcomeProof, welcome);
     if (!membership.verify(["dialed", hex(welcomeProof)], (await receive(socket)).proof))
-      throw new Error(`node ${caller.nodeId} did not prove itself`);
+      throw new Error(`node ${caller.nodeId} failed to authenticate`);
     if (directory.isMember(caller.nodeId, caller.incarnation)) directory.learnAddresses?.(caller.nodeId, places);
     return { caller, purpose };
   });
 }
 
-/** Tells the dialer why, and closes the connection. */
+/** Sends the refusal to the dialer and closes the connection. Returns an error for the caller to throw. */
 export function refuse(socket: Socket, refused: Refusal): Error {
   send(socket, noProof, JSON.stringify({ refused }));
   socket.end(() => socket.destroy());
@@ -189,7 +201,7 @@ export function refuse(socket: Socket, refused: Refusal): Error {
 
 function protocolMismatchError(name: string, cause?: unknown): DepositoError {
   const causes =
-    "is it still 0.1.0, from which all nodes are upgraded at once, or is this the port of another program?";
+    "does it still run 0.1.0, from which all nodes must be upgraded at once, or does another program use this port?";
   return new DepositoError("not-a-member", `${name} does not speak this release's protocol (${causes})`, { cause });
 }
 
@@ -199,12 +211,12 @@ export function socketErrorCode(error: unknown): string | undefined {
   return cause instanceof Error && "code" in cause && typeof cause.code === "string" ? cause.code : undefined;
 }
 
-/** A connection that failed, as the error that says so. */
+/** Wraps a connection failure in a `peer-unreachable` error. */
 export function unreachableError(name: string, cause: unknown): DepositoError {
   return new DepositoError("peer-unreachable", `${name}: ${reasonOf(cause)}`, { cause });
 }
 
-/** A host with several addresses fails with one error for all, which has no message of its own. */
+/** Dialing a host with several addresses fails with an `AggregateError`, whose own message is empty. */
 function reasonOf(cause: unknown): string {
   if (cause instanceof AggregateError && cause.message === "") return cause.errors.map(reasonOf).join("; ");
   return cause instanceof Error ? cause.message : String(cause);
@@ -214,18 +226,18 @@ export function describePeer(node: NodeId | undefined, address: Address): string
   return node === undefined ? formatAddress(address) : `node ${node}`;
 }
 
-/** What both ends do with their socket until the other one has proved itself. */
+/** Runs either side's handshake: sets the socket options, enforces the deadline, and destroys the socket on failure. */
 async function runHandshake<T>(
   { clock, handshakeMs }: HandshakeContext,
   socket: Socket,
   work: () => Promise<T>,
 ): Promise<T> {
-  // It may fail at any time from here on; without a listener that would end the process.
+  // The socket may fail at any time from here on, and an `error` event without a listener would crash the process.
   socket.on("error", () => undefined);
   socket.setNoDelay(true);
   socket.setKeepAlive(true, keepAliveMs);
   const cancelDeadline = clock.after(handshakeMs, () =>
-    socket.destroy(new Error(socket.connecting ? connectTimeoutMessage : "the handshake takes too long")),
+    socket.destroy(new Error(socket.connecting ? connectTimeoutMessage : "the handshake timed out")),
   );
   try {
     return await work();
@@ -244,7 +256,10 @@ function send(socket: Socket, proof: Uint8Array, text: string): void {
   socket.write(Buffer.concat([length, proof, body]));
 }
 
-/** The next message; an impossible length gives one with `noProof`. @throws when the connection ends before it. */
+/**
+ * Reads the next message. An invalid length yields a message with `noProof`.
+ * @throws if the connection closes first.
+ */
 async function receive(
   socket: Socket,
 ): Promise<{ readonly proof: Buffer; readonly text: string; readonly json: unknown }> {
@@ -255,7 +270,7 @@ async function receive(
   return { proof: bytes.subarray(0, proofBytes), text, json: parseJson(text) };
 }
 
-/** The next `count` bytes of a socket that is read only here. */
+/** Reads exactly `count` bytes. Nothing else may read from the socket at the same time. */
 export function readExactly(socket: Socket, count: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const tryRead = () => {
@@ -284,12 +299,14 @@ function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    return undefined; // judged by the schema that reads it
+    return undefined; // the caller's schema rejects it
   }
 }
 
 const address = z.object({ host: z.string().min(1).max(255), port: z.int().min(1).max(65_535) });
-/** Older nodes say none. */
+/**
+ * The node addresses that the sender announces (see `AddressBook`); `places` is their wire name. Older nodes send none.
+ */
 const places = z
   .array(z.object({ id: idSchema(parseNodeId), address }))
   .max(1_000)
@@ -310,10 +327,10 @@ const greetingSchema = z.object({
   to: idSchema(parseNodeId).optional(),
 });
 
-/** The codes that a dialer takes from an acceptor that has not proved itself. */
+/** The refusal codes that a dialer trusts from an unauthenticated acceptor. */
 const harmlessRefusalCodes = new Set(["unauthenticated", "not-a-member", "no-quorum", "no-catalog"]);
 const noProof = Buffer.alloc(proofBytes);
 const maxMessageBytes = 8 * 1024;
 const connectTimeoutMs = 2_000;
-const connectTimeoutMessage = "no connection comes about";
+const connectTimeoutMessage = "the connection attempt timed out";
 const keepAliveMs = 15_000;

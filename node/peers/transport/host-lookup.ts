@@ -1,10 +1,12 @@
+/** DNS lookup for connections between nodes, with at most one lookup in flight per host name. */
+
 import dns from "node:dns";
 import type { LookupFunction } from "node:net";
 
 /**
- * Finds the addresses of a host, for all connections to it that are being opened. A lookup cannot be cancelled, and Node.js runs
- * only two at a time: where a name is answered slowly or never, as that of a stopped container may be, one for each attempt to reach
- * it would keep the names of all other nodes waiting for good.
+ * Shares one lookup among all connections being opened to a host. A lookup cannot be cancelled, and Node.js runs only
+ * two at a time. If a name resolves slowly or never, as a stopped container's may, one lookup per connection attempt
+ * would block the lookups of all other nodes indefinitely.
  */
 export const singleFlightLookup: LookupFunction = (host, options, callback) => {
   const waiters = inFlight.get(host);

@@ -1,41 +1,49 @@
+/**
+ * Computes and verifies the HMAC proofs of the peer handshake, and checks that an authenticated caller is a member of
+ * this cluster.
+ */
+
 import { createHmac, hkdfSync, timingSafeEqual } from "node:crypto";
 import type { ClusterId, Incarnation, NodeId } from "../../base/ids.ts";
 import type { Address } from "../../catalog/model/types.ts";
 import type { PeerDirectory } from "../peer-directory.ts";
 import type { ClusterSecrets } from "./encryption.ts";
 
-/** Where a node says that it is. */
+/** The peer address that a node announces for itself. */
 export interface NodeAddress {
   readonly id: NodeId;
   readonly address: Address;
 }
 
-/** Where nodes are by their own word. A node that has moved tells any member, and is found by all. */
+/**
+ * The addresses that nodes have announced. A node that has moved needs to reach only one member for all others to find
+ * it.
+ */
 export interface AddressBook {
-  /** This node's own place, and those of nodes that are not where they were. */
+  /** This node's own address, and the addresses of nodes that have moved. */
   announcedAddresses(): readonly NodeAddress[];
-  /** The member `from` says so. */
+  /** Records the addresses that the member `from` announced. */
   learnAddresses(from: NodeId, addresses: readonly NodeAddress[]): void;
 }
 
-/** A node that has proved to know the secret; it may still be no member. */
+/** A node that has proved that it knows the secret. It is not necessarily a member. */
 export interface Caller {
   readonly nodeId: NodeId;
   readonly incarnation: Incarnation;
   readonly clusterId?: ClusterId | undefined;
-  /** The node that it means to call; undefined while it knows only an address. */
+  /** The node that the caller intends to reach; undefined if it knows only an address. */
   readonly to?: NodeId | undefined;
 }
 
 export const proofBytes = 32;
 
 /**
- * Proof of membership: an HMAC-SHA-256 with a key that is derived from the cluster's secret (HKDF-SHA-256). The secret
- * itself never travels.
+ * A proof is an HMAC-SHA-256 whose key is derived from the cluster secret with HKDF-SHA-256. The secret itself is never
+ * sent.
  */
 export class PeerAuthenticator {
   readonly #directory: PeerDirectory;
-  /** The keys that proofs are accepted with, the own one first. */
+  /** The keys that proofs are verified with. The first is also used for this node's own proofs. */
   readonly #keys: readonly Buffer[];
 
   constructor({ directory, secret, otherSecret }: ClusterSecrets & { readonly directory: PeerDirectory }) {
@@ -44,31 +52,34 @@ export class PeerAuthenticator {
     this.#keys = secrets.map((each) => Buffer.from(hkdfSync("sha256", each, "deposito-peer/1", "membership", 32)));
   }
 
-  /** The proof over `fields`, which covers where each one ends. */
+  /** Computes the proof over `fields`, including the boundaries between them. */
   prove(fields: readonly string[]): Buffer {
     return computeProof(this.#keys[0] as Buffer, fields);
   }
 
-  /** Whether `proof` is one over `fields`, in a time that does not depend on where they differ. */
+  /** Whether `proof` is valid for `fields`. Compares in constant time. */
   verify(fields: readonly string[], proof: Uint8Array): boolean {
     return proof.length === proofBytes && this.#keys.some((key) => timingSafeEqual(computeProof(key, fields), proof));
   }
 
-  /** Why this caller is not accepted as a member that means this node; undefined if it is. */
+  /** Returns why the caller is refused, or undefined if it is a member and intends to reach this node. */
   checkMember(caller: Caller): string | undefined {
     const { nodeId, clusterId } = this.#directory.self;
-    if (clusterId === undefined) return `node ${nodeId} does not belong to a group yet`;
-    if (caller.clusterId !== clusterId) return `node ${nodeId} belongs to another group`;
-    if (caller.to !== nodeId) return `this is node ${nodeId}, not ${caller.to ?? "an unnamed one"}`;
+    if (clusterId === undefined) return `node ${nodeId} does not belong to a cluster yet`;
+    if (caller.clusterId !== clusterId) return `node ${nodeId} belongs to another cluster`;
+    if (caller.to !== nodeId) return `this is node ${nodeId}, not ${caller.to ?? "an unnamed node"}`;
     const isMember = this.#directory.isMember(caller.nodeId, caller.incarnation);
     return isMember ? undefined : `this incarnation of node ${caller.nodeId} is not a member`;
   }
 
-  /** The same for a caller that only asks for an introduction, since before the founding there are no members. */
+  /**
+   * Like `checkMember`, for a `hello` caller. Checks only the cluster id, because a cluster has no members before it is
+   * founded.
+   */
   checkCluster({ clusterId }: Caller): string | undefined {
     const localClusterId = this.#directory.self.clusterId;
     const maybeSameCluster = localClusterId === undefined || clusterId === undefined || localClusterId === clusterId;
-    return maybeSameCluster ? undefined : "this node belongs to another group";
+    return maybeSameCluster ? undefined : "this node belongs to another cluster";
   }
 }
 

@@ -1,3 +1,8 @@
+/**
+ * Carries errors between nodes: converts a local error into a refusal for the wire, and a peer's refusal back into a
+ * local error.
+ */
+
 import { z } from "zod";
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
 
@@ -15,7 +20,7 @@ export const refusalSchema: z.ZodType<Refusal> = z.object({
   detail: truncatedString(maxDetailLength),
 });
 
-/** The refusal to send for `error`; undefined for a bug of this node, which belongs in its log. */
+/** The refusal to send for `error`; undefined for an unexpected error, which belongs in this node's log. */
 export function refusalOf(error: unknown): Refusal | undefined {
   return error instanceof DepositoError
     ? { code: error.code, detail: error.message.slice(0, maxDetailLength) }
@@ -23,8 +28,11 @@ export function refusalOf(error: unknown): Refusal | undefined {
 }
 
 /**
- * What a peer's refusal means to the caller. `same`: the same error. `client`: an answer to the client that sends an upload,
- * whichever node keeps it. `absent`: the peer is starting or stopping, which is the same as being unreachable.
+ * How the caller treats each refusal code.
+ *
+ * - `same`: it raises the same error, naming the peer.
+ * - `client`: it passes the error unchanged to the uploading client, whichever node stores the upload.
+ * - `absent`: the peer is starting or stopping, and counts as unreachable.
  */
 const meanings: Partial<Record<ErrorCode, "same" | "client" | "absent">> = {
   "blob-not-found": "same",
@@ -43,12 +51,15 @@ const meanings: Partial<Record<ErrorCode, "same" | "client" | "absent">> = {
   "upload-aborted": "absent",
 };
 
-/** Whether only a newer node knows such a refusal. */
+/** Whether this release has no meaning for the refusal's code, as for a code from a newer release. */
 export function isUnknownRefusal({ code }: Refusal): boolean {
   return !Object.hasOwn(meanings, code) && code !== "unauthenticated";
 }
 
-/** The error that a refusal stands for; `peer-refused` for a failure of the peer itself, or a reason of a newer one. */
+/**
+ * Converts a refusal into an error. A failure of the peer itself, or a code from a newer release, becomes
+ * `peer-refused`.
+ */
 export function errorOfRefusal(peer: string, { code, detail }: Refusal): DepositoError {
   const meaning = Object.hasOwn(meanings, code) ? meanings[code as ErrorCode] : undefined;
   if (meaning === "client") return new DepositoError(code as ErrorCode, detail);

@@ -1,21 +1,26 @@
+/**
+ * Flow control for bulk frames on a peer stream. It limits the bytes in flight, so that heartbeats and votes are not
+ * stuck behind them on a slow link.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 
 /**
- * How many bytes may be under way on one connection: as many as its link carries in a round trip and `delayMs`, so that nothing
- * urgent waits longer behind them. Kernels and routers hold megabytes, so only the other end can tell what has arrived.
+ * The window is as many bytes as the link carries in one round trip plus `delayMs`, which bounds the delay of urgent
+ * frames. Kernels and routers buffer megabytes, so only the receiver can confirm what has arrived.
  *
- *   sent ░░░░░░░░░▓▓▓▓▓▓▓▓▓▓▓▓▓▓▓▓▓▓▓     a ping leaves behind each quarter of the window,
- *                 └──── under way ──┘     and its pong says that all before it has arrived
+ *   sent ░░░░░░░░░▓▓▓▓▓▓▓▓▓▓▓▓▓▓▓▓▓▓▓     a ping follows each quarter of the window,
+ *                 └──── in flight ──┘     and its pong acknowledges everything before it
  */
 export class SendWindow {
   readonly #clock: Clock;
   readonly #delayMs: number;
-  /** With nothing under way. */
+  /** The round-trip time with nothing in flight. */
   #roundTripMs = Number.POSITIVE_INFINITY;
   #sizeBytes = minWindowBytes;
   #sentBytes = 0;
   #ackedBytes = 0;
-  /** The pings that were not answered yet. */
+  /** The unanswered pings, oldest first. */
   readonly #pings: { readonly atMs: number; readonly sentBytes: number; readonly inFlightBytes: number }[] = [];
 
   constructor(clock: Clock, delayMs: number) {
@@ -23,12 +28,12 @@ export class SendWindow {
     this.#delayMs = delayMs;
   }
 
-  /** What may still leave; below zero where urgent frames went beyond it. */
+  /** How many more bytes may be sent. Negative if urgent frames exceeded the window. */
   get availableBytes(): number {
     return this.#sizeBytes - (this.#sentBytes - this.#ackedBytes);
   }
 
-  /** Whether a ping must follow, or nothing would say what has arrived. */
+  /** Whether a quarter of the window has been sent since the last ping. Without pings, nothing is acknowledged. */
   get isPingDue(): boolean {
     const unmarkedBytes = this.#sentBytes - (this.#pings.at(-1)?.sentBytes ?? this.#ackedBytes);
     return unmarkedBytes >= this.#sizeBytes / 4;
@@ -43,7 +48,7 @@ export class SendWindow {
     this.#pings.push({ atMs: this.#clock.monotonicMs(), sentBytes: this.#sentBytes, inFlightBytes });
   }
 
-  /** The oldest ping was answered: what was under way with it took so long. */
+  /** Acknowledges the bytes sent before the oldest ping, and resizes the window by how long they took. */
   onPong(): void {
     const ping = this.#pings.shift();
     if (ping === undefined) return;
@@ -52,13 +57,13 @@ export class SendWindow {
     this.#roundTripMs = ping.inFlightBytes === 0 ? elapsedMs : Math.min(elapsedMs, this.#roundTripMs);
     const targetMs = this.#roundTripMs + this.#delayMs;
     const capacityBytes = (ping.inFlightBytes * targetMs) / elapsedMs;
-    // A late answer to few bytes says that the other end is busy, and nothing of the link.
+    // A late pong with few bytes in flight means that the peer is busy, not that the link is slow.
     const isSlow = elapsedMs > targetMs && 2 * ping.inFlightBytes >= this.#sizeBytes;
     const wantedBytes = isSlow ? capacityBytes : Math.max(capacityBytes, this.#sizeBytes);
     this.#sizeBytes = Math.min(Math.max(wantedBytes, minWindowBytes), maxWindowBytes);
   }
 }
 
-/** Passes within a twentieth of a second where a link carries 0.3 MB/s. */
+/** Takes about 50 ms on a link of 0.3 MB/s. */
 const minWindowBytes = 16 * 1024;
 const maxWindowBytes = 1024 * 1024;

@@ -1,15 +1,20 @@
+/**
+ * Limits the unauthenticated connections on the peer port, so that strangers cannot exhaust the node's file
+ * descriptors.
+ */
+
 import type { Socket } from "node:net";
 import { connectionKeyOf } from "./encryption.ts";
 
-/** Enough for what peers begin at once, and few of the files that a process may have open. */
+/** Enough for all connections that peers open at once, yet a small share of a process's file descriptors. */
 export const maxUnauthenticated = 512;
 
 /**
- * Connections that have not proved yet that they know the secret. Peers do so with their first bytes, so where there are too
- * many, the oldest one is ended, of the address that most of them come from.
+ * Tracks connections that have not authenticated yet. Real peers authenticate with their first bytes, so above the
+ * limit this closes the oldest connection from the address with the most connections.
  */
 export class UnauthenticatedSockets {
-  /** By address, then by address and port. */
+  /** Keyed by remote address, then by `connectionKeyOf`. */
   readonly #byAddress = new Map<string, Map<string, Socket>>();
   #count = 0;
 
@@ -24,7 +29,7 @@ export class UnauthenticatedSockets {
     if (this.#count > maxUnauthenticated) this.#evictOldest();
   }
 
-  /** The peer behind `socket`, or behind the encrypted connection over it, has proved itself. */
+  /** Stops tracking an authenticated connection. `socket` may be the added socket or the TLS socket that wraps it. */
   remove(socket: Socket): void {
     if (socket.remoteAddress !== undefined) this.#forget(socket.remoteAddress, connectionKeyOf(socket));
   }
