@@ -1,11 +1,13 @@
+/**
+ * Wraps the catalog store so that any read that hits corruption or a disk failure is reported to the node. Failing only
+ * the request is not enough: the node must reinstall the whole catalog from a peer, or exit.
+ */
+
 import { hasCode } from "../base/errors.ts";
 import type { CatalogReader } from "../catalog/model/types.ts";
 import type { CatalogStore } from "../storage/types.ts";
 
-/**
- * The catalog, which reports every read that meets damage or a failed disk. It is not enough that the request fails:
- * the whole catalog must be installed anew from a peer, or the node must end.
- */
+/** Returns a store whose reads call `onDamaged` before they throw `catalog-damaged` or `storage-failed`. */
 export function withDamageGuard(store: CatalogStore, onDamaged: (error: unknown) => void): CatalogStore {
   const reportAndThrow = damageReporter(onDamaged);
   return {

@@ -1,7 +1,7 @@
 /**
- * The cluster's time: the median of the live nodes' clocks, so that one wrong clock has no effect. An even number of clocks has
- * two medians, and either may be the wrong one. Then changes are stamped by the later, and ages and locks are judged by the
- * earlier: both err towards keeping files.
+ * Cluster time: the median of the live nodes' wall clocks, so that one wrong clock has no effect. An even number of
+ * clocks has two medians, and either may be wrong. Changes are then timestamped with the later median, while ages and
+ * locks are judged by the earlier one; both choices err towards keeping files.
  */
 import type { Clock } from "../base/clock.ts";
 import { fileCommandTypes } from "../catalog/commands/command-layouts.ts";
@@ -9,12 +9,12 @@ import type { Command, FileCommand } from "../catalog/commands/command-types.ts"
 import type { WallMs } from "../catalog/model/types.ts";
 import type { Gossip, Replication } from "./types.ts";
 
-/** Clocks that differ by less are as good as equal, for rules that speak of days. */
+/** Smaller clock differences are ignored, because rules are measured in days. */
 const toleratedSkewMs = 60_000;
-/** Each request asks for the time, so the statuses are compared only this often. */
+/** How long the median is cached, since every request reads the time. */
 const medianCacheMs = 100;
 
-/** What tells the age of files. */
+/** The clock by which the age of files is measured. */
 export type AgeClock = Pick<Clock, "monotonicMs" | "wallMs">;
 
 interface ClusterClockOptions {
@@ -23,7 +23,7 @@ interface ClusterClockOptions {
   readonly clock: Clock;
 }
 
-/** A clock that shows the earlier or the later median. */
+/** A clock whose wall time is the earlier or the later median. */
 export function clusterClock(
   { cluster, gossipOf, clock }: ClusterClockOptions,
   median: "earlier" | "later" = "earlier",
@@ -40,7 +40,7 @@ export function clusterClock(
   const wallMs = () => {
     const [localMs, nowMs] = [clock.wallMs(), clock.monotonicMs()];
     if (nowMs - cachedMedian.atMs >= medianCacheMs) cachedMedian = { wallMs: medianWallMs(), atMs: nowMs };
-    // Counted on by the monotonic clock, since the own one may be set at any moment.
+    // Advance the cached median by the monotonic clock, because the local wall clock can be reset at any moment.
     const clusterMs = cachedMedian.wallMs + Math.floor(nowMs - cachedMedian.atMs);
     return Math.abs(clusterMs - localMs) < toleratedSkewMs ? localMs : clusterMs;
   };
@@ -53,7 +53,10 @@ export function clusterClock(
   };
 }
 
-/** Commands are made with the earlier time. Where the later one differs, it becomes the time of each change of a file. */
+/**
+ * Commands are created with the earlier median. If the later median differs by the tolerated skew or more, this
+ * restamps each file change with it.
+ */
 export function withLaterTimestamps<C extends Command>(command: C, laterMs: WallMs): C {
   const stamped = (change: FileCommand): FileCommand =>
     laterMs - change.at < toleratedSkewMs ? change : { ...change, at: laterMs, expiryAt: change.at };

@@ -1,3 +1,5 @@
+/** Notifies listeners on this node when applied log entries change file records in the catalog. */
+
 import type { ClientId } from "../base/ids.ts";
 import { Listeners } from "../base/listeners.ts";
 import type { FileName } from "../catalog/model/names.ts";
@@ -7,14 +9,14 @@ import { clientFilesKey, fileKey, keyText, parseFileKey } from "../catalog/table
 import type { ChangedRow } from "../catalog/tables/overlay.ts";
 import { fileOfRow } from "../catalog/tables/read-rows.ts";
 
-/** A record before and after an apply; undefined: there was, or is, no file of this name. */
+/** A file's record before and after an apply; undefined where the file did not or does not exist. */
 export interface FileChange {
   readonly name: FileName;
   readonly before: FileRecord | undefined;
   readonly after: FileRecord | undefined;
 }
 
-/** Called with each changed record once the catalog shows it. */
+/** Called for each changed record, after the change is visible in the catalog. */
 export type FileListener = (change: FileChange) => void;
 
 /** Listeners for changes of one file, of all files of a client, or of all files. */
@@ -22,7 +24,9 @@ export class FileWatch {
   readonly #globalListeners = new Listeners<readonly ChangedRow[]>();
   readonly #byKey = new Map<string, { readonly listeners: Listeners<FileChange>; count: number }>();
 
-  /** The result ends it, and is called once. */
+  /**
+   * Watches one file, or all of the client's files if `name` is undefined. Call the result exactly once to unsubscribe.
+   */
   watch(clientId: ClientId, name: FileName | undefined, listener: FileListener): () => void {
     const key = keyText(name === undefined ? clientFilesKey(clientId) : fileKey(clientId, name));
     const watched = this.#byKey.get(key) ?? { listeners: new Listeners(), count: 0 };
@@ -36,12 +40,12 @@ export class FileWatch {
     };
   }
 
-  /** Reports the rows of the file table that each apply changed. The result ends it. */
+  /** Reports the file table rows that each apply changed. Call the result to unsubscribe. */
   watchAll(listener: (rows: readonly ChangedRow[]) => void): () => void {
     return this.#globalListeners.add(listener);
   }
 
-  /** Rows of the file table that an apply changed. */
+  /** Passes the file table rows that an apply changed to the matching listeners. */
   notify(rows: readonly ChangedRow[]): void {
     if (rows.length > 0) this.#globalListeners.emit(rows);
     if (this.#byKey.size === 0) return;

@@ -1,3 +1,8 @@
+/**
+ * Metrics for catalog replication: log writes, applies, queue depths and snapshot transfers. Also builds the consensus
+ * report that is part of this node's status.
+ */
+
 import { type Meter, type Metrics, meterOf } from "../base/telemetry/metrics.ts";
 import type { ConsensusReport } from "../peers/streams/node-status.ts";
 import type { SnapshotChunk } from "../peers/types.ts";
@@ -7,34 +12,34 @@ import type { QueueDepth } from "./queue-depth.ts";
 import { createElectionMetrics, registerRaftGauges } from "./raft-metrics.ts";
 import type { SnapshotTransfer } from "./snapshot/pull-snapshot.ts";
 
-/** What replication counts. */
+/** The events that replication records. */
 export interface ReplicationMetrics {
-  /** One write of the log was synced. */
+  /** A log write was synced. */
   logSynced(durationMs: number, entries: number): void;
-  /** Some entries are applied. */
+  /** A batch of entries was applied. */
   applied(durationMs: number, entries: number): void;
   leadershipChanged(change: Leadership): void;
   snapshotChunkSent(chunk: SnapshotChunk): void;
-  /** A transfer to this node has ended. */
+  /** A snapshot transfer to this node has completed or failed. */
   snapshotReceived(transfer: SnapshotTransfer): void;
   snapshotInstalled(): void;
   /** A summary for peers and for the cluster's status. */
   report(): ConsensusReport;
 }
 
-/** Present values, read at each request for `/metrics`. */
+/** Sources of current values, read at each request for `/metrics`. */
 export interface ReplicationGauges {
   readonly raft: () => RaftStatus;
-  /** What the log on disk holds. */
+  /** The size of the log on disk. */
   readonly log: () => LogSize;
-  /** Changes of this door that wait for their outcome. */
+  /** Proposals from this node that are waiting for their outcome. */
   readonly proposals: () => QueueDepth;
   readonly waitingReads: () => number;
-  /** Entries that wait for the log's next write. */
+  /** Entries that are waiting for the next log write. */
   readonly unwritten: () => QueueDepth;
   /** Committed entries that wait to be applied. */
   readonly unapplied: () => QueueDepth;
-  /** Peers that pull this node's catalog, or did so a moment ago. */
+  /** Peers that are pulling this node's catalog, or did so recently. */
   readonly snapshotsServed: () => number;
   readonly isInstalling: () => boolean;
 }
@@ -50,23 +55,15 @@ export function createReplicationMetrics(metrics: Metrics | undefined, gauges: R
   registerSizeGauges(meter, gauges);
   const syncSeconds = histogram(
     "deposito_log_sync_seconds",
-    "How long a write of the log took, its syncs included",
+    "Duration of a log write, including its syncs",
     writeSeconds,
   );
-  const syncEntries = histogram(
-    "deposito_log_sync_entries",
-    "Entries that one write of the log made durable",
-    batchEntries,
-  );
-  const applySeconds = histogram(
-    "deposito_apply_seconds",
-    "How long entries that were applied at once took to decide",
-    writeSeconds,
-  );
-  const applyEntries = histogram("deposito_apply_entries", "Entries that were applied at once", batchEntries);
+  const syncEntries = histogram("deposito_log_sync_entries", "Entries made durable by one log write", batchEntries);
+  const applySeconds = histogram("deposito_apply_seconds", "Time taken to apply one batch of entries", writeSeconds);
+  const applyEntries = histogram("deposito_apply_entries", "Entries applied in one batch", batchEntries);
   const installed = meter.counter(
     "deposito_snapshots_installed_total",
-    "Catalogs from a peer that took the place of this node's while it ran",
+    "Catalogs from a peer that replaced the catalog of this node while it was running",
   );
   const electionCounters = createElectionMetrics(meter);
   const syncs = new RecentDurations();
@@ -112,36 +109,48 @@ function reportOf(
 }
 
 function registerSizeGauges({ gauge }: Meter, gauges: ReplicationGauges): void {
-  gauge("deposito_log_entries", "Entries that the log on disk holds", () => gauges.log().entries);
-  gauge("deposito_log_bytes", "Their bytes, before LevelDB compresses them", () => gauges.log().sizeBytes);
+  gauge("deposito_log_entries", "Entries in the log on disk", () => gauges.log().entries);
+  gauge(
+    "deposito_log_bytes",
+    "Size of the log entries on disk, before LevelDB compression",
+    () => gauges.log().sizeBytes,
+  );
   gauge(
     "deposito_snapshots_serving",
-    "Peers that pull this node's catalog, or did so a minute ago",
+    "Peers that are pulling the catalog of this node, or did so within the last minute",
     gauges.snapshotsServed,
   );
-  gauge("deposito_snapshot_installing", "1 while this node gets a catalog from a peer", () =>
+  gauge("deposito_snapshot_installing", "1 while this node is installing a catalog from a peer", () =>
     gauges.isInstalling() ? 1 : 0,
   );
   gauge(
     "deposito_proposals_pending",
-    "Changes of this door that wait for their outcome",
+    "Changes proposed by this node that are waiting for their outcome",
     () => gauges.proposals().count,
   );
-  gauge("deposito_proposals_pending_bytes", "Their bytes", () => gauges.proposals().sizeBytes);
+  gauge("deposito_proposals_pending_bytes", "Size of the pending proposals", () => gauges.proposals().sizeBytes);
   gauge(
     "deposito_reads_waiting",
-    "Reads of this door that wait for a majority; requests that came together count as one",
+    "Reads on this node that are waiting for a majority; requests that share a read barrier count as one",
     gauges.waitingReads,
   );
-  gauge("deposito_log_unwritten_entries", "Entries that wait for the log's next write", () => gauges.unwritten().count);
-  gauge("deposito_log_unwritten_bytes", "Their bytes", () => gauges.unwritten().sizeBytes);
-  gauge("deposito_apply_queue_entries", "Committed entries that wait to be applied", () => gauges.unapplied().count);
-  gauge("deposito_apply_queue_bytes", "Their bytes", () => gauges.unapplied().sizeBytes);
+  gauge("deposito_log_unwritten_entries", "Entries waiting for the next log write", () => gauges.unwritten().count);
+  gauge(
+    "deposito_log_unwritten_bytes",
+    "Size of the entries waiting for the next log write",
+    () => gauges.unwritten().sizeBytes,
+  );
+  gauge("deposito_apply_queue_entries", "Committed entries waiting to be applied", () => gauges.unapplied().count);
+  gauge(
+    "deposito_apply_queue_bytes",
+    "Size of the committed entries waiting to be applied",
+    () => gauges.unapplied().sizeBytes,
+  );
 }
 
 const windowSize = 64;
 
-/** How long the last few of something took. */
+/** A sliding window of recent durations. */
 export class RecentDurations {
   readonly #durationsMs: number[] = [];
   #next = 0;
@@ -153,7 +162,7 @@ export class RecentDurations {
     this.#summary = undefined;
   }
 
-  /** Of the last 64, to hundredths of a millisecond; zeros before the first. */
+  /** Mean and maximum of the last 64 durations, rounded to 0.01 ms; zeros if there are none. */
   get summary(): ConsensusReport["syncs"] {
     this.#summary ??= this.#summarise();
     return this.#summary;
@@ -175,22 +184,20 @@ function hundredths(value: number): number {
 
 const transferSeconds = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000];
 
-/** Counts the catalogs that travel between nodes. */
+/** Registers the metrics of snapshot transfers between nodes. */
 export function createSnapshotMetrics({ counter, histogram }: Meter) {
-  const sent = counter("deposito_snapshots_sent_total", "Catalogs whose last chunk was handed to a peer");
-  const sentBytes = counter("deposito_snapshot_sent_bytes_total", "Keys and values of catalogs handed to peers");
-  const received = counter(
-    "deposito_snapshots_received_total",
-    "Transfers of a catalog to this node that were begun, by how they ended",
-    ["result"],
-  );
+  const sent = counter("deposito_snapshots_sent_total", "Catalog snapshots whose last chunk was sent to a peer");
+  const sentBytes = counter("deposito_snapshot_sent_bytes_total", "Bytes of catalog keys and values sent to peers");
+  const received = counter("deposito_snapshots_received_total", "Catalog transfers to this node, by result", [
+    "result",
+  ]);
   const receivedBytes = counter(
     "deposito_snapshot_received_bytes_total",
-    "Keys and values of catalogs that arrived from peers, those of failed transfers included",
+    "Bytes of catalog keys and values received from peers, including failed transfers",
   );
   const receiveSeconds = histogram(
     "deposito_snapshot_receive_seconds",
-    "How long a complete transfer took",
+    "Duration of a completed catalog transfer to this node",
     transferSeconds,
   );
   return {

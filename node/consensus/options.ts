@@ -1,3 +1,5 @@
+/** The dependencies and tuning parameters of `ReplicatedCatalog`, with the default limits and timeouts. */
+
 import type { Clock } from "../base/clock.ts";
 import type { Incarnation, NodeId } from "../base/ids.ts";
 import type { RandomSource } from "../base/random-source.ts";
@@ -18,25 +20,24 @@ import type { CatalogReplacement } from "./snapshot/catalog-fetch.ts";
 import { type ChunkLimits, defaultChunkLimits } from "./snapshot/snapshot-server.ts";
 import type { Gossip } from "./types.ts";
 
-/** What a replicated catalog is made from. */
 export interface ReplicatedCatalogOptions {
   readonly self: NodeId;
   readonly incarnation: Incarnation;
-  /** How often this node was started: makes read positions unique. */
+  /** How many times this node has started. Makes read positions unique across restarts. */
   readonly boots: number;
   readonly startCounter: StartCounter;
   readonly stores: Pick<OpenedStores, "log" | "installCatalog" | "discardCatalog" | "space"> & {
     readonly catalog: CatalogStore;
   };
   readonly send: (to: NodeId, frame: PeerFrame) => void;
-  /** Bytes of frames that wait for the link to that node. */
+  /** The bytes of frames that are queued for sending to a node. */
   readonly queuedBytes: (to: NodeId) => number;
   readonly peers: Pick<PeerClient, "snapshotChunk">;
   /** A node's last status. */
   readonly gossipOf: Gossip["of"];
-  /** Whether this node finds that one without a catalog too. */
+  /** Whether `node` is at its configured address, so that it can be reached without a catalog. */
   readonly isAtConfiguredAddress: (node: NodeId) => boolean;
-  /** Why the other nodes refuse this one, where they do. */
+  /** Why the other nodes refuse this node, if they do. */
   readonly refusal: () => string | undefined;
   readonly settings: RaftSettings;
   readonly clock: Clock;
@@ -46,40 +47,42 @@ export interface ReplicatedCatalogOptions {
   readonly tuning: ReplicationTuning;
   /** Undefined in production. */
   readonly observer?: ReplicationObserver | undefined;
-  /** Whether the catalog has just taken the place of another one. */
+  /** Whether the catalog has just replaced a previous one. */
   readonly wasCatalogReplaced: boolean;
-  /** The node must end, and begin anew on this. */
+  /** Called when a replacement catalog is ready. The node must stop, and restart on the replacement. */
   readonly onFetched: (replacement: CatalogReplacement) => void;
-  /** A bug or a storage failure: the process must end. `catalog-damaged` asks for a new catalog from the peers. */
+  /**
+   * Called on a bug or storage failure; the process must exit. `catalog-damaged` calls for a new catalog from a peer.
+   */
   readonly onFatal: (error: unknown) => void;
 }
 
 /** Lets the simulator check consensus and catalog after every step. */
 export interface ReplicationObserver {
-  /** Wraps `core`, which starts `from` there over this catalog. The wrapper must pass every call on. */
+  /** Wraps `core`, which starts with the options `from` on this catalog. The wrapper must forward every call. */
   watch(core: ConsensusCore, from: RaftOptions, catalog: CatalogMeta): ConsensusCore;
-  /** The catalog shows these entries. */
+  /** The batch is now visible in the catalog. */
   applied(batch: AppliedBatch, to: Pick<Applier, "meta" | "catalog">): void;
   /** The catalog was replaced by a peer's; `watch` is called next. */
   installed(): void;
-  /** A node without a usable catalog got one from a peer; `watch` is called next. */
+  /** A node without a usable catalog received one from a peer; `watch` is called next. */
   firstCatalogInstalled(): void;
 }
 
-/** Intervals, time limits and bounds of replication. */
+/** Intervals, timeouts and limits of replication. */
 export interface ReplicationTuning extends RetentionLimits, ApplyLimits {
   /** The catalog is synced, and the log trimmed, after this many entries. */
   readonly syncEveryEntries: number;
-  /** Catalog digests are compared at every multiple of this; the same on all nodes. */
+  /** Catalog digests are compared at every multiple of this index. Must be the same on all nodes. */
   readonly checkpointEntries: number;
-  /** A command is remembered for this many entries; the same on all nodes. */
+  /** A command's id is remembered for this many entries, for deduplication. Must be the same on all nodes. */
   readonly commandWindowEntries: number;
   readonly snapshots: ChunkLimits;
-  /** A client's request waits no longer than this for a majority. */
+  /** How long a client's request may wait for a majority. */
   readonly quorumTimeoutMs: number;
-  /** Proposals of so many bytes do not wait until the former ones are committed. */
+  /** Once this many bytes of proposals are queued, they do not wait for the previous batch to commit. */
   readonly maxProposalBatchBytes: number;
-  /** Bounds of the consensus core. */
+  /** Limits of the Raft core. */
   readonly core: Pick<RaftOptions, "maxAppendBytes" | "maxInflightAppends" | "maxUncommittedBytes" | "maxCachedBytes">;
 }
 

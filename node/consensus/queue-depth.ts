@@ -1,12 +1,13 @@
+/** Measures the queues of the consensus layer in items and bytes, for backpressure and metrics. */
+
 import type { Entry } from "../raft/types.ts";
 
-/** What waits in one queue. */
 export interface QueueDepth {
   readonly count: number;
   readonly sizeBytes: number;
 }
 
-/** The entries and the bytes in them. */
+/** The number of entries and the total size of their payloads. */
 export function depthOf(entries: Iterable<Entry>): QueueDepth {
   let count = 0;
   let sizeBytes = 0;

@@ -1,3 +1,5 @@
+/** Metrics for the Raft core: term, role, log indexes, elections, and each follower's replication lag. */
+
 import type { LogIndex, NodeId } from "../base/ids.ts";
 import type { Meter } from "../base/telemetry/metrics.ts";
 import type { Leadership, ProgressStatus, RaftStatus, Role } from "../raft/types.ts";
@@ -5,7 +7,10 @@ import type { Leadership, ProgressStatus, RaftStatus, Role } from "../raft/types
 const roles: readonly Role[] = ["follower", "pre-candidate", "candidate", "leader"];
 const progressStates = ["probe", "replicate", "snapshot"] as const;
 
-/** Entries of a leader's log that a follower is not known to hold. Of one that has not answered yet, that is all that the log has. */
+/**
+ * How many of the leader's entries a follower is not known to have. For a follower that has not responded yet, this is
+ * the whole log.
+ */
 export function lagOf(
   { matchIndex }: Pick<ProgressStatus, "matchIndex">,
   leader: { readonly last: LogIndex; readonly logEntries: number },
@@ -13,16 +18,20 @@ export function lagOf(
   return matchIndex === 0 ? leader.logEntries : leader.last - matchIndex;
 }
 
-/** Shows the core's state and, on the leader, the state of its followers. */
+/** Registers gauges for the core's state and, on the leader, for its followers. */
 export function registerRaftGauges(
   { gauge, labeledGauge }: Meter,
   raft: () => RaftStatus,
   logEntries: () => number,
 ): void {
   gauge("deposito_raft_term", "The current term", () => raft().term);
-  gauge("deposito_raft_commit_index", "The last committed log index known here", () => raft().commitIndex);
-  gauge("deposito_raft_applied_index", "The last log index applied here", () => raft().applied);
-  gauge("deposito_raft_last_index", "The last log index held here", () => raft().last.index);
+  gauge(
+    "deposito_raft_commit_index",
+    "The highest log index that this node knows to be committed",
+    () => raft().commitIndex,
+  );
+  gauge("deposito_raft_applied_index", "The last log index applied on this node", () => raft().applied);
+  gauge("deposito_raft_last_index", "The last index in the log of this node", () => raft().last.index);
   gauge("deposito_raft_is_leader", "1 while this node leads", () => (raft().role === "leader" ? 1 : 0));
   gauge("deposito_raft_lost_promises", "1 while this node cannot lead because its log lost entries", () =>
     raft().lostAcks ? 1 : 0,
@@ -30,7 +39,7 @@ export function registerRaftGauges(
   labeledGauge("deposito_raft_role", "1 for the role this node has, 0 for the others", ["role"], () =>
     roles.map((role) => [{ role }, role === raft().role ? 1 : 0]),
   );
-  // Nothing is shown on a node that does not lead: it knows nothing of them.
+  // Only the leader tracks followers, so the per-peer gauges are empty on other nodes.
   labeledGauge(
     "deposito_raft_peer_match_index",
     "The last log index that the follower is known to hold; on the leader only",
@@ -48,7 +57,7 @@ export function registerRaftGauges(
   );
   labeledGauge(
     "deposito_raft_peer_state",
-    "1 for how the leader replicates to the follower, 0 for the other ways; on the leader only",
+    "1 for the current replication state of the follower, 0 for the other states; on the leader only",
     ["peer", "state"],
     () =>
       [...raft().progress].flatMap(([peer, { state: now }]) =>
@@ -57,11 +66,11 @@ export function registerRaftGauges(
   );
 }
 
-/** Counts elections by the changes of leadership. */
+/** Registers election counters, which are derived from leadership changes. */
 export function createElectionMetrics({ counter }: Meter) {
-  const started = counter("deposito_raft_elections_started_total", "Elections in which this node stood");
+  const started = counter("deposito_raft_elections_started_total", "Elections in which this node was a candidate");
   const won = counter("deposito_raft_elections_won_total", "Elections that this node won");
-  const changes = counter("deposito_raft_leader_changes_total", "How often this node learned of another leader");
+  const changes = counter("deposito_raft_leader_changes_total", "Leader changes seen by this node");
   const elections = { started: 0, won: 0 };
   let campaignedInTerm = 0;
   let wonInTerm = 0;
@@ -69,7 +78,7 @@ export function createElectionMetrics({ counter }: Meter) {
   return {
     elections,
     leadershipChanged({ role, term, leader }: Leadership): void {
-      // An election that is won within one step never shows the role of a candidate.
+      // A node that wins an election within one step never reports the candidate role.
       if ((role === "candidate" || role === "leader") && term !== campaignedInTerm) {
         campaignedInTerm = term;
         elections.started += 1;

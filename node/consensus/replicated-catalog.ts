@@ -1,9 +1,10 @@
 /**
- * The replicated catalog of one node: consensus, log, catalog, proposals and reads, put together.
+ * The entry point of the consensus layer. Wires the Raft core, the log and the catalog into one node's replicated
+ * catalog, which offers proposals (writes) and read barriers.
  *
  *   propose ─► Proposer ─► (leader's) ConsensusDriver ─► log on a majority ─► Applier ─► outcome ─► Proposer
  *   barrier ─► ReadBarrier ─► ConsensusDriver ─► leader confirmed by a majority ─► Applier has caught up
- *   digests of the peers ─► Checkpoints;  too far behind ─► CatalogFetch ─► the node begins anew
+ *   peers' digests ─► Checkpoints;  too far behind ─► CatalogFetch ─► the node restarts on the new catalog
  */
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
@@ -48,7 +49,7 @@ import { CatalogFetch, rankSnapshotSources } from "./snapshot/catalog-fetch.ts";
 import { SnapshotServer } from "./snapshot/snapshot-server.ts";
 import type { ProposalRequest, ProposalResult, Replication } from "./types.ts";
 
-/** Made by `openReplicatedCatalog`; nothing moves before `start`. */
+/** Created by `openReplicatedCatalog`. Inactive until `start` is called. */
 export class ReplicatedCatalog implements Replication {
   readonly startCounter: StartCounter;
   readonly #options: ReplicatedCatalogOptions;
@@ -64,16 +65,16 @@ export class ReplicatedCatalog implements Replication {
   readonly #stopping = new AbortController();
   readonly #metrics: ReplicationMetrics;
   readonly checkpoints: Checkpoints;
-  /** For the peers that pull this node's catalog. */
+  /** Serves this node's catalog to peers. */
   readonly snapshots: SnapshotServer;
   readonly #memberList: MemberList;
-  /** The members by the log, which is ahead of the catalog. */
+  /** The members according to the log, which is ahead of the catalog. */
   readonly #logMembership: LogMembership;
   readonly #comparison: CatalogComparison;
   readonly #laterClock: Clock;
   #leadership: Leadership;
 
-  /** `unapplied`: what the log holds beyond the catalog. */
+  /** `unapplied`: the log entries that the catalog has not applied yet. */
   constructor(options: ReplicatedCatalogOptions, core: ConsensusCore, unapplied: readonly Entry[]) {
     this.#options = options;
     this.startCounter = options.startCounter;
@@ -128,7 +129,7 @@ export class ReplicatedCatalog implements Replication {
         leadership: (change) => this.#leadershipChanged(change),
         snapshotNeeded: (need) => this.#fetch.request(need),
         contradicted: () => onFatal(lostChangesError(options.self)),
-        acksRecovered: () => options.logger.info("the log has all again that this node ever promised to keep"),
+        acksRecovered: () => options.logger.info("the log has recovered all entries that this node had acknowledged"),
       },
     });
     this.#applier = new Applier({
@@ -226,7 +227,7 @@ export class ReplicatedCatalog implements Replication {
     const level = readLevel(this.catalog);
     // A node that does not know the command could never apply it.
     if (levelOfCommand(proposal) > level)
-      throw new DepositoError("no-quorum", `the group is being upgraded, and does not take this yet: ask again`);
+      throw new DepositoError("no-quorum", "the cluster is upgrading and does not take this yet; retry the request");
     const hasExpiryTime = hasFeature(level, "expiryTime");
     this.#requests.propose(hasExpiryTime ? withLaterTimestamps(proposal, this.#laterClock.wallMs()) : proposal, settle);
   }
@@ -251,13 +252,13 @@ export class ReplicatedCatalog implements Replication {
     return this.#applier.meta.clusterName;
   }
 
-  /** The group as this node knows it, for nodes that are not in it yet, or not any more. */
+  /** The cluster's identity and members, for nodes that are joining or have been removed. */
   roster(): Roster {
     const { clusterId, clusterName, applied } = this.#applier.meta;
     return { clusterId, clusterName, applied: applied.index, members: this.members() };
   }
 
-  /** The members by `roster`, in the incarnations that this node's log has. */
+  /** The members in `roster`, updated with the incarnations in this node's log. */
   membersByLog(roster: Pick<Roster, "applied" | "members">): Roster["members"] {
     return this.#logMembership.overlay(roster);
   }
@@ -287,7 +288,7 @@ export class ReplicatedCatalog implements Replication {
     return this.#driver.step({ type: "change-membership", ...wanted }).refusedMembership;
   }
 
-  /** Whether this node is getting a new catalog from a peer. */
+  /** Whether this node is pulling or installing a new catalog from a peer. */
   get isInstalling(): boolean {
     return this.#fetch.isInFlight;
   }
@@ -296,7 +297,7 @@ export class ReplicatedCatalog implements Replication {
     return this.#driver.core.status();
   }
 
-  /** This node's report of its part in consensus. */
+  /** A summary of this node's consensus state, for its status. */
   consensus(): ConsensusReport {
     return this.#metrics.report();
   }
@@ -318,7 +319,7 @@ export class ReplicatedCatalog implements Replication {
     return this.#clusterListeners.add(listener);
   }
 
-  /** Handles a peer's frame for consensus. */
+  /** Handles a Raft message or forwarded proposals from a peer. */
   receive(from: NodeId, frame: Exclude<PeerFrame, { type: "status" }>): void {
     switch (frame.type) {
       case "raft":
@@ -330,11 +331,13 @@ export class ReplicatedCatalog implements Replication {
     }
   }
 
-  /** If this node does not lead any more, they are lost here, and their door sends them again to the new leader. */
+  /**
+   * If this node is not the leader, the proposals are dropped, and their coordinator resubmits them to the new leader.
+   */
   #receiveProposals(from: NodeId, proposals: readonly Uint8Array[]): void {
     const problem = validateProposals(proposals);
     if (problem === undefined) this.#driver.propose(proposals, from);
-    else this.#options.logger.error({ from, error: problem }, "proposals that cannot be decoded: dropped");
+    else this.#options.logger.error({ from, error: problem }, "dropped proposals that cannot be decoded");
   }
 
   /** Compares this node's catalog with a peer's at the same index. */
@@ -352,12 +355,12 @@ export class ReplicatedCatalog implements Replication {
     this.#handover.peerRefused(peer);
   }
 
-  /** This node will stop: resolves when another one leads, when none could, or after `timeoutMs`. */
+  /** Call before shutdown. Resolves when another node leads, when no node could be elected, or after `timeoutMs`. */
   handOverLeadership(timeoutMs: number): Promise<void> {
     return this.#handover.run(timeoutMs);
   }
 
-  /** Gives up every request that waits for a majority here; resolves when nothing is written any more. */
+  /** Fails every request that is waiting for a majority. Resolves when all writes have finished. */
   async stop(): Promise<void> {
     const reason = new DepositoError("no-quorum", "this node is stopping");
     this.#stopping.abort(reason);
@@ -370,7 +373,7 @@ export class ReplicatedCatalog implements Replication {
 
   #submit(proposals: readonly Uint8Array[]): void {
     const { leader } = this.#leadership;
-    if (leader === undefined) return; // they wait for one
+    if (leader === undefined) return; // resubmitted once a leader is known
     if (leader === this.#options.self) this.#driver.propose(proposals, leader);
     else this.#options.send(leader, { type: "proposals", proposals });
   }

@@ -1,3 +1,8 @@
+/**
+ * The interfaces that the consensus layer offers to the layers above: `Replication` to change and read the replicated
+ * catalog, and `Gossip` for the status of other nodes.
+ */
+
 import type { DepositoError } from "../base/errors.ts";
 import type { CommandId, LogIndex, NodeId } from "../base/ids.ts";
 import type { Command } from "../catalog/commands/command-types.ts";
@@ -7,33 +12,34 @@ import type { Configuration, RaftStatus } from "../raft/types.ts";
 import type { FileWatch } from "./file-watch.ts";
 import type { StartCounter } from "./membership/start-counter.ts";
 
-/** The request that a command is for. */
+/** The client request on whose behalf a command is proposed. */
 export interface Requester {
   /**
-   * Whether its client has left. A command that was not sent by then is dropped: the client may have asked another node
-   * since.
+   * Whether the client has disconnected. If so, an unsent command is dropped, because the client may have retried on
+   * another node.
    */
   readonly isAborted?: (() => boolean) | undefined;
-  /** The same for every repetition of a request, which counts once; left out: it is not repeated. */
+  /** The same for every retry of a request, which makes the request idempotent. Omitted if it is never retried. */
   readonly id?: CommandId | undefined;
 }
 
-/** A command with its request, which is not written into the log. */
+/** A command with its requester. The requester is not written to the log. */
 export type ProposalRequest = Command & { readonly requester?: Requester | undefined };
 
 /** The outcome of a command, or the error that `propose` would throw. */
 export type ProposalResult = Outcome | DepositoError;
 
-/** The replicated catalog, as the depot uses it. */
+/** The replicated catalog, as the service layer uses it. */
 export interface Replication {
   /**
-   * Orders a command, and returns its outcome once it is applied here. It counts once, however often it is sent to leaders.
-   * @throws {DepositoError} `no-quorum` when no majority answered in time: the command may still happen, or never;
-   *   `too-many-requests` when too many wait already: it never happens; `upload-aborted` when the asker went away first: likewise;
-   *   `invalid-request` when the command is beyond the limits of the codec.
+   * Proposes a command, and returns its outcome once this node has applied it. The command takes effect only once,
+   * however often it is sent to leaders.
+   * @throws {DepositoError} `no-quorum` if no majority responded in time; the command may or may not take effect. It
+   * never takes effect after `too-many-requests` (too many proposals are pending), `upload-aborted` (the requester
+   * disconnected first) or `invalid-request` (the command exceeds the codec's limits).
    */
   propose(proposal: ProposalRequest): Promise<Outcome>;
-  /** The same for independent commands, each an entry of its own, with one promise for all. The results are in their order. */
+  /** Proposes several independent commands, each as its own entry. The results are in the same order. */
   proposeAll(proposals: readonly ProposalRequest[]): Promise<readonly ProposalResult[]>;
   /**
    * After it resolves, `catalog` shows every write acknowledged before it was called (ReadIndex, Raft §6.4).
@@ -43,7 +49,7 @@ export interface Replication {
   /** The applied catalog of this node. Reading it fails with `no-quorum` once the node has stopped. */
   readonly catalog: CatalogReader;
   readonly applied: LogIndex;
-  /** Names this node's present membership in commands: the log entry that added it. */
+  /** This node's membership epoch, which its commands carry: the index of the log entry that added the node. */
   readonly epoch: LogIndex;
   readonly startCounter: StartCounter;
   /** Reports changed records after each apply. */
@@ -53,26 +59,30 @@ export interface Replication {
   /** The Raft configuration as of `applied`. */
   configuration(): Configuration;
   raft(): RaftStatus;
-  /** Asks the leader to hand leadership to `to`; the request may be lost. */
+  /** Asks the leader to transfer leadership to `to`. The request may be lost. */
   transferLeadership(to: NodeId): void;
-  /** Calls `listener` after leadership, members or configuration changed here; the result stops it. */
+  /**
+   * Calls `listener` when this node sees leadership, members or configuration change. Call the result to unsubscribe.
+   */
   onClusterChange(listener: () => void): () => void;
   /** Resolves once this node has applied what the leader had committed when it joined. */
   readonly caughtUp: Promise<void>;
-  /** Whether this node has applied what the leader had committed when it joined; the reasons when not. */
+  /** Whether this node has caught up and is ready for requests, with the reasons if it is not. */
   readiness(): { readonly ready: boolean; readonly reasons: readonly string[] };
-  /** What only an operator can mend in this group, and how; undefined where no such thing is known. */
+  /** A problem that only an operator can fix, with instructions; undefined if none is known. */
   operatorAlert(): string | undefined;
-  /** Calls `listener` after each apply with this node's new tasks, if there are any. The result stops it. */
+  /** Calls `listener` after each apply that creates tasks for this node. Call the result to unsubscribe. */
   onLocalTasks(listener: (rows: readonly TaskRow[]) => void): () => void;
 }
 
 /** The last status of every node. */
 export interface Gossip {
-  /** Undefined: it has sent nothing since this process started. */
+  /** Undefined if the node has sent no status since this process started. */
   of(
     node: NodeId,
   ): { readonly status: NodeStatus; readonly lastSeenWallMs: number; readonly alive: boolean } | undefined;
-  /** Whether a node is down. One that has never sent anything counts as down once it has had the time to. */
+  /**
+   * Whether a node is down. A node that has never sent anything counts as down once the liveness timeout has passed.
+   */
   isSilent(node: NodeId): boolean;
 }

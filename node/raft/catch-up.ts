@@ -1,15 +1,20 @@
+/**
+ * Measures how fast a follower catches up with the leader's log. The leader uses this to decide whether a learner can
+ * be promoted to voter.
+ */
+
 import type { LogIndex } from "../base/ids.ts";
 
 /**
- * How a follower catches up, in rounds (dissertation §4.2.1): each replicates what the leader had when it began. Under
- * load a follower always lacks something, so what counts is how long a round takes.
+ * Tracks catch-up in rounds (dissertation §4.2.1). Each round replicates the entries that the leader had when the round
+ * started. Under load a follower always lags, so the duration of a round matters more than the lag.
  */
 export class CatchUpTracker {
   #round: { readonly target: LogIndex; readonly count: number; readonly startMs: number } | undefined;
-  /** Entries of the last round that ended, and how long it took. */
+  /** Entry count and duration of the last completed round. */
   #last = { count: 0, durationMs: Number.POSITIVE_INFINITY };
 
-  /** The follower holds everything up to `matchIndex`, the leader up to `lastIndex`. */
+  /** Records that the follower has matched up to `matchIndex`, while the leader's log ends at `lastIndex`. */
   onMatched(matchIndex: LogIndex, lastIndex: LogIndex, nowMs: number): void {
     const round = this.#round;
     if (round !== undefined && matchIndex >= round.target) {
@@ -20,7 +25,9 @@ export class CatchUpTracker {
       this.#round = { target: lastIndex, count: lastIndex - matchIndex, startMs: nowMs };
   }
 
-  /** The entries that the follower lately took within `withinMs`; 0 if it was slower, or has become slower since. */
+  /**
+   * The entry count of the last round if it took less than `withinMs`; 0 if that round or the current one took longer.
+   */
   entriesWithin(withinMs: number, nowMs: number): number {
     if (this.#round !== undefined && nowMs - this.#round.startMs >= withinMs) return 0;
     return this.#last.durationMs < withinMs ? this.#last.count : 0;

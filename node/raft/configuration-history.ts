@@ -1,3 +1,8 @@
+/**
+ * Tracks the membership configurations in the Raft log. The newest configuration takes effect as soon as it is
+ * appended, committed or not, and is rolled back if its entry is truncated (dissertation §4.1).
+ */
+
 import type { LogIndex } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { decodeConfiguration } from "./configuration.ts";
@@ -9,10 +14,7 @@ interface ConfigurationEntry {
   readonly configuration: Configuration;
 }
 
-/**
- * The configurations in the log. The newest one is in force from the moment it is appended, committed or not,
- * and is rolled back when its entry is truncated (dissertation §4.1).
- */
+/** The configurations that are still needed, oldest first. */
 export class ConfigurationHistory {
   #entries: ConfigurationEntry[];
 
@@ -29,7 +31,7 @@ export class ConfigurationHistory {
     return this.#newest.index;
   }
 
-  /** The newest one at or before `commitIndex`, which nothing can roll back, and all after it. */
+  /** The newest configuration at or before `commitIndex`, which cannot be rolled back, and all later ones. */
   since(commitIndex: LogIndex): readonly Configuration[] {
     const committed = this.#entries.findLastIndex(({ index }) => index <= commitIndex);
     return this.#entries.slice(Math.max(0, committed)).map(({ configuration }) => configuration);
@@ -41,7 +43,7 @@ export class ConfigurationHistory {
     return newest;
   }
 
-  /** Adds the configurations among appended entries. */
+  /** Records the configuration entries among `entries`. */
   append(entries: readonly Entry[]): void {
     for (const { kind, index, data } of entries) {
       if (kind !== "configuration") continue;
@@ -49,19 +51,19 @@ export class ConfigurationHistory {
       const configuration = decodeConfiguration(data);
       invariant(
         isValidTransition(this.current, configuration),
-        () => `configuration ${index} does not follow from the last`,
+        () => `configuration ${index} is not a valid successor of the previous one`,
       );
       this.#entries.push({ index, configuration });
     }
   }
 
-  /** Entries from `index` on are gone from the log. */
+  /** Rolls back the configurations at `index` and later, whose entries were truncated. */
   truncateFrom(index: LogIndex): void {
     this.#entries = this.#entries.filter((entry) => entry.index < index);
     invariant(this.#entries.length > 0, () => `the last configuration was truncated at ${index}`);
   }
 
-  /** Entries up to `index` are committed and never rolled back: older configurations are not needed any more. */
+  /** Drops configurations that were superseded at or before `index`, which must be committed. */
   compactThrough(index: LogIndex): void {
     const kept = this.#entries.findLastIndex((entry) => entry.index <= index);
     if (kept > 0) this.#entries.splice(0, kept);

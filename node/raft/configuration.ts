@@ -1,18 +1,20 @@
+/** Encodes, decodes and queries a Raft configuration: the voters and learners of the Raft group. */
+
 import { type NodeId, parseNodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Configuration } from "./types.ts";
 
 const fields = ["voters", "outgoing", "learners", "learnersNext"] as const;
 
-/** A configuration as the bytes of its log entry: JSON in UTF-8, members in the order given. */
+/** Encodes a configuration as the payload of its log entry: UTF-8 JSON, with members in the given order. */
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
   const { voters, outgoing, learners, learnersNext } = configuration;
   return new TextEncoder().encode(JSON.stringify({ voters, outgoing, learners, learnersNext }));
 }
 
 /**
- * The inverse; the bytes come from a log whose checksums were verified.
- * @throws {InvariantError} when they are no configuration.
+ * Decodes the payload of a configuration entry. The log has already verified its checksum.
+ * @throws {InvariantError} if the bytes are not a valid configuration.
  */
 export function decodeConfiguration(data: Uint8Array): Configuration {
   const text = new TextDecoder().decode(data);
@@ -30,32 +32,32 @@ function decodeMembers(value: unknown, text: string): readonly NodeId[] {
     invariant(id !== undefined, () => `not a member: ${String(each)}`);
     return id;
   });
-  invariant(new Set(members).size === members.length, () => `a member twice: ${text}`);
+  invariant(new Set(members).size === members.length, () => `duplicate member in configuration: ${text}`);
   return members;
 }
 
-/** Whether `node` is counted in either majority. */
+/** Whether `node` votes in the incoming or the outgoing majority. */
 export function isVoter(configuration: Configuration, node: NodeId): boolean {
   return configuration.voters.includes(node) || configuration.outgoing.includes(node);
 }
 
-/** Whether two majorities are needed. */
+/** Whether the configuration is joint, so that decisions need two majorities. */
 export function isJoint(configuration: Configuration): boolean {
   return configuration.outgoing.length > 0;
 }
 
-/** Every node that the leader keeps up to date, each once, learners last. */
+/** All nodes that the leader replicates to, without duplicates, learners last. */
 export function membersOf(configuration: Configuration): readonly NodeId[] {
   const { voters, outgoing, learners, learnersNext } = configuration;
   return [...new Set([...voters, ...outgoing, ...learners, ...learnersNext])];
 }
 
-/** Every node that is counted, each once. */
+/** All incoming and outgoing voters, without duplicates. */
 export function votersOf(configuration: Configuration): readonly NodeId[] {
   return [...new Set([...configuration.voters, ...configuration.outgoing])];
 }
 
-/** Whether this node alone is a quorum, so that no other disk has its term. */
+/** Whether `node` is the only voter, in which case no other node has to persist its term. */
 export function isSoleVoter(configuration: Configuration, node: NodeId): boolean {
   const isNode = (voter: NodeId): boolean => voter === node;
   return configuration.voters.every(isNode) && configuration.outgoing.every(isNode);

@@ -1,8 +1,12 @@
+/**
+ * Collects the output of one Raft step (entries to write, messages to send, read results) into the `Effects` record
+ * that the driver carries out.
+ */
+
 import type { LogIndex, NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Effects, Entry, Envelope, HardState, Leadership, RaftMessage } from "./types.ts";
 
-/** Collects the effects of one step. */
 export class EffectsBuilder {
   readonly #append: Entry[] = [];
   readonly #messages: Envelope[] = [];
@@ -22,12 +26,12 @@ export class EffectsBuilder {
     for (const entry of entries) this.#append.push(entry);
   }
 
-  /** A message that promises nothing about this node's disk. */
+  /** Queues a message that does not depend on this node's disk and can be sent at once. */
   send(to: NodeId, message: RaftMessage): void {
     this.#messages.push({ to, message });
   }
 
-  /** A message that leaves only after everything this and all earlier steps wrote is synced. */
+  /** Queues a message that is sent only after the writes of this step and all earlier steps are synced. */
   sendAfterSync(to: NodeId, message: RaftMessage): void {
     this.#messagesAfterSync.push({ to, message });
   }
@@ -44,14 +48,14 @@ export class EffectsBuilder {
     this.#loads.push({ to, from, maxBytes });
   }
 
-  /** The finished record; the draft is used for one step only. */
+  /** Returns the finished record. A builder is used for one step only. */
   build(rest: {
     readonly hardState: HardState | undefined;
     readonly commitIndex: LogIndex;
     readonly committed: readonly Entry[];
     readonly leadership: Leadership | undefined;
   }): Effects {
-    // Field by field: a spread followed by further fields takes V8's slow path, in every step.
+    // Copied field by field: a spread followed by more fields would take V8's slow path on every step.
     return {
       hardState: rest.hardState,
       commitIndex: rest.commitIndex,

@@ -1,9 +1,11 @@
 /**
+ * Raft leader election: timeouts, pre-votes and votes, on both the candidate's and the voter's side.
+ *
  *   follower ──timeout, refused──► pre-candidate ──quorum would vote──► candidate ──quorum voted──► leader
  *      ▲                                │  same term                       │  a later term           │
- *      └──a leader, a higher term, or no quorum──────────┴────────────────────────────┴──no quorum heard───┘
+ *      └──leader, later term, no quorum─┴──────────────────────────────────┴──no quorum responds─────┘
  *
- * A pre-vote (dissertation §9.6) changes nothing on either side, so a node that was cut off cannot raise the term.
+ * A pre-vote (dissertation §9.6) changes no state on either side, so a partitioned node cannot raise the term.
  */
 import { type NodeId, type Term, term } from "../base/ids.ts";
 import { votersOf } from "./configuration.ts";
@@ -27,7 +29,7 @@ import type { RaftMessage } from "./types.ts";
 
 type Message<Type extends RaftMessage["type"]> = Extract<RaftMessage, { type: Type }>;
 
-/** No leader was heard for an election timeout, or a vote brought no result in time. */
+/** Handles an election timeout: the leader has been silent, or an election did not finish in time. */
 export function onElectionTimeout(state: RaftState): void {
   if (state.role === "candidate" && !isFastElection(state)) state.failedElections += 1;
   if (isPromotable(state)) return startPreVote(state);
@@ -36,9 +38,9 @@ export function onElectionTimeout(state: RaftState): void {
 }
 
 /**
- * The leader's process is gone for certain, so this node need not wait for its election timeout. The delay is random,
- * because the others notice at the same moment, and the vote must not be split. Nodes that still hear the leader refuse
- * their vote as usual.
+ * Starts an election early, because the leader's process is known to be down. The other followers notice at the same
+ * moment, so the delay is random to avoid a split vote. Nodes that still have contact with the leader refuse their vote
+ * as usual.
  */
 export function onLeaderDown(state: RaftState): void {
   const { electionTimeoutMs: timeoutMs, random } = state.options;
@@ -57,7 +59,7 @@ function startPreVote(state: RaftState): void {
   for (const voter of otherVoters(state)) send(state, voter, request);
 }
 
-/** Stands for election in the next term (§5.2). With `transfer`, because the leader asked for it. */
+/** Campaigns in the next term (§5.2). `transfer` is true if the leader requested this election. */
 export function startElection(state: RaftState, { transfer }: { readonly transfer: boolean }): void {
   const { id, electionTimeoutMs: timeoutMs, random } = state.options;
   raiseTerm(state, nextTerm(state));
@@ -65,12 +67,12 @@ export function startElection(state: RaftState, { transfer }: { readonly transfe
   state.role = "candidate";
   setLeader(state, undefined);
   resetElectionTimer(state);
-  // Unlike a pre-vote, a vote waits for the voters' disks.
+  // Allow more time than for a pre-vote, because voters must sync their vote to disk.
   if (isFastElection(state)) state.electionDeadlineMs = state.nowMs + timeoutMs * (0.25 + 0.25 * random());
   state.awaitedVoters = otherVoters(state).filter((voter) => transfer || state.votes.get(voter) === true);
   state.votes = new Map([[id, true]]);
   if (countVotes(state.configurations.current, state.votes) === "won") return becomeLeader(state);
-  // The own vote is counted, so it must be durable before any node can answer.
+  // The candidate counts its own vote, so that vote must be durable before any node can respond.
   const request = { type: "vote-request", term: state.term, last: state.log.last, transfer } as const;
   for (const voter of otherVoters(state)) sendAfterSync(state, voter, request);
 }
@@ -83,12 +85,12 @@ function otherVoters(state: RaftState): readonly NodeId[] {
   return votersOf(state.configurations.current).filter((voter) => voter !== state.options.id);
 }
 
-/** Answers whether this node would vote for `from`; neither term nor vote changes here. */
+/** Responds with whether this node would vote for `from`. Changes neither term nor vote. */
 export function onPreVoteRequest(state: RaftState, from: NodeId, request: Message<"pre-vote-request">): void {
   const isUpToDate = isCandidateUpToDate(state, request.last);
   if (!isUpToDate && !hasLiveLeader(state)) state.sawStaleCandidate = true;
   const granted = !hasLiveLeader(state) && request.term > state.term && isUpToDate;
-  // A refusal carries this node's term, so that a candidate that fell behind catches up instead of asking forever.
+  // A refusal carries this node's term, so that a candidate with an old term catches up instead of retrying forever.
   send(state, from, { type: "pre-vote-response", term: granted ? request.term : state.term, granted });
   if (granted && state.role === "follower" && isFastElection(state)) scheduleFastElection(state);
 }
@@ -107,7 +109,10 @@ export function onPreVoteResponse(state: RaftState, from: NodeId, response: Mess
   }
 }
 
-/** At most one vote a term, and only for a log at least as up to date as what this node holds or promised (§5.2, §5.4.1). */
+/**
+ * Grants at most one vote per term. The candidate's log must be at least as up to date as this node's log and as
+ * anything this node has acknowledged (§5.2, §5.4.1).
+ */
 export function onVoteRequest(state: RaftState, from: NodeId, request: Message<"vote-request">): void {
   const canVote = state.votedFor === from || (state.votedFor === undefined && state.leader === undefined);
   const granted = canVote && isCandidateUpToDate(state, request.last);
@@ -121,7 +126,7 @@ export function onVoteRequest(state: RaftState, from: NodeId, request: Message<"
 
 export function onVoteResponse(state: RaftState, from: NodeId, response: Message<"vote-response">): void {
   if (state.role !== "candidate") return;
-  // Only the first answer of a node counts: later ones are duplicates.
+  // Only a node's first response counts; later ones are duplicates.
   if (!state.votes.has(from)) state.votes.set(from, response.granted);
   switch (countVotes(state.configurations.current, state.votes)) {
     case "won":
@@ -135,7 +140,7 @@ export function onVoteResponse(state: RaftState, from: NodeId, response: Message
   }
 }
 
-/** The leader hands over: stand for election at once, without a pre-vote (dissertation §3.10). */
+/** Handles a leadership transfer by campaigning at once, without a pre-vote (dissertation §3.10). */
 export function onTimeoutNow(state: RaftState): void {
   if (isPromotable(state) && state.role !== "leader") startElection(state, { transfer: true });
 }

@@ -1,3 +1,8 @@
+/**
+ * The follower's side of Raft log replication: handles the leader's appends, heartbeats, commit notices and snapshot
+ * requests.
+ */
+
 import { type LogIndex, logIndex, type NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { onLeaderContact } from "./roles.ts";
@@ -6,18 +11,18 @@ import type { Entry, LogPosition, RaftMessage } from "./types.ts";
 
 type Message<Type extends RaftMessage["type"]> = Extract<RaftMessage, { type: Type }>;
 
-/** Appends the leader's entries if the logs agree up to there (§5.3). */
+/** Appends the leader's entries if the two logs match at the preceding entry (§5.3). */
 export function onAppendRequest(state: RaftState, from: NodeId, request: Message<"append-request">): void {
   onLeaderContact(state, from);
   checkContiguous(request);
   const { log } = state;
   state.effects.contradicted = findCommittedConflict(state, request);
-  // Only voters that lost acknowledged entries can have elected this leader: it may replace nothing here.
+  // A leader that contradicts a committed entry was elected by voters that lost data. It must not overwrite this log.
   if (state.effects.contradicted !== undefined) return;
   const { previous, entries } = skipCommitted(state, request);
   if (!log.matches(previous)) return reject(state, from, previous);
   const lastNew = logIndex(previous.index + entries.length);
-  // Only a conflict truncates: a late copy of an older append must not take away what was acknowledged since.
+  // Truncate only on a conflict: a delayed duplicate of an older append must not remove entries acknowledged since.
   const firstNew = entries.findIndex((entry) => log.termAt(entry.index) !== entry.term);
   if (firstNew >= 0) replaceFrom(state, entries.slice(firstNew));
   commitThrough(state, logIndex(Math.min(request.commitIndex, lastNew)));
@@ -50,7 +55,7 @@ function findCommittedConflict(
   return undefined;
 }
 
-/** The request without entries that are committed here, which the leader's log has too (LeaderCompleteness). */
+/** Strips the entries that this node has already committed. The leader has them too (LeaderCompleteness). */
 function skipCommitted(
   { log, commitIndex }: RaftState,
   { previous, entries }: Message<"append-request">,
@@ -73,8 +78,8 @@ function replaceFrom(state: RaftState, entries: readonly Entry[]): void {
 }
 
 /**
- * Refuses with a hint where the logs may agree: the last entry at or before `previous` with no later term (fast
- * back-up, §5.3).
+ * Rejects an append with a hint at where the logs may match: the last entry at or before `previous` whose term is not
+ * later than that of `previous` (fast back-up, §5.3).
  */
 function reject(state: RaftState, from: NodeId, previous: LogPosition): void {
   const { log, commitIndex } = state;
@@ -84,13 +89,13 @@ function reject(state: RaftState, from: NodeId, previous: LogPosition): void {
   sendAfterSync(state, from, { type: "append-response", term: state.term, result });
 }
 
-/** A heartbeat: the leader is alive, and this node may commit up to `commitIndex`. */
+/** Handles a heartbeat like a commit notice, and responds to it. */
 export function onHeartbeatRequest(state: RaftState, from: NodeId, request: Message<"heartbeat-request">): void {
   onCommitNotice(state, from, request);
   send(state, from, { type: "heartbeat-response", term: state.term, round: request.round });
 }
 
-/** The leader has committed entries that it knows this node to have. */
+/** Advances the commit index to an entry that, according to the leader, this node already has. */
 export function onCommitNotice(
   state: RaftState,
   from: NodeId,
@@ -101,20 +106,21 @@ export function onCommitNotice(
   if (commitIndex <= state.commitIndex) return;
   if (log.matches({ index: commitIndex, term: commitTerm })) commitThrough(state, commitIndex);
   else {
-    // This node acknowledged an entry that its disk has lost: tell the leader up to where the logs agree for sure.
+    // This node's disk lost an entry that it had acknowledged. Report the last position at which the logs surely match.
     const result = { type: "rejected", previousIndex: commitIndex, hint: log.positionAt(state.commitIndex) } as const;
     sendAfterSync(state, from, { type: "append-response", term: state.term, result });
   }
 }
 
-/** Tells the leader that everything up to `matchIndex` is synced here, once it is. */
+/** Acknowledges the log up to `matchIndex`. The response is sent after those entries are synced. */
 function acknowledge(state: RaftState, leader: NodeId, matchIndex: LogIndex): void {
   sendAfterSync(state, leader, { type: "append-response", term: state.term, result: { type: "matched", matchIndex } });
 }
 
 /**
- * What this node needs is trimmed from the leader's log: pull a snapshot, unless it is here after all. A snapshot never enters a running
- * core: the node begins anew on it (decision 5).
+ * Handles the leader's notice that it has trimmed entries that this node needs. Requests a snapshot pull, unless the
+ * local log has those entries after all. A snapshot is never installed into a running core: the node restarts on it
+ * (decision 5).
  */
 export function onInstallSnapshotRequest(
   state: RaftState,
@@ -124,16 +130,16 @@ export function onInstallSnapshotRequest(
   onLeaderContact(state, from);
   state.effects.contradicted = findCommittedConflict(state, { previous: snapshot, entries: [] });
   if (state.effects.contradicted !== undefined) return;
-  // A snapshot stands for committed entries only, so a log that reaches it may commit that far.
+  // A snapshot covers only committed entries, so a log that matches its position can commit up to there.
   if (snapshot.index > state.commitIndex && state.log.matches(snapshot)) commitThrough(state, snapshot.index);
   if (snapshot.index <= state.commitIndex) acknowledge(state, from, state.commitIndex);
   else state.effects.snapshotNeeded = { from, position: snapshot };
 }
 
-/** Entries up to `index` are applied. */
+/** Records that entries up to `index` are applied, and releases the memory they no longer need. */
 export function noteApplied(state: RaftState, index: LogIndex): void {
   if (index <= state.applied) return;
-  invariant(index <= state.emittedIndex, () => `applied ${index}, handed out ${state.emittedIndex}`);
+  invariant(index <= state.emittedIndex, () => `applied ${index}, but only emitted ${state.emittedIndex}`);
   state.applied = index;
   state.log.markApplied(index);
   state.configurations.compactThrough(index);

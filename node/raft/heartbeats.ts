@@ -1,11 +1,12 @@
 /**
- * The leader's timer: heartbeats, and the check that a quorum still answers them.
+ * The Raft leader's timer: sends heartbeats, and steps down if a quorum stops responding.
  *
- *   a follower that is busy or silent    H H H H H H H H H H H H H H H H H H H H H     H: heartbeat, answered
- *   a follower at rest                   H         n         n         n         H     n: commit notice, not answered
+ *   busy or silent follower    H H H H H H H H H H H H H H H H H H H H H     H: heartbeat, needs a response
+ *   idle follower              H         n         n         n         H     n: commit notice, no response
  *
- * A notice holds off a follower's election as a heartbeat does, so the loss of the leader is noticed as soon at rest as under load.
- * A leader at rest takes longer to notice that it hears nobody. It makes up for that by handing over as it steps down.
+ * A notice resets a follower's election timer just as a heartbeat does, so followers detect a failed leader equally
+ * fast when idle and under load. An idle leader takes longer to detect that it is cut off. It compensates by
+ * transferring leadership when it steps down.
  */
 import type { NodeId } from "../base/ids.ts";
 import type { Progress } from "./progress.ts";
@@ -16,10 +17,10 @@ import { type LeaderState, type RaftState, send } from "./state.ts";
 import { transferIfDiskStalled } from "./transfer.ts";
 import type { RaftOptions } from "./types.ts";
 
-/** A follower at rest is asked for an answer once in so many rests. */
+/** An idle follower gets a heartbeat, instead of a notice, once in this many idle intervals. */
 const idleIntervalsPerHeartbeat = 4;
 
-/** Steps down when no quorum has answered for an election timeout, otherwise sends the heartbeats that are due. */
+/** Steps down if no quorum has responded for an election timeout; otherwise sends the heartbeats that are due. */
 export function onHeartbeatTick(state: RaftState, leaderState: LeaderState): void {
   const { nowMs, options } = state;
   // CheckQuorum (dissertation §6.2): a leader that is cut off must not keep its followers' clients waiting.
@@ -28,10 +29,11 @@ export function onHeartbeatTick(state: RaftState, leaderState: LeaderState): voi
   if (leaderState.transfer !== undefined && nowMs >= leaderState.transfer.deadlineMs) leaderState.transfer = undefined;
   transferIfDiskStalled(state, leaderState);
   const idleMs = idleIntervalMs(options);
-  // All at the same time, so that this node rests as well; and on a multiple of the rest, where the node's other timers fall.
+  // To minimize wake-ups, serve all idle followers in one tick, at a multiple of the idle interval, when the node's
+  // other timers also fire.
   let nextTickMs = Math.max(idleMs - (nowMs % idleMs), options.heartbeatMs);
   for (const progress of leaderState.progress.values()) {
-    // An answer to a heartbeat must say whether that left after the last append.
+    // Start a new round, so that a response shows whether its heartbeat was sent after the last append.
     if (progress.lastAppendRound === leaderState.reads.round) leaderState.reads.nextRound();
     if (!isIdle(state, leaderState, progress)) nextTickMs = options.heartbeatMs;
   }
@@ -45,7 +47,7 @@ export function onHeartbeatTick(state: RaftState, leaderState: LeaderState): voi
   leaderState.heartbeatDueMs = nowMs + nextTickMs;
 }
 
-/** What is under way does not wait for a heartbeat that was put off while nothing was. */
+/** Brings the next heartbeat forward if it was scheduled while the leader was idle and work has arrived since. */
 export function wakeIfBusy(state: RaftState, leaderState: LeaderState): void {
   const soonMs = state.nowMs + state.options.heartbeatMs;
   if (leaderState.heartbeatDueMs <= soonMs) return;
@@ -53,12 +55,15 @@ export function wakeIfBusy(state: RaftState, leaderState: LeaderState): void {
     if (!isFullyReplicated(state, leaderState, progress)) leaderState.heartbeatDueMs = soonMs;
 }
 
-/** How far apart messages may be while nothing happens: one may then be as late again before a follower stands for election. */
+/**
+ * The interval between messages to an idle follower. A message can be a whole interval late without causing an
+ * election.
+ */
 function idleIntervalMs({ heartbeatMs, electionTimeoutMs }: RaftOptions): number {
   return heartbeatMs * Math.max(1, Math.floor(electionTimeoutMs / 2 / heartbeatMs));
 }
 
-/** Whether the follower lacks nothing and owes no answer. */
+/** Whether the follower is fully replicated and has no heartbeat to respond to. */
 function isIdle(state: RaftState, leaderState: LeaderState, progress: Progress): boolean {
   const hasResponded = progress.state === "replicate" && progress.lastResponseMs >= progress.lastHeartbeatMs;
   return hasResponded && isFullyReplicated(state, leaderState, progress);
@@ -73,7 +78,7 @@ function sendIdleKeepAlive(state: RaftState, leaderState: LeaderState, peer: Nod
   sendCommitNotice(state, peer, progress);
 }
 
-/** As of when this tick was due: the time by which it is late is this node's own silence. */
+/** Judged at the time the tick was due, so that a late tick on this node does not count against the follower. */
 function isRecentlyActive({ options }: RaftState, leaderState: LeaderState, node: NodeId): boolean {
   if (node === options.id) return true;
   const silentSinceMs = leaderState.progress.get(node)?.silentSinceMs ?? Number.NEGATIVE_INFINITY;
@@ -81,8 +86,9 @@ function isRecentlyActive({ options }: RaftState, leaderState: LeaderState, node
 }
 
 /**
- * Silent voters may still hear this node, and would wait another election timeout. One of them is asked to stand at once; not one that
- * answers, since it may be cut off with this node, and would raise its term in vain.
+ * Steps down and sends `timeout-now` to one silent voter. Silent voters may still receive from this node, and would
+ * otherwise wait for another election timeout. A responsive voter is not chosen: it may be in the same partition as
+ * this node, and would raise its term for nothing.
  */
 function stepDown(state: RaftState, leaderState: LeaderState): void {
   const lastResponseOf = (node: NodeId): number =>

@@ -1,9 +1,14 @@
+/**
+ * Appends new entries to the Raft leader's own log. Used for commands, configuration changes and the no-op that starts
+ * a term.
+ */
+
 import { logIndex } from "../base/ids.ts";
 import { entryBytes } from "./log.ts";
 import type { LeaderState, RaftState } from "./state.ts";
 import type { Entry, EntryKind } from "./types.ts";
 
-/** Appends entries of the own term to the leader's log, one for each payload. */
+/** Appends one entry in the current term for each payload, and returns the entries. */
 export function appendAsLeader(
   state: RaftState,
   leaderState: LeaderState,
@@ -16,7 +21,7 @@ export function appendAsLeader(
   log.append(entries);
   state.effects.append(entries);
   for (const entry of entries) leaderState.uncommittedBytes += entryBytes(entry);
-  // A new leader and a new configuration concern every node.
+  // Every follower should learn promptly that a new leader's no-op or a new configuration is committed.
   if (kind !== "command") for (const progress of leaderState.progress.values()) progress.awaitCommit(log.last.index);
   return entries;
 }

@@ -1,3 +1,5 @@
+/** The Raft leader role: takes office, accepts proposals, advances the commit index and confirms linearizable reads. */
+
 import { type LogIndex, logIndex, type NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { votersOf } from "./configuration.ts";
@@ -13,7 +15,10 @@ import { commitThrough, type LeaderState, type RaftState, send } from "./state.t
 import { continueTransfer } from "./transfer.ts";
 import type { RaftMessage } from "./types.ts";
 
-/** A quorum voted: lead, and append an entry of the own term, without which nothing older may be committed (§8). */
+/**
+ * Takes office after a won election. Appends a no-op, because entries of earlier terms can only be committed together
+ * with an entry of the current term (§8).
+ */
 export function becomeLeader(state: RaftState): void {
   const { options, log, nowMs } = state;
   invariant(state.role === "candidate" && state.lostAck === undefined, () => `${state.role} becomes leader`);
@@ -36,7 +41,7 @@ export function becomeLeader(state: RaftState): void {
   appendAsLeader(state, leaderState, "noop", [new Uint8Array()]);
 }
 
-/** Appends commands, all or none; the reason when none. */
+/** Appends all of the commands or none. If none, `Effects.refusedProposals` gives the reason. */
 export function propose(state: RaftState, commands: readonly Uint8Array[], proposers: readonly NodeId[]): void {
   const { leaderState, options } = state;
   if (commands.length === 0) return;
@@ -55,7 +60,7 @@ export function propose(state: RaftState, commands: readonly Uint8Array[], propo
   for (const proposer of proposers) leaderState.progress.get(proposer)?.awaitCommit(state.log.last.index);
 }
 
-/** Ends each step of a leader: commits what a quorum has, and sends what is due. */
+/** Runs at the end of each of the leader's steps: commits what a quorum has replicated, and sends what is due. */
 export function finishLeaderStep(state: RaftState, leaderState: LeaderState): void {
   advanceCommit(state, leaderState);
   continueChange(state, leaderState);
@@ -73,7 +78,7 @@ function advanceCommit(state: RaftState, leaderState: LeaderState): void {
   const matchOf = (node: NodeId): LogIndex =>
     node === options.id ? log.persisted : (leaderState.progress.get(node)?.matchIndex ?? logIndex(0));
   const reached = logIndex(reachedByQuorum(configurations.current, matchOf));
-  // An entry of an older term may sit on a majority and still be overwritten (§5.4.2, figure 8).
+  // An entry of an earlier term can be stored on a majority and still be overwritten (§5.4.2, figure 8).
   if (reached <= commitIndex || log.termAt(reached) !== state.term) return;
   for (const entry of log.between(logIndex(commitIndex + 1), reached))
     leaderState.uncommittedBytes -= entryBytes(entry);
@@ -85,7 +90,10 @@ export function registerRead(state: RaftState, leaderState: LeaderState, read: R
   if (!leaderState.reads.add(read)) respondToRead(state, read, undefined);
 }
 
-/** Another node's read: answered at once where the question itself completes a quorum, which it does among three voters. */
+/**
+ * Handles a read forwarded by a follower. Responds at once if the leader and the sender form a quorum, as two of three
+ * voters do.
+ */
 export function onReadIndexRequest(
   state: RaftState,
   leaderState: LeaderState,
@@ -99,7 +107,7 @@ export function onReadIndexRequest(
   else registerRead(state, leaderState, read);
 }
 
-/** Before an entry of the own term is committed, the commit index may lag behind what older leaders committed (§8). */
+/** Until an entry of the current term is committed, the commit index may lag behind that of earlier leaders (§8). */
 function hasCommittedInTerm({ log, commitIndex, term }: RaftState): boolean {
   return log.termAt(commitIndex) === term;
 }

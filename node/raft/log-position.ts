@@ -1,3 +1,5 @@
+/** Compares two Raft logs by their last entries, as elections require. */
+
 import type { LogPosition } from "./types.ts";
 
 /** Whether a log that ends at `position` is at least as up to date as one that ends at `other` (Raft §5.4.1). */

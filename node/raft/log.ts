@@ -1,13 +1,18 @@
+/**
+ * The Raft core's in-memory view of the log: the term of every entry, and the payloads that may still be needed. It
+ * does no I/O; the driver reports what has been synced, applied and trimmed.
+ */
+
 import { type LogIndex, logIndex, type Term } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { isUpToDateWith } from "./log-position.ts";
 import { TermRuns } from "./term-runs.ts";
 import type { Entry, LogPosition } from "./types.ts";
 
-/** The estimated cost of an entry in memory and on the wire besides its bytes. */
+/** Estimated per-entry overhead in memory and on the wire, in addition to the payload. */
 const entryOverheadBytes = 32;
 
-/** The size of an entry for all limits in bytes. */
+/** The size of an entry as counted by all byte limits. */
 export function entryBytes(entry: Entry): number {
   return entry.data.byteLength + entryOverheadBytes;
 }
@@ -24,22 +29,22 @@ export interface LogStart {
 }
 
 /**
- * The log as the core sees it: every term, but bytes only of what may still be needed.
+ * The regions of the log:
  *
- *      base        firstCached        applied        persisted        last
- *   ─────┼──────────────┼────────────────┼───────────────┼─────────────┤
- *   gone │ disk only    │ cached, evicted│ always cached: not applied yet, perhaps not even synced
- *                         beyond the limit
+ *         base        firstCached        applied        persisted        last
+ *   ────────┼──────────────┼────────────────┼───────────────┼─────────────┤
+ *   trimmed │ disk only    │ cached, evicted│ always cached: not applied yet, perhaps not even synced
+ *                            beyond the limit
  */
 export class RaftLog {
   #runs: TermRuns;
   #cached: Entry[];
-  /** Entries before this place in `#cached` are evicted; they are cut off now and then, not each time. */
+  /** Entries before this offset in `#cached` are evicted. `#compact` removes them from the array in batches. */
   #head = 0;
   #applied: LogIndex;
   #appliedBytes = 0;
   #persisted: LogIndex;
-  /** Appends that were not reported as synced yet, in order. */
+  /** Appends that have not been reported as synced yet, in order. */
   #unsynced: { readonly last: LogPosition; readonly rewritten: boolean }[] = [];
   readonly #maxCachedBytes: number;
 
@@ -70,7 +75,7 @@ export class RaftLog {
     return this.#runs.last;
   }
 
-  /** Everything up to here is known to be synced on this node. */
+  /** The last index that is known to be synced on this node. */
   get persisted(): LogIndex {
     return this.#persisted;
   }
@@ -83,14 +88,14 @@ export class RaftLog {
     return this.#runs.termAt(position.index) === position.term;
   }
 
-  /** The position of an entry that is held. */
+  /** The position of the entry at `index`, which must be in the log. */
   positionAt(index: LogIndex): LogPosition {
     const term = this.#runs.termAt(index);
     invariant(term !== undefined, () => `no entry ${index} in ${this.base.index}–${this.last.index}`);
     return { index, term };
   }
 
-  /** See {@link TermRuns.lastNotBeyond}: what the fast back-up of §5.3 looks for, on both sides. */
+  /** The search for the fast back-up of §5.3, used by leader and follower. See {@link TermRuns.findConflictByTerm}. */
   findConflictByTerm(position: LogPosition): LogPosition | undefined {
     return this.#runs.findConflictByTerm(position.index, position.term);
   }
@@ -108,20 +113,20 @@ export class RaftLog {
     if (entries.length > 0) this.#unsynced.push({ last: this.last, rewritten: false });
   }
 
-  /** Removes entries from `index` on; the caller knows that none of them is committed. */
+  /** Removes the entries from `index` on. The caller guarantees that none of them is committed. */
   truncateFrom(index: LogIndex): void {
     invariant(index > this.#applied, () => `truncation at ${index}, applied ${this.#applied}`);
     const kept = this.#head + index - this.#firstCached;
     this.#cached.length = Math.min(this.#cached.length, kept);
     this.#runs.truncateFrom(index);
     this.#persisted = logIndex(Math.min(this.#persisted, index - 1));
-    // A later leader may append the same position again, and the sync of the first append must not count for the second.
+    // A later leader may append the same position again. The sync of the first append must not count for the second.
     this.#unsynced = this.#unsynced.map((pending) =>
       pending.last.index < index ? pending : { ...pending, rewritten: true },
     );
   }
 
-  /** The driver synced everything up to `last`; ignored when that was rewritten meanwhile. */
+  /** Records that the driver has synced up to `last`. Ignored if that entry has been rewritten since. */
   markSynced(last: LogPosition): void {
     const offset = this.#unsynced.findIndex(
       (pending) => pending.last.index === last.index && pending.last.term === last.term,
@@ -133,7 +138,7 @@ export class RaftLog {
     this.#persisted = logIndex(Math.max(this.#persisted, last.index));
   }
 
-  /** Entries from `from` on, at most `maxBytes` but at least one; undefined when they are only on disk. */
+  /** Entries starting at `from`, up to `maxBytes` but at least one; undefined if they are only on disk. */
   slice(from: LogIndex, maxBytes: number): readonly Entry[] | undefined {
     if (from < this.#firstCached) return undefined;
     const first = this.#head + from - this.#firstCached;
@@ -146,14 +151,14 @@ export class RaftLog {
     return this.#cached.slice(first, end);
   }
 
-  /** Entries `from` to `through`, which must be cached: they are not applied yet. */
+  /** The entries from `from` to `through`, inclusive. They must be cached, as unapplied entries always are. */
   between(from: LogIndex, through: LogIndex): readonly Entry[] {
     invariant(from >= this.#firstCached && through <= this.last.index, () => `${from}–${through} is not cached`);
     const first = this.#head + from - this.#firstCached;
     return this.#cached.slice(first, first + through - from + 1);
   }
 
-  /** Entries up to `index` are applied: their bytes may go. */
+  /** Records that entries up to `index` are applied, which allows their eviction from the cache. */
   markApplied(index: LogIndex): void {
     if (index <= this.#applied) return;
     for (const entry of this.between(logIndex(this.#applied + 1), index)) this.#appliedBytes += entryBytes(entry);
@@ -162,7 +167,7 @@ export class RaftLog {
     this.#compact();
   }
 
-  /** Entries up to `through` are gone from disk; they are forgotten here too. */
+  /** Forgets the entries up to `through`, which have been trimmed on disk. */
   trimThrough(through: LogIndex): void {
     if (through <= this.base.index) return;
     invariant(through <= this.#applied, () => `trimmed through ${through}, applied ${this.#applied}`);
@@ -171,7 +176,7 @@ export class RaftLog {
     this.#runs.dropThrough(through);
   }
 
-  /** Bytes of all entries after `index`, which must be cached. */
+  /** The total size of the entries after `index`, which must be cached. */
   bytesAfter(index: LogIndex): number {
     let bytes = 0;
     for (const entry of this.between(logIndex(index + 1), this.last.index)) bytes += entryBytes(entry);

@@ -1,50 +1,56 @@
 /**
- * What a node promised and may not hold any more, because its disk lost the end of its log.
+ * Keeps Raft elections safe when a node's disk has lost the tail of its log, including entries that the node had
+ * acknowledged.
  *
- * Raft is safe because of one comparison (§5.4.1): a vote goes only to a candidate whose log ends no earlier, by (term, index),
- * than the voter's own. So a voter that helped to commit an entry never helps to elect a leader that lacks it. A disk that
- * loses entries would make the voter's log look shorter than what it once acknowledged. Therefore the last position that it
- * may ever have acknowledged is kept outside the log, and the node compares with that as well, until its log reaches it:
+ * Raft's safety rests on one comparison (§5.4.1): a node votes only for a candidate whose log ends no earlier, by
+ * (term, index), than its own. So a voter that helped to commit an entry never helps to elect a leader that lacks it.
+ * Lost entries would break this, because the voter's log would be shorter than what it acknowledged. Each node
+ * therefore stores, outside the log, the last position that it may have acknowledged. Until its log reaches that
+ * position again, it compares candidates with both:
  *
- *     promised (term 4, index 90) ─┐
- *     log of this voter ▓▓▓▓▓▓▓▓▓░░│        a candidate that ends at (4, 90), or with any entry of term 5: a vote
- *                               └ (4, 71)   one that ends at (4, 89), or in term 3 wherever: none; itself included
+ *     acknowledged (term 4, index 90) ─┐
+ *     log of this voter     ▓▓▓▓▓▓▓▓▓░░│        a candidate that ends at (4, 90), or anywhere in term 5: gets the vote
+ *                                   └ (4, 71)   one that ends at (4, 89), or in term 3: no vote, even for this node
  *
- * Why that is enough. Let e be an entry of term t at index i that was committed by counting this node.
+ * Why this is sufficient. Let e be an entry of term t at index i whose commit counted this node.
  *
- *  - When the node acknowledged e its log held e, and no later leader took e away (LeaderCompleteness). So the end of the log
- *    that it lost, which is what was kept, is not before (t, i).
- *  - A candidate that ends at (u, j), not before (t, i), holds e: if u is t, its last entry and e were made by one leader, whose
- *    log only grew, and it holds that log up to j (LogMatching); if u is later, it holds the log of a leader that held e.
- *  - For the same reason the node holds e again as soon as its own synced log ends at or after what it promised. From then on it
- *    is a voter like any other. Neither needs the entry it ends with to be committed.
+ *  - When the node acknowledged e, its log held e, and no later leader removed e (LeaderCompleteness). So the stored
+ *    position, which is the end of the lost log, is not before (t, i).
+ *  - A candidate whose log ends at (u, j), not before (t, i), holds e. If u = t, one leader created both e and the
+ *    candidate's last entry; that leader's log only grew, and the candidate holds it up to j (LogMatching). If u > t,
+ *    the candidate holds the log of a leader that held e.
+ *  - By the same argument, the node holds e again as soon as its synced log ends at or after the stored position. From
+ *    then on it is an ordinary voter. Neither argument requires the last entry to be committed.
  *
- * Nothing else is special about such a node. What it acknowledges it holds, and the votes it gave stand in both slots of the
- * hard state, so it counts for commits and reads. That the leader believes in entries that are gone shows with the next thing
- * it says of them, for that names their term.
+ * In all other respects such a node is normal, and counts for commits and reads: it holds whatever it newly
+ * acknowledges, and its votes are stored in both slots of the hard state. If the leader assumes that the node still has
+ * the lost entries, the next message that refers to them exposes the mismatch, because it includes their term.
  *
- * Where the record itself was damaged, it is only known to be of no later term than the node's own, so that one is taken, and an
- * index beyond all. The leader of that very term knows better: no node can have acknowledged more of its log than there is. It
- * says where that ends with each read that it answers, and no read is answered by what was said before it was asked. Every node
- * reads when it starts.
+ * If the stored position is itself damaged, the node knows only that its term was not later than the current term. It
+ * then assumes the current term and the highest possible index. The leader of that term can give a tighter bound,
+ * because no node can have acknowledged more than the leader's log contains. Each read response carries the leader's
+ * last index, and a response always postdates its request. Every node issues a read at startup.
  */
 import { type LogIndex, logIndex } from "../base/ids.ts";
 import { isUpToDateWith } from "./log-position.ts";
 import type { RaftState } from "./state.ts";
 import type { LogPosition } from "./types.ts";
 
-/** Whether a log that ends at `last` has all that this node holds or promised, so that it may get the node's vote. */
+/** Whether a log that ends at `last` covers all that this node holds or has acknowledged, as a vote requires. */
 export function isCandidateUpToDate({ log, lostAck }: RaftState, last: LogPosition): boolean {
   return log.isAtOrBehind(last) && (lostAck === undefined || isUpToDateWith(last, lostAck));
 }
 
-/** The leader of the current term, asked since this node started, says that its log ends at `lastIndex`. */
+/**
+ * Lowers the lost position to the end of the current leader's log. `lastIndex` must come from the response to a request
+ * that was sent after this node started.
+ */
 export function capLostAck(state: RaftState, lastIndex: LogIndex): void {
   const { lostAck, term } = state;
   if (lostAck?.term === term) state.lostAck = { term, index: logIndex(Math.min(lostAck.index, lastIndex)) };
 }
 
-/** Once per step: is all that was promised on this node's disk again? */
+/** Clears the lost position once the synced log reaches it again. Called once per step. */
 export function clearLostAckIfRestored(state: RaftState): void {
   const { log, lostAck } = state;
   if (lostAck !== undefined && isUpToDateWith(log.positionAt(log.persisted), lostAck)) state.lostAck = undefined;

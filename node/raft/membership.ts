@@ -1,12 +1,13 @@
 /**
- * The leader's side of a change of members: one at a time, each configuration in force from its append on.
+ * The leader's side of a Raft membership change. Only one change runs at a time, and each configuration takes effect
+ * when it is appended.
  *
  *   change-membership ──► simple entry ──────────────────committed──┐
- *                    └──► joint entry ──committed──► final entry ────committed──► nodes that left are told
- *                                    (by the leader of that time)       └──► a leader that left hands over
+ *                    └──► joint entry ──committed──► final entry ────committed──► removed nodes are notified
+ *                                    (by whichever node leads then)     └──► a removed leader hands over
  *
- * While the configuration is joint, and until the final one is committed, the members of both are kept up to date: a
- * leader after this one may still need either of them.
+ * Until the final configuration is committed, the leader replicates to both the old and the new members, because the
+ * next leader may need either set.
  */
 import type { NodeId } from "../base/ids.ts";
 import { encodeConfiguration, isJoint, isVoter, membersOf } from "./configuration.ts";
@@ -20,12 +21,12 @@ import { transferImmediately } from "./transfer.ts";
 import type { Configuration, DesiredMembers, MembershipRefusal } from "./types.ts";
 
 /**
- * A learner further behind than this, and than it catches up with in less than an election timeout, is not made a voter: a
- * group that must wait for it to commit would stand still.
+ * A learner is promoted only if it lags by at most this many entries, or by no more than it can catch up in one
+ * election timeout. Otherwise commits could stall while they wait for the new voter.
  */
 const maxLagEntries = 1_000;
 
-/** Begins a change to the wanted members, or says why not. */
+/** Starts a change to the desired members, or sets `Effects.refusedMembership` to the reason why it cannot. */
 export function changeMembership(state: RaftState, desired: DesiredMembers): void {
   const { leaderState, configurations, effects } = state;
   if (leaderState === undefined) {
@@ -46,7 +47,7 @@ function checkChange(
   const { current } = state.configurations;
   if (isJoint(current) || !isConfigurationCommitted(state)) return "change-under-way";
   if (hasMembers(current, desired)) return undefined;
-  // Before an entry of the own term is committed, a change by an older leader may still come to light.
+  // Until an entry of the current term is committed, an earlier leader's unfinished change may still reappear.
   if (leaderState.transfer !== undefined || state.log.termAt(state.commitIndex) !== state.term) return "too-early";
   const promoted = desired.voters.filter((voter) => !current.voters.includes(voter));
   return promoted.every((node) => isCaughtUp(state, leaderState, node)) ? undefined : "learner-behind";
@@ -69,7 +70,7 @@ function appendConfiguration(state: RaftState, leaderState: LeaderState, next: C
   trackMembers(state, leaderState);
 }
 
-/** Sees to it that every node is kept up to date that is a member now, or was one by the last committed configuration. */
+/** Ensures that the leader replicates to every member of the last committed configuration and of all later ones. */
 export function trackMembers(state: RaftState, leaderState: LeaderState): void {
   const { options, configurations, log, commitIndex } = state;
   const { progress } = leaderState;
@@ -81,16 +82,22 @@ export function trackMembers(state: RaftState, leaderState: LeaderState): void {
   leaderState.departing = [...progress.keys()].filter((node) => !members.includes(node));
 }
 
-/** Goes on with a change as far as the commit index allows; once per step, after that has moved. */
+/**
+ * Appends the final configuration once the joint one is committed. Called once per step, after the commit index has
+ * advanced.
+ */
 export function continueChange(state: RaftState, leaderState: LeaderState): void {
   const { current } = state.configurations;
   if (!isConfigurationCommitted(state)) return;
-  // While leadership is handed over nothing is appended: the next leader sees to it.
+  // Nothing is appended during a leadership transfer; the next leader finishes the change.
   if (isJoint(current) && leaderState.transfer === undefined)
     appendConfiguration(state, leaderState, leaveJoint(current));
 }
 
-/** Once the change is committed: tells those that left, and forgets them; a leader that left hands over and steps down. */
+/**
+ * Once the change is committed, notifies the removed nodes and stops tracking them. A leader that is no longer a voter
+ * hands over and steps down.
+ */
 export function finishChange(state: RaftState, leaderState: LeaderState): void {
   if (!isConfigurationCommitted(state)) return;
   for (const peer of leaderState.departing) {
@@ -100,7 +107,7 @@ export function finishChange(state: RaftState, leaderState: LeaderState): void {
   }
   leaderState.departing = [];
   if (isVoter(state.configurations.current, state.options.id)) return;
-  // A leader without a vote first settles its log, for which it was elected.
+  // A leader that is not a voter was elected to get its log committed, so it does that first.
   if (state.log.termAt(state.commitIndex) !== state.term) return;
   transferImmediately(state, leaderState);
   becomeFollower(state, state.term, undefined);

@@ -1,3 +1,8 @@
+/**
+ * The Raft leader's replication state for one follower: how much of the log the follower has, and what may be sent next
+ * (flow control).
+ */
+
 import { type LogIndex, logIndex } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { CatchUpTracker } from "./catch-up.ts";
@@ -5,43 +10,43 @@ import { CatchUpTracker } from "./catch-up.ts";
 export type ProgressState = "probe" | "replicate" | "snapshot";
 
 /**
- * What the leader knows of one follower's log, and what it may send next.
+ * The state machine for one follower:
  *
  *              matched                    matched up to the leader's base
  *   probe ───────────────► replicate   snapshot ───────────► replicate
  *     ▲  one append at        │           ▲
- *     │  a time               │ rejected, │ what it needs is trimmed
+ *     │  a time               │ rejected, │ needed entries are trimmed
  *     └───────────────────────┘ refused   └── from either state
  */
 export class Progress {
   #state: ProgressState = "probe";
   #matchIndex: LogIndex = logIndex(0);
   #nextIndex: LogIndex;
-  /** The last index of each append under way, ascending. */
+  /** The last index of each append in flight, ascending. */
   #inflight: LogIndex[] = [];
-  /** Probing: the one append is under way. */
+  /** In the probe state: whether the single allowed append is in flight. */
   #probing = false;
   #lastAppendMs = Number.NEGATIVE_INFINITY;
-  /** The number of the newest heartbeat when the last append left. */
+  /** The heartbeat round that was current when the last append was sent. */
   #lastAppendRound = Number.NEGATIVE_INFINITY;
   #load: { readonly from: LogIndex; readonly requestedMs: number } | undefined;
   readonly #maxInflight: number;
-  /** How many appends may be under way: one after a loss, and one more for each that is acknowledged (as TCP's slow start). */
+  /** How many appends may be in flight: one after a loss, plus one for each acknowledgement (like TCP slow start). */
   #window: number;
   readonly catchUp = new CatchUpTracker();
   #lastResponseMs = Number.NEGATIVE_INFINITY;
   #silentSinceMs = Number.NEGATIVE_INFINITY;
-  /** When the last heartbeat left for it. */
+  /** When the last heartbeat was sent. */
   lastHeartbeatMs = Number.NEGATIVE_INFINITY;
-  /** When it last got a notice in place of a heartbeat. */
+  /** When a commit notice was last sent instead of a heartbeat. */
   lastNoticeMs = Number.NEGATIVE_INFINITY;
-  /** The latest read round that the follower has answered. */
+  /** The latest read round that the follower has responded to. */
   confirmedRound = 0;
-  /** The highest commit index the follower can have learned from what was sent. */
+  /** The highest commit index that has been sent to the follower. */
   sentCommit: LogIndex = logIndex(0);
-  /** The follower waits to learn that the log is committed up to here. */
+  /** The commit index that the follower is waiting to be notified of. */
   #awaitedCommit: LogIndex = logIndex(0);
-  /** Something sent may be lost: send an append that finds out, without the same entries again. */
+  /** Set when an append may have been lost. The next append checks for that without resending the entries. */
   needsProbe = false;
 
   constructor(options: { readonly nextIndex: number; readonly maxInflight: number }) {
@@ -69,12 +74,12 @@ export class Progress {
     return this.#load;
   }
 
-  /** When the follower was last heard. */
+  /** When the follower last responded. */
   get lastResponseMs(): number {
     return this.#lastResponseMs;
   }
 
-  /** When it was first asked for an answer since then; infinite if it was not, as at rest. */
+  /** When the first request after the last response was sent; Infinity if there was none, as when idle. */
   get silentSinceMs(): number {
     return this.#silentSinceMs;
   }
@@ -84,27 +89,27 @@ export class Progress {
     this.#silentSinceMs = Number.POSITIVE_INFINITY;
   }
 
-  /** A message has left that the follower must answer. */
+  /** Records that a message was sent that requires a response. */
   onRequestSent(nowMs: number): void {
     this.#silentSinceMs = Math.min(this.#silentSinceMs, nowMs);
   }
 
-  /** Whether no more entries may be under way; an empty append still may. */
+  /** Whether no more entries may be sent. An empty append is still allowed. */
   get isWindowFull(): boolean {
     return this.#state === "probe" ? this.#probing : this.#inflight.length >= this.#window;
   }
 
-  /** Whether the follower waits for a commit index that it was not sent yet. */
+  /** Whether the follower is waiting for a commit index that has not been sent to it yet. */
   get isAwaitingCommit(): boolean {
     return this.sentCommit < this.#awaitedCommit;
   }
 
-  /** The follower cannot go on before it has applied the log up to `index`. */
+  /** Records that the follower is blocked until it has applied the log up to `index`. */
   awaitCommit(index: LogIndex): void {
     if (index > this.#awaitedCommit) this.#awaitedCommit = index;
   }
 
-  /** Whether an append may leave now; `lastIndex` is the leader's. */
+  /** Whether an append may be sent now. `lastIndex` is the end of the leader's log. */
   canSend(lastIndex: LogIndex): boolean {
     if (this.#load !== undefined) return false;
     switch (this.#state) {
@@ -117,7 +122,7 @@ export class Progress {
     }
   }
 
-  /** An append of `count` entries from `nextIndex` on has left, after the heartbeat `round`. */
+  /** Records that `count` entries starting at `nextIndex` were sent, after heartbeat `round`. */
   onAppendSent(count: number, nowMs: number, round: number): void {
     this.onRequestSent(nowMs);
     this.#lastAppendMs = nowMs;
@@ -130,7 +135,10 @@ export class Progress {
     this.#nextIndex = logIndex(last + 1);
   }
 
-  /** The follower holds everything up to `index`; `base` is where the leader's log begins. True when that is news. */
+  /**
+   * Records that the follower has all entries up to `index`, and returns whether its match index advanced. `base` is
+   * the base of the leader's log.
+   */
   onMatched(index: LogIndex, base: LogIndex): boolean {
     const hasAdvanced = index > this.#matchIndex;
     if (hasAdvanced) this.#matchIndex = index;
@@ -144,20 +152,22 @@ export class Progress {
   }
 
   /**
-   * The follower has no match at `previousIndex`; `guess` is where it may have one, `followerIndex` where its log ends or was
-   * known to agree. Stale answers are ignored (false).
+   * Handles a rejected append: the follower does not match at `previousIndex`. `guess` is where it may match, and
+   * `followerIndex` is where its log ends or is known to match. Returns false for a stale response, which is ignored.
    */
   onRejected(previousIndex: LogIndex, guess: LogIndex, followerIndex: LogIndex): boolean {
     if (this.#state === "snapshot") return false;
     if (followerIndex < this.#matchIndex) {
-      // It lost acknowledged entries, or the message is late: to assume less costs one round, never safety.
+      // The follower lost acknowledged entries, or the response is late. Assuming less is safe and costs one round
+      // trip.
       this.#matchIndex = logIndex(0);
       this.#transition("probe", logIndex(guess + 1));
       return true;
     }
     if (this.#state === "replicate") {
       if (previousIndex <= this.#matchIndex) return false;
-      // The rest of the window may still wait for a slow link, and each of its answers could send another one.
+      // The other appends in the window may still be queued on a slow link, and each rejection could trigger a new
+      // window.
       this.#window = 1;
       this.#transition("probe", logIndex(this.#matchIndex + 1));
       return true;
@@ -167,26 +177,26 @@ export class Progress {
     return true;
   }
 
-  /** The connection broke: whatever is under way may be lost. */
+  /** Handles a broken connection, after which any append in flight may be lost. */
   onUnreachable(): void {
     this.onRequestSent(this.#lastResponseMs);
     if (this.#state === "replicate") this.#transition("probe", logIndex(this.#matchIndex + 1));
   }
 
   /**
-   * The follower has answered the heartbeat `round`. Where that left after the last append, and this is unanswered for `afterMs`, it may
-   * be lost, or be on its way for longer: heartbeats overtake it.
+   * Handles the response to heartbeat `round`. Suspects a loss if that heartbeat was sent after the last append and the
+   * append is at least `afterMs` old. The append may also just be slow, because heartbeats overtake appends.
    */
   onHeartbeatResponse(round: number, nowMs: number, afterMs: number, lastIndex: LogIndex): void {
     if (round > this.#lastAppendRound && nowMs - this.#lastAppendMs >= afterMs) this.suspectLoss(lastIndex);
   }
 
-  /** What was sent may be lost. */
+  /** Schedules a probe if any append is still unacknowledged. */
   suspectLoss(lastIndex: LogIndex): void {
     if (this.#state === "probe" ? this.#probing : this.#matchIndex < lastIndex) this.needsProbe = true;
   }
 
-  /** The follower was told to pull a snapshot. */
+  /** Records that the follower was asked to pull a snapshot. */
   awaitSnapshot(nowMs: number): void {
     if (this.#state !== "snapshot") this.#transition("snapshot", this.#nextIndex);
     this.#lastAppendMs = nowMs;

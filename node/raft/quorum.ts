@@ -1,3 +1,5 @@
+/** Majority arithmetic for Raft commits, reads and elections, including joint configurations. */
+
 import type { NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Configuration } from "./types.ts";
@@ -8,8 +10,8 @@ export function majority(count: number): number {
 }
 
 /**
- * The largest value that a quorum has reached: with match indexes, what is replicated widely enough to commit
- * (Raft §5.3); with read rounds, the newest confirmed one. A joint configuration needs both majorities (§6).
+ * The largest value that a quorum has reached. For match indexes, this is the highest index that can be committed (Raft
+ * §5.3); for read rounds, it is the newest confirmed round. A joint configuration needs both majorities (§6).
  */
 export function reachedByQuorum(
   configuration: Pick<Configuration, "voters" | "outgoing">,
@@ -28,7 +30,7 @@ function reachedByMajority(voters: readonly NodeId[], valueOf: (node: NodeId) =>
   return value;
 }
 
-/** Whether those that `has` accepts are a quorum. */
+/** Whether the nodes for which `has` returns true form a quorum. */
 export function isQuorum(
   configuration: Pick<Configuration, "voters" | "outgoing">,
   has: (node: NodeId) => boolean,
@@ -38,7 +40,7 @@ export function isQuorum(
 
 export type VoteResult = "won" | "lost" | "pending";
 
-/** Counts the answers so far, one per node however often it answered: `lost` once no quorum can come about any more. */
+/** Tallies the responses so far, one per node. The result is `lost` once a quorum has become impossible. */
 export function countVotes(
   configuration: Pick<Configuration, "voters" | "outgoing">,
   votes: ReadonlyMap<NodeId, boolean>,

@@ -1,12 +1,15 @@
 /**
- * Raft (Ongaro, Ousterhout: In Search of an Understandable Consensus Algorithm, 2014; Ongaro's dissertation for
- * PreVote, CheckQuorum, ReadIndex and leadership transfer). Design after etcd-io/raft.
+ * The entry point of the Raft core: a pure state machine that turns each input into effects, which
+ * consensus/log/driver.ts carries out.
  *
- *   input ──► Raft.step ──► by message and role                             ──► Effects
- *              terms        election.ts   who leads
- *                           follower.ts   takes in appends, asks for snapshots
+ * It follows Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014), and Ongaro's
+ * dissertation for PreVote, CheckQuorum, ReadIndex and leadership transfer. The design is modeled on etcd-io/raft.
+ *
+ *   input ──► Raft.step ──► dispatch by message and role                    ──► Effects
+ *          checks the term  election.ts   elects the leader
+ *                           follower.ts   accepts appends, requests snapshots
  *                           leader.ts     commits, confirms reads; replicate.ts, heartbeats.ts, transfer.ts, membership.ts
- *                           state.ts      the one record all of them change
+ *                           state.ts      the state record that all of them mutate
  */
 
 import { logIndex, type NodeId } from "../base/ids.ts";
@@ -76,7 +79,7 @@ export class Raft implements ConsensusCore {
     this.#reportedLeadership = leadershipOf(this.#state);
   }
 
-  /** Due at once before the first step, which starts the timers. */
+  /** 0 before the first step, so that the driver ticks at once and the timers start. */
   get deadlineMs(): number {
     if (!this.#hasStarted) return 0;
     const { leaderState, electionDeadlineMs, forwardedReads, options } = this.#state;
@@ -129,7 +132,7 @@ export class Raft implements ConsensusCore {
     const state = this.#state;
     this.#hasStarted = true;
     resetElectionTimer(state);
-    // No other node votes, so there is nothing to wait for.
+    // A sole voter needs no other votes, so it campaigns at once.
     if (isPromotable(state) && isSoleVoter(state.configurations.current, state.options.id))
       startElection(state, { transfer: false });
   }
@@ -198,16 +201,16 @@ export class Raft implements ConsensusCore {
     state.leaderState?.progress.get(peer)?.onUnreachable();
   }
 
-  /** Terms first (§5.1), then the message itself. */
+  /** Applies the term rules (§5.1), then handles the message. */
   #receive(from: NodeId, message: RaftMessage): void {
     const state = this.#state;
     if (from === state.options.id) return;
-    // Pre-votes speak of a term that has not begun: they never change this node's.
+    // A pre-vote refers to a term that has not started, so the term rules below do not apply.
     if (message.type === "pre-vote-request") return onPreVoteRequest(state, from, message);
     if (message.type === "pre-vote-response") return onPreVoteResponse(state, from, message);
     if (message.term < state.term) return this.#receiveStale(from, message);
     if (message.term > state.term) {
-      // A node that was removed, or cut off, must not depose a leader that the others hear (§6).
+      // A removed or partitioned node must not depose a leader that the other nodes still have contact with (§6).
       if (message.type === "vote-request" && hasLiveLeader(state) && !this.#isTransfer(from, message)) return;
       if (message.type !== "vote-request" && !isFromLeader(message) && !this.#isMember(from)) return;
       becomeFollower(state, message.term, undefined);
@@ -260,7 +263,7 @@ export class Raft implements ConsensusCore {
     }
   }
 
-  /** Answers messages of an older term with the present one, so that their senders do not stay in the old term. */
+  /** Responds to a message from an earlier term with the current term, so that the sender catches up. */
   #receiveStale(from: NodeId, message: RaftMessage): void {
     const state = this.#state;
     const { term, log } = state;
@@ -268,7 +271,7 @@ export class Raft implements ConsensusCore {
       case "append-request":
       case "install-snapshot-request":
       case "heartbeat-request": {
-        // Without an answer, a leader that this node no longer listens to would never step down for it.
+        // Without a response, the stale leader would never learn of this node's term and step down.
         const previousIndex = logIndex(0);
         const result = { type: "rejected", previousIndex, hint: log.last } as const;
         return sendAfterSync(state, from, { type: "append-response", term, result });
@@ -280,7 +283,7 @@ export class Raft implements ConsensusCore {
       case "vote-response":
       case "append-response":
       case "heartbeat-response":
-      case "commit-notice": // the next heartbeat is answered
+      case "commit-notice": // the sender learns the term from the response to its next heartbeat
       case "read-index-response":
       case "timeout-now":
       case "transfer-request":
@@ -298,14 +301,14 @@ export class Raft implements ConsensusCore {
     const { forwardedReads, effects, log, commitIndex } = this.#state;
     const read = forwardedReads.take(position);
     if (read === undefined) return;
-    // A leader that confirms reads has all that was committed before, unless voters have lost it.
+    // A leader that confirms reads has every previously committed entry, unless voters have lost data.
     if (readIndex !== undefined && readIndex < read.committed) effects.contradicted = log.positionAt(commitIndex);
     if (readIndex === undefined || readIndex < read.committed) return effects.refuseRead(position);
     effects.confirmRead(position, readIndex);
     capLostAck(this.#state, lastIndex);
   }
 
-  /** Entries that are committed and synced here, and were not handed out yet. */
+  /** The entries that are committed, synced locally and not yet passed to the driver. */
   #takeCommitted(): readonly Entry[] {
     const state = this.#state;
     const through = logIndex(Math.min(state.commitIndex, state.log.persisted));

@@ -1,48 +1,49 @@
 /**
- * Linearizable reads without writing to the log (dissertation §6.4).
+ * ReadIndex: linearizable reads without a write to the Raft log (dissertation §6.4). Holds the pending reads of the
+ * leader and of the coordinator, the node that received the client's request.
  *
- *   door                      leader                              voters
+ *   coordinator               leader                              voters
  *    │ read-index-request ──►  waiting                               │
- *    │                         round n+1 begins: readIndex = commit  │
+ *    │                         round n+1 starts: readIndex = commit  │
  *    │                         heartbeat-request {n+1} ────────────► │
  *    │                         heartbeat-response {n+1} ◄─────────── │  a quorum: still the leader
  *    │ ◄── read-index-response {readIndex}                           │
  *
- * Rounds grow within a term, so an answer to an older round confirms nothing that came after it; a read that arrives
- * while a round is under way waits for the next one.
+ * Round numbers increase within a term, so a response to an older round cannot confirm a later read. A read that
+ * arrives while a round is in flight waits for the next round.
  *
- * A round shows that a quorum was still in this leader's term after the read began, so that no later leader had been
- * elected before. A voter that asks for a read shows that for itself by its question. So if leader and door are a
- * quorum, as among three voters, the question is answered without a round.
+ * A round proves that a quorum was still in this leader's term after the read started, so no later leader had been
+ * elected by then. A voter's read request proves the same for that voter. So if leader and coordinator form a quorum,
+ * as two of three voters do, the leader responds without a round.
  */
 import type { LogIndex, NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import type { RaftOptions } from "./types.ts";
 
-/** One read: `position` is never used twice by `from`. */
+/** Identifies a read. The node `from` never reuses a `position`. */
 export interface Read {
   readonly from: NodeId;
   readonly position: number;
 }
 
-/** More reads than this are refused, from all doors together. */
+/** The leader refuses reads beyond this number, counted across all coordinators. */
 const maxReads = 65_536;
 
-/** The leader's side: reads that wait for the next round, and those that wait for the one under way. */
+/** The leader's pending reads: those in the round in flight, and those queued for the next round. */
 export class ReadRounds {
   #round = 0;
-  /** The one that confirms the reads under way. */
+  /** The round that confirms the reads in flight. */
   #inFlightRound = 0;
   #readIndex: LogIndex | undefined;
   #inFlight = new Map<string, Read>();
   #waiting = new Map<string, Read>();
 
-  /** The newest round; it goes out with every heartbeat. */
+  /** The newest round. Every heartbeat carries it. */
   get round(): number {
     return this.#round;
   }
 
-  /** The heartbeats that follow have another number, so that their answers can be told from those to earlier ones. */
+  /** Increments the round, so that responses to later heartbeats can be distinguished from earlier ones. */
   nextRound(): void {
     this.#round += 1;
   }
@@ -55,7 +56,7 @@ export class ReadRounds {
     return this.#waiting.size > 0;
   }
 
-  /** Registers a read once, however often it is asked; false when there are too many. */
+  /** Queues a read, ignoring duplicates. Returns false if too many reads are pending. */
   add(read: Read): boolean {
     const key = `${read.position} ${read.from}`;
     if (this.#inFlight.has(key)) return true;
@@ -64,9 +65,9 @@ export class ReadRounds {
     return true;
   }
 
-  /** Begins the next round for all that wait; `readIndex` is the commit index now. */
+  /** Starts a round for all queued reads. `readIndex` is the current commit index. */
   startRound(readIndex: LogIndex): void {
-    invariant(!this.isInFlight, () => `round ${this.#inFlightRound} is under way`);
+    invariant(!this.isInFlight, () => `round ${this.#inFlightRound} is still in flight`);
     this.nextRound();
     this.#inFlightRound = this.#round;
     this.#readIndex = readIndex;
@@ -74,7 +75,7 @@ export class ReadRounds {
     this.#waiting = new Map();
   }
 
-  /** A quorum has answered `round`: the reads it confirms. */
+  /** Removes and returns the reads that are confirmed now that a quorum has responded to `round`. */
   takeConfirmed(round: number): { readonly readIndex: LogIndex; readonly reads: readonly Read[] } | undefined {
     if (!this.isInFlight || this.#readIndex === undefined || round < this.#inFlightRound) return undefined;
     const reads = [...this.#inFlight.values()];
@@ -82,7 +83,7 @@ export class ReadRounds {
     return { readIndex: this.#readIndex, reads };
   }
 
-  /** Gives up all reads. */
+  /** Removes and returns all pending reads. */
   drain(): readonly Read[] {
     const reads = [...this.#inFlight.values(), ...this.#waiting.values()];
     this.#inFlight = new Map();
@@ -94,24 +95,25 @@ export class ReadRounds {
 interface ForwardedRead {
   readonly requestedMs: number;
   sentMs: number;
-  /** What this node knew to be committed when it asked. */
+  /** This node's commit index when it sent the request. */
   readonly committed: LogIndex;
 }
 
 /**
- * How long a door waits for the leader's answer. That takes up to three round trips: the question's, the round under way and its own. A
- * leader stays in office while each is shorter than an election timeout.
+ * How long a coordinator waits for the leader's response. That takes up to three round trips: the request, the round
+ * already in flight, and the read's own round. A leader stays in office as long as each is shorter than an election
+ * timeout.
  */
 export function readExpiryMs({ electionTimeoutMs }: Pick<RaftOptions, "electionTimeoutMs">): number {
   return 3 * electionTimeoutMs;
 }
 
-/** The door's side: reads that were sent to the leader and not answered yet. */
+/** The coordinator's pending reads: sent to the leader, with no response yet. */
 export class ForwardedReads {
   readonly #reads = new Map<number, ForwardedRead>();
   #lastPosition = Number.NEGATIVE_INFINITY;
 
-  /** Checks that positions grow: a position used again could be answered by the read before. */
+  /** Asserts that positions increase. A reused position could be confirmed by the response to an earlier read. */
   register(position: number): void {
     invariant(position > this.#lastPosition, () => `read ${position} after ${this.#lastPosition}`);
     this.#lastPosition = position;
@@ -121,14 +123,14 @@ export class ForwardedReads {
     this.#reads.set(position, { requestedMs: nowMs, sentMs: nowMs, committed });
   }
 
-  /** Removes and returns the read; undefined if nothing waits for it any more. */
+  /** Removes and returns the read; undefined if it is not pending. */
   take(position: number): ForwardedRead | undefined {
     const read = this.#reads.get(position);
     this.#reads.delete(position);
     return read;
   }
 
-  /** Removes and returns what was asked at least `afterMs` ago. */
+  /** Removes and returns the reads that were requested at least `afterMs` ago. */
   takeExpired(nowMs: number, afterMs: number): readonly number[] {
     const expired = [...this.#reads].flatMap(([position, { requestedMs }]) =>
       nowMs - requestedMs >= afterMs ? [position] : [],
@@ -137,7 +139,7 @@ export class ForwardedReads {
     return expired;
   }
 
-  /** Returns the reads that were last sent at least `afterMs` ago, and counts them as sent now. */
+  /** Returns the reads that were last sent at least `afterMs` ago, and marks them as sent now. */
   resend(nowMs: number, afterMs: number): readonly number[] {
     const due: number[] = [];
     for (const [position, read] of this.#reads) {
@@ -154,7 +156,7 @@ export class ForwardedReads {
     return positions;
   }
 
-  /** When `resend` or `takeExpired` has something to do; Infinity when nothing waits. */
+  /** When `resend` or `takeExpired` next has work; Infinity if no read is pending. */
   dueMs(resendMs: number, expireMs: number): number {
     let due = Number.POSITIVE_INFINITY;
     if (this.#reads.size === 0) return due;

@@ -1,5 +1,6 @@
 /**
- * The leader's side of replication: what each follower is sent, and what its answers say.
+ * The leader's side of Raft log replication: sends appends, heartbeats and commit notices to each follower, and handles
+ * the responses. What is sent depends on where the needed entries are:
  *
  *   in memory ──► append-request      trimmed ──► install-snapshot-request
  *   on disk   ──► load ──► entries-loaded ──► append-request
@@ -13,7 +14,7 @@ import type { Entry, RaftMessage } from "./types.ts";
 
 type Message<Type extends RaftMessage["type"]> = Extract<RaftMessage, { type: Type }>;
 
-/** Sends as many appends as the follower's window takes. */
+/** Sends as many appends as the follower's window allows. */
 export function sendAppends(state: RaftState, peer: NodeId, progress: Progress): void {
   const { log, options, nowMs } = state;
   if (progress.state === "snapshot") {
@@ -46,7 +47,7 @@ function load(state: RaftState, peer: NodeId, progress: Progress): void {
   state.effects.load(peer, progress.nextIndex, state.options.maxAppendBytes);
 }
 
-/** Entries came back from disk. Whatever does not answer the question now open was asked for in another situation. */
+/** Sends entries that were loaded from disk. Ignores them if they do not match the pending load or the current log. */
 export function onEntriesLoaded(
   state: RaftState,
   leaderState: LeaderState,
@@ -77,7 +78,7 @@ export function onAppendResponse(
   progress.onResponse(state.nowMs);
   switch (result.type) {
     case "matched":
-      // The follower has a snapshot of entries that a later leader committed: this one has been superseded.
+      // The follower has a snapshot with entries that a later leader committed, so this leader has been superseded.
       if (result.matchIndex > log.last.index) return becomeFollower(state, state.term, undefined);
       progress.onMatched(result.matchIndex, log.base.index);
       progress.catchUp.onMatched(progress.matchIndex, log.last.index, state.nowMs);
@@ -102,7 +103,7 @@ export function onHeartbeatResponse(
   const { nowMs, log, options } = state;
   invariant(
     round <= leaderState.reads.round,
-    () => `${from} answers round ${round}, newest ${leaderState.reads.round}`,
+    () => `${from} responded to round ${round}, but the newest is ${leaderState.reads.round}`,
   );
   progress.onResponse(nowMs);
   progress.confirmedRound = Math.max(progress.confirmedRound, round);
@@ -111,7 +112,7 @@ export function onHeartbeatResponse(
   progress.onHeartbeatResponse(round, nowMs, options.heartbeatMs, log.last.index);
 }
 
-/** Says that the leader lives, what the follower may commit, and which read round is the newest. */
+/** Sends a heartbeat with the index that the follower may commit and the newest read round. */
 export function sendHeartbeat(state: RaftState, leaderState: LeaderState, peer: NodeId, progress: Progress): void {
   const { commitIndex, commitTerm } = followerCommit(state, progress);
   recordSentCommit(progress, commitIndex);
@@ -127,36 +128,44 @@ export function sendHeartbeat(state: RaftState, leaderState: LeaderState, peer: 
 }
 
 /**
- * Sends a new commit index that nothing else in this step carried, if the follower waits for it. The others get it with the next
- * append or heartbeat, which is at most `heartbeatMs` away because they are not settled.
+ * Sends the new commit index if the follower is waiting for it and no other message of this step carried it. Other
+ * followers get it with the next append or heartbeat. They do not count as idle, so that takes at most `heartbeatMs`.
  */
 export function sendCommit(state: RaftState, peer: NodeId, progress: Progress): void {
   if (progress.isAwaitingCommit && followerCommit(state, progress).commitIndex > progress.sentCommit)
     sendCommitNotice(state, peer, progress);
 }
 
-/** Says that the leader lives and what the follower may commit, and asks for no answer. */
+/** Sends the index that the follower may commit. The notice also serves as a keep-alive, and gets no response. */
 export function sendCommitNotice(state: RaftState, peer: NodeId, progress: Progress): void {
   const { commitIndex, commitTerm } = followerCommit(state, progress);
   recordSentCommit(progress, commitIndex);
   send(state, peer, { type: "commit-notice", term: state.term, commitIndex, commitTerm });
 }
 
-/** The last committed entry that the follower is known to have; where that is trimmed here, it needs a snapshot anyway. */
+/**
+ * The last committed entry that the follower is known to have. Index 0 if the leader has trimmed that entry, in which
+ * case the follower needs a snapshot anyway.
+ */
 function followerCommit(state: RaftState, { matchIndex }: Progress): { commitIndex: LogIndex; commitTerm: Term } {
   const commitIndex = logIndex(Math.min(matchIndex, state.commitIndex));
   const commitTerm = state.log.termAt(commitIndex);
   return commitTerm === undefined ? { commitIndex: logIndex(0), commitTerm: term(0) } : { commitIndex, commitTerm };
 }
 
-/** Whether the follower has everything, and knows that it is committed. Then it needs fewer heartbeats (`heartbeats.ts`). */
+/**
+ * Whether the follower has the whole log and was sent its commit index. Such a follower needs fewer heartbeats
+ * (`heartbeats.ts`).
+ */
 export function isFullyReplicated({ log }: RaftState, leaderState: LeaderState, progress: Progress): boolean {
   const lastIndex = log.last.index;
   const isUpToDate = progress.matchIndex === lastIndex && progress.sentCommit === lastIndex;
   return isUpToDate && !leaderState.reads.isInFlight && leaderState.transfer === undefined;
 }
 
-/** The last message to a follower that is a member no more: what it takes to know that, where one message can say it. */
+/**
+ * Sends a removed follower one last message, so that it learns of its removal if a single message is enough for that.
+ */
 export function notifyRemoved(state: RaftState, leaderState: LeaderState, peer: NodeId, progress: Progress): void {
   const { log, options, configurations } = state;
   if (progress.sentCommit >= configurations.currentIndex) return;

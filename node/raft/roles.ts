@@ -1,11 +1,13 @@
+/** Role transitions that all parts of the Raft core share: becoming a follower, and recording which node leads. */
+
 import type { NodeId, Term } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { type RaftState, raiseTerm, resetElectionTimer, send } from "./state.ts";
 import type { RaftMessage } from "./types.ts";
 
 /**
- * Follows `leader` (undefined: none yet) in `term`. A leader that steps down keeps nothing: its reads are refused,
- * its transfer is forgotten, and it sends no more appends or heartbeats.
+ * Becomes a follower of `leader` (undefined if unknown) in `term`. A leader that steps down drops all leader state: it
+ * refuses its pending reads, abandons any transfer, and sends no more appends or heartbeats.
  */
 export function becomeFollower(state: RaftState, term: Term, leader: NodeId | undefined): void {
   if (term !== state.term) raiseTerm(state, term);
@@ -21,21 +23,23 @@ export function becomeFollower(state: RaftState, term: Term, leader: NodeId | un
   resetElectionTimer(state);
 }
 
-/** Another node's read must be asked again, of the leader of then. */
+/** Refuses a forwarded read. The sender must retry it with whichever node leads then. */
 export function refuseRead(state: RaftState, from: NodeId, position: number): void {
   const { term, log } = state;
   const lastIndex = log.last.index;
   send(state, from, { type: "read-index-response", term, position, readIndex: undefined, lastIndex });
 }
 
-/** Notes which node leads. Reads that were sent to another one are refused: no answer of it counts any more. */
+/**
+ * Records the leader. Refuses the reads that were forwarded to the previous leader, whose responses are now invalid.
+ */
 export function setLeader(state: RaftState, leader: NodeId | undefined): void {
   for (const position of state.forwardedReads.drain()) state.effects.refuseRead(position);
   state.leader = leader;
   if (leader !== undefined) state.failedElections = 0;
 }
 
-/** Whether only the leader of its term sends such a message. */
+/** Whether this type of message is sent only by leaders. */
 export function isFromLeader({ type }: RaftMessage): boolean {
   return (
     type === "append-request" ||
@@ -45,7 +49,7 @@ export function isFromLeader({ type }: RaftMessage): boolean {
   );
 }
 
-/** The leader of the current term was heard: no node stands for election for another timeout. */
+/** Records a message from the current term's leader, and restarts the election timer. */
 export function onLeaderContact(state: RaftState, from: NodeId): void {
   invariant(state.role !== "leader", () => `two leaders in term ${state.term}: ${state.options.id} and ${from}`);
   if (state.role !== "follower") becomeFollower(state, state.term, from);

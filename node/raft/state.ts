@@ -1,3 +1,8 @@
+/**
+ * The mutable state of the Raft core, and the helpers that all roles share: sending messages, election timers, and
+ * advancing term and commit index.
+ */
+
 import { type LogIndex, logIndex, type NodeId, type Term, term } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { isSoleVoter, isVoter } from "./configuration.ts";
@@ -9,8 +14,8 @@ import { ForwardedReads, type ReadRounds } from "./read-index.ts";
 import type { HardState, Leadership, LogPosition, RaftMessage, RaftOptions, Role } from "./types.ts";
 
 /**
- * Everything one core knows. There is one record per core, owned by its {@link Raft}; the functions of this folder
- * change it synchronously, within one step, and nothing else ever does.
+ * The whole state of one core, owned by its {@link Raft}. Only the functions in this folder mutate it, synchronously
+ * and within a step.
  */
 export interface RaftState {
   readonly options: RaftOptions;
@@ -23,44 +28,44 @@ export interface RaftState {
   role: Role;
   leader: NodeId | undefined;
   commitIndex: LogIndex;
-  /** Committed entries up to here were handed to the driver. */
+  /** Committed entries up to this index have been passed to the driver. */
   emittedIndex: LogIndex;
   applied: LogIndex;
   /** Set while this node leads. */
   leaderState: LeaderState | undefined;
-  /** Answers to the (pre-)vote under way, the own one included. */
+  /** Responses in the current vote or pre-vote, including this node's own vote. */
   votes: Map<NodeId, boolean>;
-  /** Who shall answer before this node stands again: those that granted the pre-vote, for others may not be there. */
+  /** The voters to wait for before campaigning again: those that granted the pre-vote. The others may be down. */
   awaitedVoters: readonly NodeId[];
   electionDeadlineMs: number;
   leaderContactMs: number;
-  /** Until then elections are retried quickly: the leader's process is known to be gone. */
+  /** Until this time, elections are retried quickly, because the leader's process is known to be down. */
   fastElectionUntilMs: number;
-  /** How often this node stood for election and had no answer in time, since it last knew of a leader. */
+  /** How many of this node's elections have timed out since it last knew of a leader. */
   failedElections: number;
-  /** Another node asked for this one's vote with a worse log, and no leader was heard since. */
+  /** Whether a node with a less up-to-date log has requested this node's vote since the last contact with a leader. */
   sawStaleCandidate: boolean;
-  /** The last position this node may have acknowledged, while its log does not reach that: see `lost-acks.ts`. */
+  /** The last position that this node may have acknowledged, if its log ends before that. See `lost-acks.ts`. */
   lostAck: LogPosition | undefined;
   effects: EffectsBuilder;
 }
 
-/** What only a leader keeps. */
+/** State that exists only on the leader. */
 export interface LeaderState {
-  /** What each other member has, and may be sent. */
+  /** The replication progress of every other member. */
   readonly progress: Map<NodeId, Progress>;
-  /** Those among them that are members no more, as soon as the newest configuration is committed. */
+  /** The nodes in `progress` that stop being members once the newest configuration is committed. */
   departing: readonly NodeId[];
   readonly reads: ReadRounds;
   readonly electedMs: number;
   heartbeatDueMs: number;
   uncommittedBytes: number;
   transfer: { readonly to: NodeId; readonly deadlineMs: number; requestedMs: number } | undefined;
-  /** What this node's disk had when it last got on, or was not behind the commit index. */
+  /** The synced index, and the last time that it advanced or had reached the commit index. Detects a stalled disk. */
   synced: { readonly index: LogIndex; readonly atMs: number };
 }
 
-/** The state a core starts with: a follower that knows no other node. */
+/** Creates the initial state: a follower with no known leader. */
 export function createState(options: RaftOptions): RaftState {
   const { hardState, applied, commitIndex, configuration, entries, lostAcks, acknowledged } = options;
   const log = new RaftLog({ ...options, base: options.logBase });
@@ -107,59 +112,66 @@ export function hardStateOf(state: RaftState): HardState {
 }
 
 /**
- * Whether this node may stand for election: also where a change that is not committed takes its vote away, for it may be
- * the only one left that holds that change (dissertation §4.2.2). Likewise where a change that it does not hold gives it a
- * vote: a node that holds that may be unable to win without this node, and this node unable to vote for a log worse than its own.
+ * Whether this node may campaign. Besides current voters, this includes two cases:
+ *
+ *  - An uncommitted change removes this node's vote. It may be the only node left that has the change (dissertation
+ *    §4.2.2).
+ *  - A change that this node has not received makes it a voter. A node that has the change may need this node's vote
+ *    to win, but cannot get it with a less up-to-date log.
  */
 export function isPromotable({ lostAck, sawStaleCandidate, configurations, commitIndex, options }: RaftState): boolean {
-  // A node that starts blank may hold entries before it knows of any other.
+  // A node that starts with an empty state may receive entries before it has a configuration.
   if (lostAck !== undefined || configurations.current.voters.length === 0) return false;
   return (
     sawStaleCandidate || configurations.since(commitIndex).some((configuration) => isVoter(configuration, options.id))
   );
 }
 
-/** Whether a follower was silent for less than an election timeout. */
+/** Whether a follower has been silent for less than an election timeout. */
 export function isActive(state: RaftState, progress: Progress): boolean {
   return state.nowMs - progress.silentSinceMs < state.options.electionTimeoutMs;
 }
 
-/** Whether a live leader is known, so that no other node gets a vote (§6, dissertation §4.2.3). */
+/** Whether a live leader is known, in which case no other node gets a vote (§6, dissertation §4.2.3). */
 export function hasLiveLeader(state: RaftState): boolean {
   if (state.role === "leader") return true;
   return state.leader !== undefined && state.nowMs - state.leaderContactMs < state.options.electionTimeoutMs;
 }
 
-/** Sends what promises nothing about this node's disk. */
+/** Sends a message that does not depend on this node's disk. */
 export function send(state: RaftState, to: NodeId, message: RaftMessage): void {
-  // Where this node alone elects itself, no other disk has seen its term: no node may hear of it before its own has.
+  // A sole voter elects itself, so no other disk has its term. It must sync that term before any node learns of it.
   if (state.role === "leader" && isSoleVoter(state.configurations.current, state.options.id))
     state.effects.sendAfterSync(to, message);
   else state.effects.send(to, message);
 }
 
-/** Sends what depends on what was written before. */
+/** Sends a message after all earlier writes are synced. */
 export function sendAfterSync(state: RaftState, to: NodeId, message: RaftMessage): void {
   state.effects.sendAfterSync(to, message);
 }
 
-/** No election waits longer than eight times as long as the first. */
+/** Caps the election backoff at eight times the initial timeout. */
 const maxDoublings = 3;
 
 /**
- * Draws a new election deadline in [T, 2T), or soon where there is a hurry. Twice as late after each election in vain: a vote waits for
- * two disks, one after the other, and where they are slower than that each election would be ended by the next.
+ * Picks a random election deadline in [T, 2T), or a shorter one during a fast election. T doubles after each election
+ * that times out. A vote needs two disk syncs in sequence, so without backoff, slow disks would make every election
+ * time out.
  */
 export function resetElectionTimer(state: RaftState): void {
   const { electionTimeoutMs: timeoutMs, random } = state.options;
-  // A pre-vote waits for no disk.
+  // A pre-vote does not wait for a disk, so it needs no backoff.
   const doublings = state.role === "pre-candidate" ? 0 : Math.min(state.failedElections, maxDoublings);
   const backoffMs = timeoutMs * 2 ** doublings;
   if (isFastElection(state)) scheduleFastElection(state);
   else state.electionDeadlineMs = state.nowMs + backoffMs * (1 + random());
 }
 
-/** The vote is split, and no disk is waited for any more: the next attempt in [0, T), random so that it is not split again. */
+/**
+ * Retries within [0, T) after a split vote in which all awaited voters have responded. The delay is random to avoid
+ * another split.
+ */
 export function scheduleElectionRetry(state: RaftState): void {
   const { electionTimeoutMs: timeoutMs, random } = state.options;
   state.electionDeadlineMs = Math.min(state.electionDeadlineMs, state.nowMs + timeoutMs * random());
@@ -169,13 +181,16 @@ export function isFastElection(state: RaftState): boolean {
   return state.nowMs < state.fastElectionUntilMs;
 }
 
-/** The next attempt in [T/20, T/8): long enough for a round trip, short enough for a failover that no client notices. */
+/**
+ * Schedules the next attempt in [T/20, T/8): long enough for a round trip, and short enough that clients do not notice
+ * the failover.
+ */
 export function scheduleFastElection(state: RaftState): void {
   const { electionTimeoutMs: timeoutMs, random } = state.options;
   state.electionDeadlineMs = state.nowMs + timeoutMs * (0.05 + 0.075 * random());
 }
 
-/** Moves `commitIndex` forward; true when it moved. What is committed never moves back. */
+/** Advances `commitIndex` to `index`, and returns whether it changed. The commit index never decreases. */
 export function commitThrough(state: RaftState, index: LogIndex): boolean {
   if (index <= state.commitIndex) return false;
   const { last } = state.log;
@@ -184,7 +199,7 @@ export function commitThrough(state: RaftState, index: LogIndex): boolean {
   return true;
 }
 
-/** Raises the term; the vote of an older term is void. */
+/** Raises the term and clears the vote. */
 export function raiseTerm(state: RaftState, to: Term): void {
   invariant(to > state.term, () => `term ${to} after ${state.term}`);
   state.term = to;

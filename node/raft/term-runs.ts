@@ -1,9 +1,14 @@
+/**
+ * Stores the term of every Raft log entry, run-length encoded. Memory use grows with the number of elections, not with
+ * the number of entries.
+ */
+
 import { type LogIndex, logIndex, type Term } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import type { LogPosition } from "./types.ts";
 
 /**
- * The term of every entry of a log, as runs of equal terms: a whole log costs as much memory as it saw elections.
+ * Each run is the position of the first entry of a term:
  *
  *   base {4, t1} │ 5:t2 6:t2 7:t2 │ 8:t5 9:t5      runs: {5, t2}, {8, t5}      last: {9, t5}
  */
@@ -58,7 +63,7 @@ export class TermRuns {
     this.#base = { index: through, term };
   }
 
-  /** The last position at or before `index` whose term is not beyond `term`; undefined when nothing held here is. */
+  /** The last position at or before `index` whose term is at most `term`; undefined if the log has none. */
   findConflictByTerm(index: LogIndex, term: Term): LogPosition | undefined {
     let at: LogIndex = logIndex(Math.min(index, this.#lastIndex));
     if (at < this.#base.index) return undefined;
@@ -70,7 +75,7 @@ export class TermRuns {
     return this.#base.term <= term ? this.#base : undefined;
   }
 
-  /** The run that holds `index`; -1: none, it is the base. */
+  /** The offset of the run that contains `index`; -1 for the base. */
   #runAt(index: LogIndex): number {
     let [low, high] = [0, this.#runs.length];
     while (low < high) {

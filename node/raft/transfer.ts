@@ -1,8 +1,16 @@
+/**
+ * Raft leadership transfer (dissertation §3.10). A leader hands over on request, when it is removed as a voter, or when
+ * its disk stalls.
+ */
+
 import type { NodeId } from "../base/ids.ts";
 import type { Progress } from "./progress.ts";
 import { isActive, type LeaderState, type RaftState, send } from "./state.ts";
 
-/** Leadership shall go to `to`: begun here, or asked of the leader, once; where none is known, nothing happens. */
+/**
+ * Starts a transfer to `to` if this node leads. Otherwise forwards the request to the leader, without retries. Does
+ * nothing if no leader is known.
+ */
 export function transferLeadership(state: RaftState, to: NodeId | undefined): void {
   const { leaderState, leader, term } = state;
   if (leaderState !== undefined) startTransfer(state, leaderState, to);
@@ -10,8 +18,9 @@ export function transferLeadership(state: RaftState, to: NodeId | undefined): vo
 }
 
 /**
- * Begins to hand leadership to `to`, or to the voter that is furthest (dissertation §3.10): no proposals any more, the
- * target catches up, `timeout-now`; given up after an election timeout. Does nothing when there is no such voter.
+ * Starts a transfer to `to`, or to the most up-to-date voter; does nothing if there is no such voter. The leader
+ * refuses proposals, lets the target catch up, and sends `timeout-now`. It abandons the transfer after an election
+ * timeout.
  */
 export function startTransfer(state: RaftState, leaderState: LeaderState, to: NodeId | undefined): void {
   const target = to ?? mostUpToDateVoter(state, leaderState);
@@ -19,11 +28,11 @@ export function startTransfer(state: RaftState, leaderState: LeaderState, to: No
     return;
   const deadlineMs = state.nowMs + state.options.electionTimeoutMs;
   leaderState.transfer = { to: target, deadlineMs, requestedMs: Number.NEGATIVE_INFINITY };
-  // Its connection may have been idle, and an append under way lost: find out now rather than at the next heartbeat.
+  // The target's connection may have been idle and lost an append. Probe now instead of at the next heartbeat.
   leaderState.progress.get(target)?.suspectLoss(state.log.last.index);
 }
 
-/** Asks the target to stand for election once it holds the whole log; again each heartbeat, for the message may be lost. */
+/** Sends `timeout-now` once the target has the whole log. Repeats it every heartbeat interval in case it is lost. */
 export function continueTransfer(state: RaftState, leaderState: LeaderState): void {
   const { transfer } = leaderState;
   if (transfer === undefined) return;
@@ -34,8 +43,9 @@ export function continueTransfer(state: RaftState, leaderState: LeaderState): vo
 }
 
 /**
- * Hands over where a quorum has gone on for long without this leader's disk. Nothing else would end its term, because its heartbeats wait
- * for no disk, while this node applies nothing and soon takes no more proposals.
+ * Hands over if this leader's disk has made no progress for a long time while a quorum kept committing. Heartbeats do
+ * not wait for the disk, so the node would otherwise stay leader while it applies nothing and soon refuses all
+ * proposals.
  */
 export function transferIfDiskStalled(state: RaftState, leaderState: LeaderState): void {
   const { log, commitIndex, nowMs, options } = state;
@@ -45,7 +55,7 @@ export function transferIfDiskStalled(state: RaftState, leaderState: LeaderState
   if (!isProgressing) startTransfer(state, leaderState, undefined);
 }
 
-/** Lets the voter that is furthest stand for election now, for this leader goes without waiting for any. */
+/** Asks the most up-to-date voter to campaign at once. For a leader that steps down without waiting for a successor. */
 export function transferImmediately(state: RaftState, leaderState: LeaderState): void {
   const wasRequested = leaderState.transfer !== undefined && Number.isFinite(leaderState.transfer.requestedMs);
   const successor = wasRequested ? undefined : mostUpToDateVoter(state, leaderState);
@@ -65,5 +75,8 @@ function mostUpToDateVoter(state: RaftState, leaderState: LeaderState): NodeId |
   return best?.[0];
 }
 
-/** In election timeouts: longer than a busy disk takes for a write, for a transfer stops all proposals for a moment. */
+/**
+ * The stall threshold, in election timeouts. It exceeds the write latency of a busy disk, because a transfer briefly
+ * blocks all proposals.
+ */
 const diskStallTimeouts = 10;

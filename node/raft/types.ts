@@ -1,14 +1,14 @@
-import type { LogIndex, NodeId, Term } from "../base/ids.ts";
-
 /**
- * The interface between the consensus core and its driver.
+ * The interface between the Raft core and its driver: log entries, messages, inputs and effects.
  *
  *   inputs ──► step(now, input) ──► Effects ──► driver: persist ─► send ─► apply ──► inputs
  *
- * The core never waits, reads a clock, makes randomness or touches disk and net; all of that comes in as an input.
+ * The core never waits, reads a clock, generates randomness or does I/O. The driver supplies all of that.
  */
 
-/** One position of the log. `data` is opaque here: a command of the catalog, or an encoded configuration. */
+import type { LogIndex, NodeId, Term } from "../base/ids.ts";
+
+/** A log entry. The log treats `data` as opaque; it is a catalog command or an encoded configuration. */
 export interface Entry {
   readonly index: LogIndex;
   readonly term: Term;
@@ -25,9 +25,9 @@ export interface LogPosition {
 
 /**
  * The members of the Raft group. While `outgoing` is not empty the configuration is joint (Raft §6): every decision
- * needs a majority of `voters` and a majority of `outgoing`. Learners receive the log and are never counted. A voter
- * being demoted stays in `outgoing` and becomes a learner when the joint phase ends: it stands in `learnersNext` until
- * then.
+ * needs a majority of `voters` and a majority of `outgoing`. Learners receive the log but never count towards a quorum.
+ * A voter that is being demoted is listed in `outgoing` and `learnersNext`, and becomes a learner when the joint phase
+ * ends.
  */
 export interface Configuration {
   readonly voters: readonly NodeId[];
@@ -45,8 +45,8 @@ export interface HardState {
 export type Role = "follower" | "pre-candidate" | "candidate" | "leader";
 
 /**
- * The messages between cores. Each has the sender's term, except a `pre-vote-request` and the `pre-vote-response` that
- * grants it, which have the term that would start.
+ * The messages between cores. Each carries the sender's term, except that a `pre-vote-request` and a granting
+ * `pre-vote-response` carry the proposed term.
  */
 export type RaftMessage =
   | { readonly type: "pre-vote-request"; readonly term: Term; readonly last: LogPosition }
@@ -55,7 +55,7 @@ export type RaftMessage =
       readonly type: "vote-request";
       readonly term: Term;
       readonly last: LogPosition;
-      /** Set when the old leader asked for this election with `timeout-now`: granted in spite of a live leader. */
+      /** Set if the leader requested this election with `timeout-now`. Voters then grant it despite a live leader. */
       readonly transfer: boolean;
     }
   | { readonly type: "vote-response"; readonly term: Term; readonly granted: boolean }
@@ -67,12 +67,12 @@ export type RaftMessage =
       readonly commitIndex: LogIndex;
     }
   | {
-      /** Leaves only after everything up to `matchIndex` is synced on the sender. */
+      /** Sent only after the sender has synced everything up to `matchIndex`. */
       readonly type: "append-response";
       readonly term: Term;
       readonly result:
         | { readonly type: "matched"; readonly matchIndex: LogIndex }
-        /** The entry before the sent ones did not match; `hint` is the follower's best guess (fast back-up). */
+        /** `previous` did not match. `hint` is the follower's best guess at a matching position (fast back-up). */
         | { readonly type: "rejected"; readonly previousIndex: LogIndex; readonly hint: LogPosition };
     }
   | {
@@ -80,24 +80,27 @@ export type RaftMessage =
       readonly term: Term;
       /** Never beyond what the follower is known to have: min(matchIndex, commitIndex). */
       readonly commitIndex: LogIndex;
-      /** Of the entry at `commitIndex`: the follower's disk may have lost the one it acknowledged. */
+      /** The term of the entry at `commitIndex`, in case the follower's disk lost the entry that it acknowledged. */
       readonly commitTerm: Term;
       /**
-       * Grows with each read round, and after appends: a confirmed round confirms every read registered before it was sent, and
-       * shows that this follower has had time for every append before it.
+       * Increases with each read round, and after appends. A confirmed round confirms every read that was registered
+       * before it was sent. It also shows that the follower has had time to receive every earlier append.
        */
       readonly round: number;
     }
   | { readonly type: "heartbeat-response"; readonly term: Term; readonly round: number }
   | {
-      /** Unanswered, to a follower that waits for a commit or is at rest: what it is known to have is committed up to here. */
+      /** Sends the commit index to a follower that is waiting for it or is idle. Gets no response. */
       readonly type: "commit-notice";
       readonly term: Term;
       readonly commitIndex: LogIndex;
       readonly commitTerm: Term;
     }
   | {
-      /** The follower is behind the trimmed log: it must pull a snapshot of at least `snapshot` from a member. */
+      /**
+       * The leader has trimmed entries that the follower needs. The follower must pull a snapshot at or after
+       * `snapshot` from any member.
+       */
       readonly type: "install-snapshot-request";
       readonly term: Term;
       readonly snapshot: LogPosition;
@@ -105,110 +108,122 @@ export type RaftMessage =
   | {
       readonly type: "read-index-request";
       readonly term: Term;
-      /** Never used twice by one sender, across restarts too. */
+      /** A sender never reuses a position, even across restarts. */
       readonly position: number;
     }
   | {
       readonly type: "read-index-response";
       readonly term: Term;
       readonly position: number;
-      /** Undefined: refused (not the leader any more); ask again. */
+      /** Undefined if the read is refused, as when the sender is not the leader. The requester must retry. */
       readonly readIndex: LogIndex | undefined;
-      /** Where the leader's log ends; says nothing in a refusal. */
+      /** The end of the leader's log; meaningless in a refusal. */
       readonly lastIndex: LogIndex;
     }
   | { readonly type: "timeout-now"; readonly term: Term }
   | {
-      /** A follower's `transfer-leadership`, passed on to its leader. */
+      /** A follower's `transfer-leadership` input, forwarded to its leader. */
       readonly type: "transfer-request";
       readonly term: Term;
       readonly to: NodeId | undefined;
     };
 
-/** A message with its address. */
+/** A message with its recipient. */
 export interface Envelope {
   readonly to: NodeId;
   readonly message: RaftMessage;
 }
 
-/** Everything that can happen to a core. */
+/** The events that the driver feeds into the core. */
 export type Input =
   | { readonly type: "tick" }
   | { readonly type: "message"; readonly from: NodeId; readonly message: RaftMessage }
   /**
-   * Appends commands when this node leads; otherwise `Effects.refusedProposals` counts them. `proposers` wait for them, and are
-   * notified of their commit at once.
+   * Appends commands if this node leads; otherwise `Effects.refusedProposals` gives the reason. `proposers` are the
+   * nodes that wait for the commands; they are notified of the commit at once.
    */
   | { readonly type: "propose"; readonly commands: readonly Uint8Array[]; readonly proposers?: readonly NodeId[] }
-  /** Asks for a linearizable read. `position` grows, and is never used twice, across restarts too. */
+  /** Requests a linearizable read. `position` must increase, even across restarts. */
   | { readonly type: "read"; readonly position: number }
   /**
-   * Everything appended up to `last`, the last entry of an `append` handed out, is synced; on every node, whatever its
-   * role, in the order the appends were handed out. Ignored if the log was rewritten since.
+   * The log is synced up to `last`, the last entry of an earlier `Effects.append`. The driver reports this in every
+   * role, in the order of the appends. Ignored if the log has been rewritten since.
    */
   | { readonly type: "log-persisted"; readonly last: LogPosition }
-  /** Committed entries up to `index` are applied; the core may forget their bytes. */
+  /** Committed entries up to `index` are applied, so the core may evict their payloads. */
   | { readonly type: "applied"; readonly index: LogIndex }
-  /** The log was trimmed on disk: entries up to `through` are gone from it. */
+  /** Entries up to `through` have been trimmed from the log on disk. */
   | { readonly type: "trimmed"; readonly through: LogIndex }
-  /** Answers `Effects.loads`: entries read back from disk, in order, perhaps fewer than asked. */
+  /** The result of one of `Effects.loads`: entries read from disk, in order, possibly fewer than requested. */
   | { readonly type: "entries-loaded"; readonly to: NodeId; readonly entries: readonly Entry[] }
-  /** The connection to `peer` broke and a new one was refused: its process is gone. */
+  /** The connection to `peer` broke and a new one was refused, so its process is down. */
   | { readonly type: "peer-refused"; readonly peer: NodeId }
-  /** Hands leadership to `to`, or to the most up-to-date voter when left out. A follower asks its leader to do so. */
+  /**
+   * Transfers leadership to `to`, or by default to the most up-to-date voter. A follower forwards this to its leader.
+   */
   | { readonly type: "transfer-leadership"; readonly to: NodeId | undefined }
-  /** Asks this leader to make these the members; `Effects.refusedMembership` says why not. */
+  /** Asks the leader to change to these members. If it cannot, `Effects.refusedMembership` gives the reason. */
   | ({ readonly type: "change-membership" } & DesiredMembers);
 
-/** The wanted members, each node once, with at least one voter. The core finds the steps to get there. */
+/**
+ * The target of a membership change: no duplicates, and at least one voter. The core computes the intermediate steps.
+ */
 export interface DesiredMembers {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];
 }
 
 /**
- * Why a change of members did not begin. `change-under-way`: the configuration is joint, or not committed yet.
- * `too-early`: the leader has committed nothing of its own term yet, or is handing over. `learner-behind`: who becomes a
- * voter must be a learner that answers, and close to the end of the log.
+ * Why a membership change did not start.
+ *
+ *  - `change-under-way`: the current configuration is joint or not committed yet.
+ *  - `too-early`: the leader has not committed an entry in its term yet, or is transferring leadership.
+ *  - `learner-behind`: a new voter must be a responsive learner that is close to the end of the log.
  */
 export type MembershipRefusal = "not-leader" | "change-under-way" | "too-early" | "learner-behind";
 
-/** What the driver must do, in this order: persist → `messagesAfterSync`; everything else at once. */
+/**
+ * The work that a step gives the driver. It must persist before it sends `messagesAfterSync`; the rest can run at once.
+ */
 export interface Effects {
-  /** To be synced before `messagesAfterSync` leave. Set when term or vote changed. */
+  /** Set if term or vote changed. Must be synced before `messagesAfterSync` are sent. */
   readonly hardState: HardState | undefined;
-  /** To be synced before `messagesAfterSync` leave. Replaces whatever the log holds from the first entry's index on. */
+  /** Replaces the log from the first entry's index on. Must be synced before `messagesAfterSync` are sent. */
   readonly append: readonly Entry[];
   /**
-   * Of the log as it is once all writes up to this step's are done. To be written with them, or soon: a start that knows what is
-   * committed does not let a leader replace it that was elected by voters who have lost it.
+   * The commit index that holds once the writes of this and all earlier steps are done. The driver should persist it
+   * with those writes or soon after. A restarted node can then protect its committed entries from a leader that was
+   * elected by voters who lost them.
    */
   readonly commitIndex: LogIndex;
-  /** Messages that promise nothing about this node's disk. */
+  /** Messages that do not depend on this node's disk. */
   readonly messages: readonly Envelope[];
   /**
-   * Votes, acknowledgements, and whatever else depends on what was written. They leave in order, after the writes of
-   * this and of every earlier step are synced, also when this step itself wrote nothing.
+   * Votes, acknowledgements and other messages that depend on writes. They are sent in order, after the writes of this
+   * and all earlier steps are synced, even if this step wrote nothing.
    */
   readonly messagesAfterSync: readonly Envelope[];
   /**
-   * Newly committed entries to apply, in order, without gaps, each exactly once since start. Only what `log-persisted`
-   * has reported is handed out, so that the applied index never runs ahead of this node's own log on disk.
+   * Newly committed entries to apply: in order, without gaps, and each exactly once per start. Only entries reported by
+   * `log-persisted` are included, so the applied index never passes this node's log on disk.
    */
   readonly committed: readonly Entry[];
-  /** Reads that may be answered once `readIndex` is applied. */
+  /** Reads that may be served once `readIndex` is applied. */
   readonly confirmedReads: readonly { readonly position: number; readonly readIndex: LogIndex }[];
-  /** Reads that must be asked again: leadership was lost or is unknown. */
+  /** Reads that must be retried, because the leader changed or is unknown. */
   readonly refusedReads: readonly number[];
-  /** Why the commands of this `propose` were not appended; undefined when they were, or none were given. */
+  /** Why the commands of this `propose` were not appended; undefined if they were, or if there were none. */
   readonly refusedProposals: "not-leader" | "too-many-uncommitted" | undefined;
-  /** Why this `change-membership` did nothing; undefined when it did, or the members are those wanted already. */
+  /** Why this `change-membership` was refused; undefined if it started, or if no change was needed. */
   readonly refusedMembership: MembershipRefusal | undefined;
-  /** Entries to read back from the log store for a follower that is behind what is held in memory. */
+  /** Entries to read from the log store, for a follower that is further behind than the in-memory cache reaches. */
   readonly loads: readonly { readonly to: NodeId; readonly from: LogIndex; readonly maxBytes: number }[];
-  /** Set when this follower must pull a snapshot of at least `position`, best from `from`. */
+  /** Set if this follower must pull a snapshot at or after `position`. `from` is the leader that asked for it. */
   readonly snapshotNeeded: { readonly from: NodeId; readonly position: LogPosition } | undefined;
-  /** Set when the leader lacks the entry there, which this node knows to be committed: voters have lost what they promised. */
+  /**
+   * The position of an entry that this node has committed but the leader lacks. Voters must have lost acknowledged
+   * entries.
+   */
   readonly committedConflict: LogPosition | undefined;
   /** Set when role, term or known leader changed. */
   readonly leadership: Leadership | undefined;
@@ -224,36 +239,37 @@ export interface Leadership {
 export interface RaftOptions {
   readonly id: NodeId;
   readonly hardState: HardState;
-  /** The configuration at `applied`, from the catalog. Later configuration entries stand in `entries`. */
+  /** The configuration at `applied`, from the catalog. Later configurations are in `entries`. */
   readonly configuration: Configuration;
   /** The position before the first entry that the log still holds. */
   readonly logBase: LogPosition;
-  /** Terms of the whole log, as runs: each says from which index on that term holds. */
+  /** The terms of the whole log: the first position of each run of entries with the same term. */
   readonly termRuns: readonly LogPosition[];
-  /** Every entry after `applied`, with bytes. */
+  /** Every entry after `applied`, with its payload. */
   readonly entries: readonly Entry[];
   readonly lastIndex: LogIndex;
   readonly applied: LogIndex;
-  /** At least `applied`. Later entries may be committed, too: this node had not written that down, or not learned of it. */
+  /** At least `applied`. A lower bound: this node may not have persisted, or learned of, later commits. */
   readonly commitIndex: LogIndex;
   /**
-   * This node begins no earlier term. It grows with the time of the start, so that a group on older copies of its disks uses no term again
-   * that it has forgotten: entries of two histories could not be told apart.
+   * The lowest term in which this node campaigns. It grows with the node's start time, so that a Raft group that runs
+   * on older copies of its disks does not reuse a term. Otherwise entries from the two histories would be
+   * indistinguishable.
    */
   readonly termFloor: Term;
-  /** Entries that were acknowledged are lost, or may be. */
+  /** Whether the log may have lost entries that this node acknowledged. */
   readonly lostAcks: boolean;
-  /** No earlier than the last position this node may have acknowledged. Only read with `lostAcks`. */
+  /** An upper bound on the positions that this node has acknowledged. Used only if `lostAcks` is set. */
   readonly acknowledged: LogPosition;
   readonly electionTimeoutMs: number;
   readonly heartbeatMs: number;
-  /** At most this many entry bytes in one append-request (one entry always fits). */
+  /** Maximum entry bytes in one append-request. A single entry may exceed it. */
   readonly maxAppendBytes: number;
-  /** At most this many append-requests under way to one follower. */
+  /** Maximum append-requests in flight to one follower. */
   readonly maxInflightAppends: number;
   /** Proposals are refused beyond this many uncommitted bytes. */
   readonly maxUncommittedBytes: number;
-  /** Bytes of applied entries kept in memory for followers that are a little behind. */
+  /** Bytes of applied entries to keep in memory for followers that lag slightly. */
   readonly maxCachedBytes: number;
   /** Uniform in [0, 1). */
   readonly random: () => number;
@@ -265,16 +281,19 @@ export interface RaftStatus extends Leadership {
   readonly applied: LogIndex;
   readonly last: LogPosition;
   readonly configuration: Configuration;
-  /** Whether the log lacks acknowledged entries: then the node cannot lead, and votes only for one that has them. */
+  /**
+   * Whether the log lacks acknowledged entries. If so, the node cannot lead, and votes only for candidates that have
+   * them.
+   */
   readonly lostAcks: boolean;
-  /** Leader only: its view of each other member, and of those that are leaving. */
+  /** On the leader: the progress of every other member, including those being removed. Empty on other nodes. */
   readonly progress: ReadonlyMap<NodeId, ProgressStatus>;
 }
 
 export interface ProgressStatus {
   readonly matchIndex: LogIndex;
   readonly state: "probe" | "replicate" | "snapshot";
-  /** Silent for less than an election timeout. */
+  /** Whether the follower has been silent for less than an election timeout. */
   readonly isActive: boolean;
 }
 
@@ -282,7 +301,9 @@ export interface ProgressStatus {
 export interface ConsensusCore {
   /** `nowMs` is monotonic. Throws only `InvariantError`. */
   step(nowMs: number, input: Input): Effects;
-  /** When the next `tick` is due, on the same clock; the driver may tick later, never needs to tick earlier. */
+  /**
+   * When the next `tick` is due, on the clock of `nowMs`. The driver may tick later, and never needs to tick earlier.
+   */
   readonly deadlineMs: number;
   status(): RaftStatus;
 }

@@ -1,3 +1,8 @@
+/**
+ * Applies committed Raft entries to the catalog, in order and in batches. Changes are visible at once, and are written
+ * to disk by the next checkpoint.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import type { LogIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -11,15 +16,15 @@ import { type ApplyLimits, ApplyQueue } from "./apply-queue.ts";
 import type { Checkpoints } from "./checkpoints.ts";
 import type { LogRetention } from "./log-retention.ts";
 
-/** What one apply changed; reported once the catalog shows it. */
+/** The changes of one applied batch, reported after they are visible in the catalog. */
 export interface AppliedBatch {
   readonly applied: LogIndex;
   readonly results: readonly CommandResult[];
   readonly tasks: readonly TaskRow[];
   readonly fileRows: readonly ChangedRow[];
-  /** The members, when this apply changed them. */
+  /** The new member list, if this batch changed it. */
   readonly members: readonly MemberRecord[] | undefined;
-  /** Whether this apply brought another configuration. */
+  /** Whether this batch changed the Raft configuration. */
   readonly configurationChanged: boolean;
 }
 
@@ -28,10 +33,10 @@ export interface ApplierOptions extends ApplyLimits {
   readonly catalog: CatalogStore;
   readonly checkpoints: Checkpoints;
   readonly onApplied: (batch: AppliedBatch) => void;
-  /** Called with the time that it took to decide so many entries. */
+  /** Called with the time that a batch took to apply, and its entry count. */
   readonly onDecided: (durationMs: number, entries: number) => void;
   readonly retention: LogRetention;
-  /** The catalog is durable, and the log is to be trimmed up to here. */
+  /** Called when the catalog is durable and the log can be trimmed up to `through`. */
   readonly onTrimmable: (through: LogPosition) => void;
   readonly onFatal: (error: unknown) => void;
   /** The catalog is synced, and the log trimmed, after this many entries. */
@@ -39,15 +44,12 @@ export interface ApplierOptions extends ApplyLimits {
   readonly commandWindowEntries: number;
 }
 
-/** Giving more to LevelDB at once would hold the event loop up. */
+/** A larger LevelDB write would block the event loop for too long. */
 const maxUnwrittenRows = 2000;
-/** After it, heartbeats and requests have their turn. */
+/** After this long, the applier yields to the event loop so that heartbeats and requests can run. */
 const maxTickMs = 10;
 
-/**
- * Applies committed entries to the catalog, in order, many at a time; its only writer. Changes are visible at once, and
- * on disk with the next checkpoint.
- */
+/** The catalog's only writer. */
 export class Applier {
   readonly #options: ApplierOptions;
   #meta: CatalogMeta;
@@ -55,7 +57,7 @@ export class Applier {
   #running: Promise<void> | undefined;
   #stopped = false;
   #syncedIndex: LogIndex;
-  /** Those of many commands change the same rows, and count each time. */
+  /** Row writes since the last flush. A row that several commands change counts each time. */
   #unwrittenRows = 0;
 
   constructor(options: ApplierOptions) {
@@ -73,12 +75,12 @@ export class Applier {
     return this.#options.catalog;
   }
 
-  /** What is committed and waits to be applied. */
+  /** The committed entries that are waiting to be applied. */
   get queued(): QueueDepth {
     return this.#queue.depth;
   }
 
-  /** Set while too much waits already: resolves once there is room for more, or this is stopped. */
+  /** Set while the queue is full. Resolves when the queue has capacity again or the applier stops. */
   get backpressure(): Promise<void> | undefined {
     return this.#stopped ? undefined : this.#queue.backpressure;
   }
@@ -88,7 +90,7 @@ export class Applier {
     this.#run();
   }
 
-  /** Resolves when the apply under way has ended; nothing is applied afterwards. */
+  /** Resolves when the current apply has finished. Nothing is applied afterwards. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#queue.release();
@@ -97,14 +99,14 @@ export class Applier {
 
   #run(): void {
     if (this.#running !== undefined || this.#stopped) return;
-    // Later, because the core is in the middle of the step that handed out these entries, and applying may cause the
-    // next step.
+    // Deferred, because the step that emitted these entries is still running, and applying them can trigger another
+    // step.
     this.#running = Promise.resolve()
       .then(() => this.#applyAll())
       .then(
         () => {
           this.#running = undefined;
-          // Entries that were queued since the last check found an apply under way, and wait.
+          // Entries that were queued after the last check did not start a run, because this one was still active.
           if (this.#queue.first !== undefined) this.#run();
         },
         (error: unknown) => {
@@ -146,16 +148,19 @@ export class Applier {
     }
   }
 
-  /** Never across a checkpoint, so that every node has a digest at exactly the same indexes. */
+  /** The next batch. It never crosses a checkpoint, so all nodes compute digests at the same indexes. */
   #nextEntries(): readonly Entry[] {
     const next = this.#meta.applied.index + 1;
     const { first } = this.#queue;
-    invariant(first?.index === next, () => `apply of ${first?.index} where ${next} is due`);
+    invariant(first?.index === next, () => `expected to apply entry ${next}, found ${first?.index}`);
     const count = this.#options.checkpoints.nextAfter(this.#meta.applied.index) - this.#meta.applied.index;
     return this.#queue.take(count);
   }
 
-  /** Writes rows that change with every file only once for many entries; until then they can be restored from the log. */
+  /**
+   * Flushes only once per many entries, because some rows change with every file. Unflushed rows can be replayed from
+   * the log.
+   */
   async #flushIfDue(catalog: CatalogStore): Promise<void> {
     const { checkpoints, retention, onTrimmable, syncEveryEntries } = this.#options;
     const { index } = this.#meta.applied;

@@ -1,19 +1,20 @@
+/**
+ * Queues committed Raft entries until they are applied to the catalog, which is slower than the log. A full queue
+ * applies backpressure to log writes: this node stops acknowledging entries, and so the leader stops sending them.
+ */
+
 import type { Entry } from "../../raft/types.ts";
 import { depthOf, type QueueDepth } from "../queue-depth.ts";
 
-/** Beyond either limit the log writes nothing more until the catalog has caught up. */
+/** When either limit is reached, log writes pause until the catalog catches up. */
 export interface ApplyLimits {
   readonly maxUnappliedEntries: number;
   readonly maxUnappliedBytes: number;
 }
 
-/** Commands of this size take some milliseconds. */
+/** Applying this many bytes of commands takes a few milliseconds. */
 const maxBytesPerTick = 12 * 1024;
 
-/**
- * Committed entries that wait for the catalog, which is slower than the log. When there are too many, `backpressure` makes the log
- * wait; this node then acknowledges nothing more, and the leader stops sending to it.
- */
 export class ApplyQueue {
   readonly #limits: ApplyLimits;
   #entries: Entry[] = [];
@@ -32,7 +33,7 @@ export class ApplyQueue {
     return this.#entries[0];
   }
 
-  /** Resolves once there is room again; undefined: there is. */
+  /** Resolves when the queue has capacity again; undefined if it is not full. */
   get backpressure(): Promise<void> | undefined {
     const { maxUnappliedEntries, maxUnappliedBytes } = this.#limits;
     if (this.#entries.length < maxUnappliedEntries && this.#sizeBytes < maxUnappliedBytes) return undefined;
@@ -45,7 +46,7 @@ export class ApplyQueue {
     this.#sizeBytes += depthOf(entries).sizeBytes;
   }
 
-  /** The first entries: at most so many, and no more than a turn of the event loop has time for. */
+  /** Removes up to `maxEntries` entries from the front, but no more than can be applied in one event loop tick. */
   take(maxEntries: number): readonly Entry[] {
     let [count, bytes] = [0, 0];
     while (count < maxEntries && count < this.#entries.length && bytes < maxBytesPerTick)
@@ -56,7 +57,7 @@ export class ApplyQueue {
     return taken;
   }
 
-  /** Lets all go on that wait for room. */
+  /** Wakes everything that is waiting on `backpressure`. */
   release(): void {
     this.#backpressure?.resolve();
     this.#backpressure = undefined;

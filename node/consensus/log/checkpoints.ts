@@ -1,29 +1,31 @@
+/**
+ * Detects diverged catalogs by comparing digests with peers at fixed log indexes (checkpoints). Nodes that applied the
+ * same entries have the same digest, so a node that disagrees with a majority has a damaged catalog or a bug.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { type LogIndex, logIndex, type NodeId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { CatalogMeta } from "../../catalog/apply/apply.ts";
 import { digestHex } from "../../catalog/tables/digest.ts";
 
-/** The digest of the whole catalog at one index; hexadecimal. */
+/** The hexadecimal digest of the whole catalog at one log index. */
 export interface Checkpoint {
   readonly index: LogIndex;
   readonly digest: string;
 }
 
-/** Digests are taken at every multiple of this, on all nodes alike. */
+/** Every node takes a checkpoint at each multiple of this index. */
 export const checkpointEntries = 64;
-/** How many of its own checkpoints a node remembers, to compare with those of slower peers. */
+/** How many checkpoints a node keeps, so that it can compare with peers that lag. */
 const maxCheckpoints = 1024;
 
-/**
- * Compares the catalog with those of the peers at equal indexes. Nodes that applied the same entries have the same
- * digest; one that differs from a majority of the others has a damaged catalog or a bug.
- */
+/** This node's recent checkpoints, and the peer digests that disagree with them. */
 export class Checkpoints {
   readonly #intervalEntries: number;
   readonly #localDigests = new Map<LogIndex, string>();
   #latest: Checkpoint | undefined;
-  /** The digests of nodes that differ, by index. */
+  /** The digests of peers that disagree with this node, by index. */
   readonly #peerDigests = new Map<LogIndex, Map<NodeId, string>>();
 
   constructor(intervalEntries: number = checkpointEntries) {
@@ -51,8 +53,8 @@ export class Checkpoints {
   }
 
   /**
-   * Compares a peer's checkpoint with this node's. `unknown`: not comparable; `outvoted`: so many of the `peerCount` agree with
-   * each other and not with this node that its own catalog must be the damaged one.
+   * Compares a peer's checkpoint with this node's. `unknown`: this node has no digest at that index. `outvoted`: a
+   * majority shares a different digest, so the local catalog must be the damaged one.
    */
   compare(peer: NodeId, checkpoint: Checkpoint, peerCount: number): "agree" | "unknown" | "differ" | "outvoted" {
     const localDigest = this.#localDigests.get(checkpoint.index);
@@ -63,7 +65,7 @@ export class Checkpoints {
     this.#peerDigests.set(checkpoint.index, digestsByPeer);
     evictOldest(this.#peerDigests);
     const agreeing = [...digestsByPeer.values()].filter((digest) => digest === checkpoint.digest).length;
-    // Those that agree must be a majority of the whole group, this node included.
+    // The agreeing peers must be a majority of all nodes, counting this one.
     return agreeing > (peerCount + 1) / 2 ? "outvoted" : "differ";
   }
 }
@@ -82,10 +84,10 @@ interface CatalogComparisonOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Compares this node's catalog with those of its peers at equal indexes, and reports differences. */
+/** Checks each peer's checkpoint. Logs a mismatch, and raises a fatal error if this node is outvoted. */
 export class CatalogComparison {
   readonly #options: CatalogComparisonOptions;
-  /** Where each peer's catalog was last found to differ. */
+  /** The index of the last mismatch with each peer. */
   readonly #mismatchIndexes = new Map<NodeId, LogIndex>();
 
   constructor(options: CatalogComparisonOptions) {
@@ -97,11 +99,11 @@ export class CatalogComparison {
     if (checkpoint === undefined) return;
     const verdict = checkpoints.compare(peer, checkpoint, peerCount());
     if (verdict === "agree" || verdict === "unknown") return;
-    // Every status carries it again while nothing new is applied.
+    // Log once per index: the peer's status repeats the checkpoint until it applies more entries.
     if (this.#mismatchIndexes.get(peer) !== checkpoint.index)
       logger.error({ peer, index: checkpoint.index }, "the catalogs differ");
     this.#mismatchIndexes.set(peer, checkpoint.index);
     if (verdict === "outvoted")
-      onFatal(new DepositoError("catalog-damaged", "a majority of the peers has another catalog"));
+      onFatal(new DepositoError("catalog-damaged", "this node's catalog differs from that of a majority of the nodes"));
   }
 }

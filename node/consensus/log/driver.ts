@@ -1,12 +1,12 @@
 /**
- * Connects the pure consensus core with disk, network and time.
+ * Runs the pure Raft core: feeds it inputs, and carries out its effects on disk, network and timers.
  *
- *   frames, timers, rounds of proposals, reads ──► step ──► pending writes ──► one sync ──► messagesAfterSync
- *                                         │                            └──► log-persisted ──► step
- *                                         ├──► messages (promise nothing about the disk: leave at once)
- *                                         └──► committed, reads, leadership ──► DriverEvents
+ *   frames, timers, proposal batches, reads ──► step ──► pending writes ──► one sync ──► messagesAfterSync
+ *                                                │                            └──► log-persisted ──► step
+ *                                                ├──► messages (independent of the disk: sent at once)
+ *                                                └──► committed, reads, leadership ──► DriverEvents
  *
- * All steps during one sync share the next one (group commit).
+ * All steps that run during one sync share the next sync (group commit).
  */
 import type { Clock } from "../../base/clock.ts";
 import type { LogIndex, NodeId } from "../../base/ids.ts";
@@ -16,18 +16,18 @@ import type { QueueDepth } from "../queue-depth.ts";
 import { ProposalBatcher } from "./proposal-batcher.ts";
 import { type WriteBatch, WriteQueue } from "./write-queue.ts";
 
-/** What consensus reports. All are called synchronously, in order. */
+/** Callbacks for the core's results. All are called synchronously, in order. */
 export interface DriverEvents {
-  /** The log goes on with these entries; before they are written, and before any message of the step leaves. */
+  /** Entries were appended to the log. Called before they are written, and before any message of the step is sent. */
   appended(entries: readonly Entry[]): void;
   committed(entries: readonly Entry[]): void;
   readsConfirmed(reads: Effects["confirmedReads"]): void;
   readsRefused(positions: readonly number[]): void;
   leadership(change: Leadership): void;
-  /** The leader's log contradicts an entry that is committed here. */
+  /** The leader's log contradicts an entry that this node has committed. */
   contradicted(at: LogPosition): void;
   snapshotNeeded(need: NonNullable<Effects["snapshotNeeded"]>): void;
-  /** The log has again all that this node had acknowledged and its disk had lost. */
+  /** The log again contains all acknowledged entries that the disk had lost. */
   acksRecovered(): void;
 }
 
@@ -37,13 +37,13 @@ export interface DriverOptions {
   readonly clock: Clock;
   readonly send: (envelope: Envelope) => void;
   readonly events: DriverEvents;
-  /** Called once with the first storage error or bug; nothing is promised afterwards. */
+  /** Called once, with the first storage error or bug. The driver acknowledges nothing afterwards. */
   readonly onFatal: (error: unknown) => void;
-  /** Set while the catalog is behind: no more entries are written until it resolves. */
+  /** Set while the catalog lags. No more entries are written until it resolves. */
   readonly backpressure: () => Promise<void> | undefined;
-  /** Called after each synced write of the log, with its time and its number of entries. */
+  /** Called after each synced log write, with its duration and entry count. */
   readonly onSynced: (durationMs: number, entries: number) => void;
-  /** Proposals of so many bytes do not wait for the round under way. */
+  /** Once this many bytes of proposals are queued, they do not wait for the batch in flight. */
   readonly maxProposalBatchBytes: number;
 }
 
@@ -52,13 +52,13 @@ export type Refusals = Pick<Effects, "refusedProposals" | "refusedMembership">;
 const tooMuchUnwritten: Refusals = { refusedProposals: "too-many-uncommitted", refusedMembership: undefined };
 const notLeading: Refusals = { refusedProposals: "not-leader", refusedMembership: "not-leader" };
 
-/** While more bytes wait for this node's own disk, no proposals are taken, even if the other disks are fast. */
+/** Proposals are refused while this many bytes wait for the local disk, even if the followers' disks keep up. */
 const maxUnwrittenBytes = 64 << 20;
 
-/** The commit index is written with the next entries; where none come, it waits no longer than this. */
+/** The commit index is written with the next entries, or by itself after this delay. */
 const maxCommitDelayMs = 1000;
 
-/** A timer that is late by so much shows that this process was busy, or stood still. */
+/** A timer that fires this late shows that the process was busy or paused. */
 const stallThresholdMs = 20;
 
 /** Steps the core, makes its effects durable, and then sends what depends on them. */
@@ -69,13 +69,13 @@ export class ConsensusDriver {
   readonly #batcher: ProposalBatcher;
   readonly #jobs: (() => Promise<void>)[] = [];
   #writing: Promise<void> | undefined;
-  /** Whether something was queued since the queue was last checked. */
+  /** Whether a write was queued since the queue was last checked. */
   #hasNewWrites = false;
   #isBackpressured = false;
   #lastAppended: LogIndex | undefined;
   #lostAcks: boolean;
   #timer: { readonly atMs: number; readonly cancel: () => void } | undefined;
-  /** Set while a commit index waits for its own write. */
+  /** Set while a separate write of the commit index is scheduled. */
   #cancelCommitWrite: (() => void) | undefined;
   #stopped = false;
   #failed = false;
@@ -103,12 +103,12 @@ export class ConsensusDriver {
     return this.#queue.unwritten;
   }
 
-  /** Appends commands if this node leads. They may be lost, which their proposer must notice. */
+  /** Appends commands if this node leads. They may be dropped silently, so the proposer must resubmit them. */
   propose(commands: readonly Uint8Array[], proposer: NodeId): void {
     this.#batcher.add(commands, proposer);
   }
 
-  /** Gives the core one input and carries out what follows. Does nothing once stopped. */
+  /** Feeds one input to the core and carries out the effects. Does nothing once the driver has stopped. */
   step(input: Input): Refusals {
     if (this.#stopped) return notLeading;
     if (input.type === "propose" && this.#queue.unwritten.sizeBytes >= maxUnwrittenBytes) return tooMuchUnwritten;
@@ -131,7 +131,7 @@ export class ConsensusDriver {
     });
   }
 
-  /** Sends and writes nothing more; resolves when the write under way has ended. */
+  /** Stops sending and writing. Resolves when the write in flight has finished. */
   async stop(): Promise<void> {
     this.#stopped = true;
     this.#timer?.cancel();
@@ -140,7 +140,7 @@ export class ConsensusDriver {
   }
 
   #handleEffects(effects: Effects): void {
-    // Writes are queued before the events are called: an event may step again, and its writes must come after.
+    // Queue the writes before calling any event handler: a handler may step again, and its writes must come later.
     if (this.#queue.push(effects)) this.#write();
     const { events } = this.#options;
     this.#lastAppended = effects.append.at(-1)?.index ?? this.#lastAppended;
@@ -171,7 +171,7 @@ export class ConsensusDriver {
     });
   }
 
-  /** Notes on disk that the log has again all that was promised, so that the next start may vote as usual. */
+  /** Persists that the lost entries are restored, so that the node can vote normally after its next start. */
   #persistAcksRecovered(): void {
     this.#lostAcks = this.#core.status().lostAcks;
     if (this.#lostAcks) return;
@@ -179,7 +179,7 @@ export class ConsensusDriver {
     this.#options.events.acksRecovered();
   }
 
-  /** A round of proposals: its last entry, or undefined when it was refused. */
+  /** Appends a batch of proposals. Returns the index of the last entry, or undefined if the batch was refused. */
   #append(commands: readonly Uint8Array[], proposers: readonly NodeId[]): LogIndex | undefined {
     const { refusedProposals } = this.step({ type: "propose", commands, proposers });
     return refusedProposals === undefined ? this.#lastAppended : undefined;
@@ -189,7 +189,7 @@ export class ConsensusDriver {
     this.#options.log.read(from, maxBytes).then(
       (entries) => this.step({ type: "entries-loaded", to, entries }),
       (error: unknown) => {
-        // After a stop the log may be closed during a read that is not awaited any more.
+        // After a stop, the log may be closed during this read, whose result is not needed.
         if (!this.#stopped) this.#fail(error);
       },
     );
@@ -211,7 +211,7 @@ export class ConsensusDriver {
     this.#writing = this.#writeAll().then(
       () => {
         this.#writing = undefined;
-        // Effects that were queued since the last check found a write under way, and wait.
+        // Writes that were queued after the last check did not start a loop, because this one was still active.
         if (this.#hasNewWrites) this.#write();
       },
       (error: unknown) => {
@@ -235,7 +235,7 @@ export class ConsensusDriver {
     }
   }
 
-  /** While the catalog has no room, entries wait, but votes do not. */
+  /** Takes the next write. Backpressure from the catalog holds back entries, but not votes. */
   #takeBatch(): WriteBatch | undefined {
     const backpressure = this.#queue.hasEntries ? this.#options.backpressure() : undefined;
     if (backpressure !== undefined && !this.#isBackpressured) {
@@ -264,7 +264,10 @@ export class ConsensusDriver {
     this.#batcher.synced(last.index);
   }
 
-  /** Keeps one timer. When the deadline moves, the old timer fires and sets the next, which is cheaper than replacing it. */
+  /**
+   * Keeps a single timer. If the deadline moves later, the old timer fires and rearms, which is cheaper than replacing
+   * it.
+   */
   #armTimer(): void {
     const { clock } = this.#options;
     const atMs = this.#core.deadlineMs;
@@ -275,13 +278,15 @@ export class ConsensusDriver {
       return;
     }
     const nowMs = clock.monotonicMs();
-    // A far deadline has usually moved by then, which is cheapest to find out on a beat.
+    // A distant deadline usually moves before it is reached. Checking is cheapest at an aligned time, when other timers
+    // fire.
     const { alignMs = Number.POSITIVE_INFINITY } = clock;
     const wakeMs = atMs - nowMs > alignMs ? atMs - (atMs % alignMs) : atMs;
     const delayMs = Math.max(0, Math.ceil(wakeMs - nowMs));
     const cancel = clock.after(delayMs, () => {
       this.#timer = undefined;
-      // Timers come before the network: after a pause, what has arrived meanwhile must not be taken for silence.
+      // Timers run before network I/O. After a pause, process the messages that arrived first, or peers would seem
+      // silent.
       if (clock.monotonicMs() - nowMs - delayMs >= stallThresholdMs) clock.defer(() => this.#tickIfDue());
       else this.#tickIfDue();
     });
@@ -293,7 +298,7 @@ export class ConsensusDriver {
     else this.#armTimer();
   }
 
-  /** Also called for a write that fails while this node stops: what was promised before may not be on disk. */
+  /** Also reports a write that fails during shutdown, because acknowledged data may not be on disk. */
   #fail(error: unknown): void {
     if (this.#failed) return;
     this.#failed = true;

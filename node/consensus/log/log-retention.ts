@@ -1,3 +1,8 @@
+/**
+ * Decides how far the Raft log can be trimmed. Applied entries are kept, within size limits, so that lagging members
+ * can catch up from the log instead of pulling a snapshot.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { type LogIndex, logIndex, type NodeId } from "../../base/ids.ts";
 import { votersOf } from "../../raft/configuration.ts";
@@ -6,20 +11,24 @@ import type { Configuration, LogPosition } from "../../raft/types.ts";
 import type { CatalogSpace } from "../../storage/types.ts";
 import type { Gossip } from "../types.ts";
 
-/** A node that will need this node's log. */
+/** The part of this node's log that another node will need. */
 export interface LogDemand {
   /** Entries after this one are needed. */
   readonly after: LogIndex;
-  /** Whether it is there, or was a moment ago, so that it gets on with what it lacks. */
+  /** Whether that node is up, or was very recently, and so is expected to catch up soon. */
   readonly isActive: boolean;
 }
 
-/** So long a node counts as present after its last sign of life: it may start on a catalog that it has just pulled. */
+/**
+ * A node counts as active for this long after it was last seen. It may be restarting on a catalog that it has just
+ * pulled.
+ */
 const restartGraceMs = 60_000;
 
 /**
- * What the other members still lack, as every node knows it, since any may lead next or be asked for its catalog. Who pulls one from a
- * peer may not have sent anything yet.
+ * The entries that the other members still need. Every node tracks this, because any node may become leader or serve a
+ * snapshot. While a peer serves a snapshot, the whole log is demanded, because the node that pulls it may not have sent
+ * a status yet.
  */
 export function logDemandsOf(
   peers: readonly NodeId[],
@@ -36,7 +45,9 @@ export function logDemandsOf(
   });
 }
 
-/** Up to where a majority has applied the log without `self`; 0: too few others are there. */
+/**
+ * The index up to which a majority has applied the log without counting `self`; 0 if too few other voters are alive.
+ */
 export function appliedByOthers(self: NodeId, configuration: Configuration, gossipOf: Gossip["of"]): LogIndex {
   const appliedBy = (node: NodeId) => {
     const peer = node === self ? undefined : gossipOf(node);
@@ -49,12 +60,16 @@ export function appliedByOthers(self: NodeId, configuration: Configuration, goss
 }
 
 export interface RetentionLimits {
-  /** Entries kept in the log behind the applied one, for followers that are a little behind. */
+  /** How many applied entries to keep for followers that lag slightly. */
   readonly keepEntries: number;
-  /** For a node that is present the log is kept up to so many bytes, or up to so many times the size of the catalog. */
+  /**
+   * For an active peer, the log is kept up to this size or this multiple of the catalog's size, whichever is larger.
+   */
   readonly activePeerBytes: number;
   readonly activePeerCatalogRatio: number;
-  /** For one that is away, up to this share of the catalog: with more to read, it is better off with the catalog. */
+  /**
+   * For an absent peer, the log is kept up to this fraction of the catalog's size. Beyond that, a snapshot is cheaper.
+   */
   readonly awayPeerCatalogRatio: number;
 }
 
@@ -63,25 +78,26 @@ export interface LogRetentionOptions extends RetentionLimits {
   readonly diskUsage: () => Promise<CatalogSpace>;
 }
 
-/** A position where the log may be trimmed, and the bytes applied up to there since the start of this process. */
+/** A position at which the log may be trimmed, with the bytes that this process had applied up to it. */
 interface TrimPoint {
   readonly position: LogPosition;
   readonly bytesThrough: number;
 }
 
-/** Trimming delays other writes of the log, so it is done in pieces. */
+/** Trimming delays other log writes, so each trim is limited to this many entries. */
 const maxTrimmedEntries = 32_768;
 const trimPointsPerWindow = 64;
 
 /**
- * How much of the log is kept behind the durable catalog. It never takes more room than is left free beside it.
+ * The retention policy for entries that are durable in the catalog. They never occupy more than the remaining free
+ * space.
  *
  *   ── trimmed ──┤ what other members lack  │ keepEntries │
  *                └── bounded: beyond that a node pulls the catalog ──► durable
  */
 export class LogRetention {
   readonly #options: LogRetentionOptions;
-  /** Ends of applied batches, oldest first. */
+  /** The ends of applied batches, oldest first. */
   #trimPoints: TrimPoint[] = [];
   #appliedBytes = 0;
 
@@ -89,7 +105,7 @@ export class LogRetention {
     this.#options = options;
   }
 
-  /** Entries of `sizeBytes` up to `position` are applied. */
+  /** Records that a batch of `sizeBytes`, ending at `position`, was applied. */
   applied(position: LogPosition, sizeBytes: number): void {
     this.#appliedBytes += sizeBytes;
     const spacingEntries = this.#options.keepEntries / trimPointsPerWindow;
@@ -98,12 +114,15 @@ export class LogRetention {
       this.#trimPoints.push({ position, bytesThrough: this.#appliedBytes });
   }
 
-  /** Everything up to `durable` is durable in the catalog: up to where the log is to be trimmed now, if at all. */
+  /**
+   * The position up to which the log should be trimmed now, if any. `durable` is the last index that is durable in the
+   * catalog.
+   */
   async trimThrough(durable: LogIndex): Promise<LogPosition | undefined> {
     const { keepEntries, activePeerBytes, activePeerCatalogRatio, awayPeerCatalogRatio, demands, diskUsage } =
       this.#options;
     const measured = await diskUsage().catch(() => undefined);
-    if (measured === undefined) return undefined; // the next sync asks again
+    if (measured === undefined) return undefined; // retried at the next sync
     const { catalogBytes, freeBytes } = measured;
     const activePeerFloor = this.#lastIndexOlderThan(
       Math.min(freeBytes, Math.max(activePeerBytes, activePeerCatalogRatio * catalogBytes)),
@@ -117,7 +136,7 @@ export class LogRetention {
     return this.#trimPoints.splice(0, firstKept < 0 ? this.#trimPoints.length : firstKept).at(-1)?.position;
   }
 
-  /** The last entry with so many bytes of the log behind it; 0: the log has less. */
+  /** The last trim point that is followed by at least `sizeBytes` of log; 0 if the log is smaller. */
   #lastIndexOlderThan(sizeBytes: number): number {
     const last = this.#trimPoints.findLast(({ bytesThrough }) => this.#appliedBytes - bytesThrough >= sizeBytes);
     return last?.position.index ?? 0;

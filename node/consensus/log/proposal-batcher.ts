@@ -1,22 +1,27 @@
+/**
+ * Batches proposed commands on the Raft leader, so that many commands share one append, one message per follower and
+ * one disk sync per node.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { Coalescer } from "../../base/flow/coalescer.ts";
 import type { LogIndex, NodeId } from "../../base/ids.ts";
 
-/** Has the core append the commands of these nodes; returns the last entry's index, or undefined when they were refused. */
+/** Appends the commands through the core. Returns the index of the last entry, or undefined if they were refused. */
 type Append = (commands: readonly Uint8Array[], proposers: readonly NodeId[]) => LogIndex | undefined;
 
 /**
- * Commands reach the leader's log in rounds:
+ * The cycle of a batch:
  *
- *   gathered ──► one append ──► one message to each follower, one sync on each node ──► committed
+ *    queued ───► one append ──► one message to each follower, one sync on each node ──► committed
  *       ▲                                                                                 │
- *       └────────────────────── what came meanwhile is the next round ◄───────────────────┘
+ *       └─────────────── commands queued in the meantime form the next batch ◄────────────┘
  *
- * A round costs about the same however many commands share it. So they are gathered while a round is under way, and then for
- * some turns of the event loop. A single command on an idle leader does not wait.
+ * A batch costs about the same regardless of its size. So commands are queued while a batch is in flight, and for a few
+ * more event loop ticks after that. A single command on an idle leader does not wait.
  *
- * Followers may be far away. When this node's own disk has the round and a majority has not, the next one begins after
- * `pipelineDelayMs`, so that several rounds are under way at once.
+ * Followers may have high latency. If the leader has synced a batch but a majority has not, the next batch starts after
+ * `pipelineDelayMs`, so that several batches are in flight at once.
  */
 export class ProposalBatcher {
   readonly #clock: Clock;
@@ -27,13 +32,13 @@ export class ProposalBatcher {
   #proposers: NodeId[] = [];
   #queuedBytes = 0;
   #isFlushScheduled = false;
-  /** The last entry of the newest round while that is under way. */
+  /** The last index of the newest batch, while that batch is in flight. */
   #inFlightIndex: LogIndex | undefined;
-  /** When this node's disk had that round. */
+  /** When this node synced that batch. */
   #syncedMs: number | undefined;
   #cancelPipelineTimer: (() => void) | undefined;
 
-  /** Commands of `maxBatchBytes` begin a round of their own at once. */
+  /** The queue is flushed at once when it reaches `maxBatchBytes`. */
   constructor(clock: Clock, maxBatchBytes: number, append: Append) {
     this.#clock = clock;
     this.#coalescer = new Coalescer(clock);
@@ -41,7 +46,7 @@ export class ProposalBatcher {
     this.#append = append;
   }
 
-  /** Commands for this round or the next. */
+  /** Queues commands for the next batch. */
   add(commands: readonly Uint8Array[], proposer: NodeId): void {
     if (!this.#proposers.includes(proposer)) this.#proposers.push(proposer);
     for (const command of commands) {
@@ -53,25 +58,28 @@ export class ProposalBatcher {
     else this.#armPipelineTimer();
   }
 
-  /** This node's disk has everything up to `index`. */
+  /** Records that this node has synced the log up to `index`. */
   synced(index: LogIndex): void {
     if (this.#inFlightIndex === undefined || index < this.#inFlightIndex) return;
     this.#syncedMs ??= this.#clock.monotonicMs();
     this.#armPipelineTimer();
   }
 
-  /** A majority has everything up to `index`. */
+  /** Records that the log is committed up to `index`. */
   committed(index: LogIndex): void {
     if (this.#inFlightIndex !== undefined && index >= this.#inFlightIndex) this.finishBatch();
   }
 
-  /** The round is over: it is committed, or this node does not lead any more. */
+  /**
+   * Stops waiting for the batch in flight, because it is committed, leadership changed or the pipeline delay has
+   * passed.
+   */
   finishBatch(): void {
     this.#clearInFlight();
     if (this.#queued.length > 0) this.#scheduleFlush();
   }
 
-  /** Sets a timer only when commands wait: a lone write needs none. */
+  /** Sets a timer only if commands are queued, so that a single write needs none. */
   #armPipelineTimer(): void {
     if (this.#syncedMs === undefined || this.#queued.length === 0 || this.#cancelPipelineTimer !== undefined) return;
     const remainingMs = this.#syncedMs + pipelineDelayMs - this.#clock.monotonicMs();

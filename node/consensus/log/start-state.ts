@@ -1,3 +1,7 @@
+/**
+ * Reads the Raft core's initial state from the log and the catalog at startup, and reconciles the two if they disagree.
+ */
+
 import { type LogIndex, logIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { readMeta } from "../../catalog/apply/apply.ts";
@@ -21,20 +25,22 @@ export type StartState = Pick<
   | "acknowledged"
 >;
 
-/** Whether the log continues the catalog without a gap; otherwise the catalog must be installed from a peer first. */
+/** Whether the log continues the catalog without a gap. If not, a catalog must first be installed from a peer. */
 export function catalogReachesLog(catalog: CatalogStore, log: LogStore): boolean {
   return readMeta(catalog).applied.index >= log.recovered.base.index;
 }
 
-/** Reads the state on disk, and resets a log that ends before the catalog's last entry, or contradicts it. */
+/**
+ * Reads the state on disk. Resets the log if it ends before the catalog's last applied entry or contradicts that entry.
+ */
 export async function readStartState(catalog: CatalogStore, log: LogStore): Promise<StartState> {
   const { applied, configuration } = readMeta(catalog);
   const { lostAcks, promised: acknowledged, base, termRuns, lastIndex, commitIndex } = log.recovered;
-  // Otherwise the entries between them are lost.
+  // Otherwise the entries between the catalog and the log would be missing.
   invariant(base.index <= applied.index, () => `log base ${base.index} after applied ${applied.index}`);
   const hardState = await raiseTermTo(applied, log);
   if (!logContains(log, applied)) {
-    // Applied entries are committed, so a log without them is older or damaged, and the catalog covers all of it.
+    // Applied entries are committed, so a log that lacks them is outdated or damaged, and the catalog supersedes it.
     await log.reset(applied);
     const empty = { logBase: applied, termRuns: [], entries: [], lastIndex: applied.index, commitIndex: applied.index };
     return { hardState, configuration, applied: applied.index, lostAcks, acknowledged, ...empty };
@@ -55,8 +61,8 @@ export async function readStartState(catalog: CatalogStore, log: LogStore): Prom
 }
 
 /**
- * A log may not end in a later term than its node's, but a catalog that a peer has just sent may: then the term is
- * raised.
+ * Raises the node's term to that of the last applied entry. A catalog that was just pulled from a peer can be in a
+ * later term than the node, but the log must not be.
  */
 async function raiseTermTo({ term }: LogPosition, log: LogStore): Promise<HardState> {
   const { hardState } = log.recovered;

@@ -1,14 +1,19 @@
+/**
+ * Queues the Raft core's pending log writes in order, and merges them into batches that share one sync (group commit).
+ * Also holds the messages that must wait for those writes.
+ */
+
 import { isDeepStrictEqual } from "node:util";
 import type { LogIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Effects, Entry, Envelope, HardState } from "../../raft/types.ts";
 import { depthOf, type QueueDepth } from "../queue-depth.ts";
 
-/** What one sync makes durable, and the messages that may leave after it. */
+/** The data that one sync makes durable, and the messages that may be sent after it. */
 export interface WriteBatch {
   readonly hardState: HardState | undefined;
   readonly append: readonly Entry[];
-  /** The new commit index; undefined: unchanged. */
+  /** The new commit index; undefined if unchanged. */
   readonly commitIndex: LogIndex | undefined;
   readonly messages: readonly Envelope[];
 }
@@ -22,27 +27,26 @@ interface QueuedWrite {
 
 const maxBatchEntries = 4096;
 
-/** The effects of steps that wait to be written, in order. All that wait are written together. */
 export class WriteQueue {
   #queue: QueuedWrite[] = [];
   #unwritten: QueueDepth = { count: 0, sizeBytes: 0 };
 
-  /** Entries that are not written yet, including those in batches under way. */
+  /** Entries that are not written yet, including those in batches in flight. */
   get unwritten(): QueueDepth {
     return this.#unwritten;
   }
 
-  /** Whether entries wait. */
+  /** Whether any log entries are queued. */
   get hasEntries(): boolean {
     return this.#queue.some(({ append }) => append.length > 0);
   }
 
-  /** False when the step has nothing to write, and no message that waits for a write. */
+  /** Queues the writes of a step. Returns false if there was nothing to write and no message to hold back. */
   push(effects: Pick<Effects, "hardState" | "append" | "commitIndex" | "messagesAfterSync">): boolean {
     const { hardState, append, commitIndex, messagesAfterSync } = effects;
     const needsWrite = hardState !== undefined || append.length > 0;
     if (!needsWrite && messagesAfterSync.length === 0) return false;
-    // While the disk hangs, the same answer to each heartbeat would pile up here.
+    // Drop duplicates: while the disk is stalled, identical responses to each heartbeat would pile up.
     const messages = messagesAfterSync.filter((queued) => needsWrite || !this.#isQueued(queued));
     if (!needsWrite && messages.length === 0) return false;
     // The commit index alone is not worth a write.
@@ -52,14 +56,14 @@ export class WriteQueue {
     return true;
   }
 
-  /** The commit index is to be written, even alone. */
+  /** Queues a write of the commit index by itself. */
   pushCommitIndex(commitIndex: LogIndex): void {
     this.#queue.push({ hardState: undefined, append: [], commitIndex, messages: [] });
   }
 
   /**
-   * Merges what waits into one sync, but never across a rewrite, because acknowledged entries must have been written.
-   * Without `acceptsEntries`, entries and all that comes after them wait; only votes go ahead.
+   * Merges queued writes into one batch. A batch never spans a log rewrite, because acknowledged entries must really
+   * have been written. If `acceptsEntries` is false, entries and everything behind them stay queued, except votes.
    */
   take(acceptsEntries: boolean): WriteBatch | undefined {
     if (!acceptsEntries && this.#queue[0] !== undefined && this.#queue[0].append.length > 0) return this.#takeVote();
@@ -82,15 +86,15 @@ export class WriteQueue {
     }
   }
 
-  /** Entries of a batch that was taken are on disk. */
+  /** Records that the entries of a taken batch are on disk. */
   written(entries: readonly Entry[]): void {
     this.#adjustDepth(entries, -1);
   }
 
   /**
-   * Takes the newest term and vote, and the messages with votes, out of everything that waits. They may go ahead of
-   * entries: a vote promises nothing about entries that its voter has not acknowledged yet (Raft §5.4.1 compares logs
-   * as they were when it was given).
+   * Extracts the newest hard state and all vote messages from the queue. They may overtake entries, because a vote
+   * guarantees nothing about entries that the voter has not acknowledged yet (Raft §5.4.1 compares the logs as of the
+   * time of the vote).
    */
   #takeVote(): WriteBatch | undefined {
     const hardState = this.#queue.findLast((queued) => queued.hardState !== undefined)?.hardState;

@@ -1,17 +1,20 @@
+/**
+ * Detects that this node runs on an older copy of its data directory, which lacks votes and acknowledgements. The node
+ * counts its hard-state writes. Running peers remember the count, and report it back when the node reconnects.
+ */
+
 import type { Incarnation } from "../../base/ids.ts";
 import type { AckCounter } from "../../peers/streams/node-status.ts";
 import type { DataDirectory } from "../../storage/types.ts";
 
 /**
- * Recognises an older copy of this node's data directory, which lacks votes and acknowledgements. The number of writes
- * of the hard state shows how far they have come; peers remember it while they run, and report it when the node
- * connects again:
+ * The exchange:
  *
- *   n1 ──promises: 90──► n2        n1 ◄──heard promises: 90── n2
- *                                  70 found on disk: an older copy, though the group has heard of no later start
+ *   n1 ──writes: 90──► n2          n1 ◄──last seen: 90── n2
+ *                                  70 found on disk: an older copy, although the cluster knows of no later start
  *
- * After a start the node reports its number to a peer only after it has received the peer's. So the first number that it
- * receives is of former starts, and an older copy does not make its peers forget.
+ * After a start, the node sends its count to a peer only once it has received the count that the peer remembers. So the
+ * first count that it receives comes from an earlier start, and an older copy cannot overwrite what the peers remember.
  */
 export class AckWatermark {
   readonly #incarnation: Incarnation;
@@ -22,12 +25,12 @@ export class AckWatermark {
     this.#directory = directory;
   }
 
-  /** As they are on disk now. */
+  /** The count that is on disk now. */
   get current(): AckCounter {
     return { incarnation: this.#incarnation, writes: this.#directory.hardStateWrites.now };
   }
 
-  /** Whether a peer remembers more writes than were found on this disk. */
+  /** Whether a peer remembers more writes than this node found on its disk at startup. */
   isBehind(rememberedByPeer: AckCounter | undefined): boolean {
     const { found } = this.#directory.hardStateWrites;
     return rememberedByPeer?.incarnation === this.#incarnation && rememberedByPeer.writes > found;

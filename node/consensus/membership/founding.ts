@@ -1,18 +1,19 @@
 /**
- * How a node comes into its group, without a vote and without trusting an empty disk.
+ * First start of a node: founds a new cluster together with the other seeds (the nodes in the configuration), or joins
+ * an existing one. It needs no election, and never trusts an empty disk.
  *
- *   blank ──claim──► claimed: the incarnation is durable, peers may hear of it
+ *   blank ──claim──► claimed: the incarnation is durable and may be announced to peers
  *     claimed ──hellos from every seed──► the roster: all seeds with their incarnations
- *     claimed ──a group with this incarnation──► as it was founded: its first roster; changed since: join it
- *     claimed ──a group that has not──► wait until an operator adds this node
- *   roster ──found──► every seed writes the same first catalog, at index 1 of term 1
- *   group  ──join───► the directory is bound to it; the catalog comes from a peer
- *   restored: like claimed, but every seed brings the same backup, and it becomes the first catalog; a group that runs
- *     already is never given up for it
+ *     claimed ──a cluster lists this incarnation──► unchanged since founding: use its first roster; otherwise join
+ *     claimed ──a cluster does not list it──► wait until an operator adds this node
+ *   roster  ──found──► every seed writes the same first catalog, at index 1 of term 1
+ *   cluster ──join───► the directory is bound to the cluster; the catalog comes from a peer
+ *   restored: like claimed, but every seed has the same backup, which becomes the first catalog; a backup never
+ *     replaces a running cluster
  *
- * The first start needs every seed once, so that all found the group with the same roster, and by rules that all of them
- * know. A node whose disk was emptied later has a new incarnation, meets peers that know the old one, and refuses to start:
- * so it cannot vote twice.
+ * Founding needs every seed to be up once, so that all use the same roster and a level that all of them support. A node
+ * whose disk is emptied later gets a new incarnation. Its peers know the old one, so it refuses to start and cannot
+ * vote twice.
  */
 import { createHash } from "node:crypto";
 import { formatAddress } from "../../base/addresses.ts";
@@ -29,25 +30,25 @@ import type { Hello, Roster } from "../../peers/calls/hello.ts";
 
 export interface FoundingOptions {
   readonly clusterName: string;
-  /** This node, in the incarnation that its claimed directory gave it. */
+  /** This node, with the incarnation of its claimed directory. */
   readonly self: MemberInfo;
-  /** The backup that this node's catalog came from; undefined: it brings none. */
+  /** The backup that this node's catalog was restored from, if any. */
   readonly restored?: BackupId | undefined;
   /** Every node of the configuration. */
   readonly seeds: readonly { readonly id: NodeId; readonly peer: Address }[];
-  /** The highest level that this node follows; that of its build if left out. */
+  /** The highest level that this node supports. Defaults to the level of this build. */
   readonly level?: number;
   readonly hello: (address: Address) => Promise<Hello>;
-  /** Sets what this node answers to a hello. */
+  /** Sets this node's response to a hello. */
   readonly setHello: (hello: Hello) => void;
-  /** Called with what is waited for, at each attempt. */
+  /** Called after each attempt with the reason why the node is still waiting. */
   readonly onWaiting: (reason: string) => void;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly signal: AbortSignal;
 }
 
-/** How a node without a group begins. */
+/** How a node that has no cluster yet proceeds. */
 export type FoundOrJoin =
   | { readonly type: "found"; readonly founding: Founding }
   | { readonly type: "join"; readonly roster: Roster };
@@ -57,10 +58,10 @@ const retryMs = 100;
 const logIntervalMs = 5000;
 
 /**
- * Finds out how the group was founded, founds it with the other seeds, or waits until an operator adds this node. Rejects
- * with the signal's reason when it aborts.
- * @throws {DepositoError} `data-directory-foreign`: the peers know this node in another incarnation; `config-invalid`: they are
- *   others than the configuration says.
+ * Finds an existing cluster or founds one with the other seeds. Waits for an operator if the cluster does not list this
+ * node. Rejects with the signal's reason on abort.
+ * @throws {DepositoError} `data-directory-foreign` if the peers know this node by another incarnation; `config-invalid`
+ * if the peers do not match the configuration.
  */
 export async function agreeOnFounding(options: FoundingOptions): Promise<FoundOrJoin> {
   const { clusterName, self, restored, clock, signal, level: localLevel = currentLevel } = options;
@@ -69,7 +70,8 @@ export async function agreeOnFounding(options: FoundingOptions): Promise<FoundOr
   const waitLog = createWaitLogger(options);
   for (;;) {
     signal.throwIfAborted();
-    // Only answers of this round count: a seed may have founded the group since an earlier one, and been emptied then.
+    // Use only this attempt's responses. Since an earlier attempt, a seed may have founded the cluster and then been
+    // emptied.
     const responses = await unlessAborted(signal, Promise.all(otherSeeds.map((seed) => sendHello(options, seed))));
     const hellos = responses.filter((response) => "self" in response);
     const roster = newestRoster(hellos.flatMap((hello) => hello.roster ?? []));
@@ -81,7 +83,7 @@ export async function agreeOnFounding(options: FoundingOptions): Promise<FoundOr
       const seen = new Map([self, ...hellos.map((hello) => hello.self)].map((fields) => [fields.id, fields]));
       const missing = options.seeds.filter(({ id }) => !seen.has(id)).map(({ id }) => id);
       const differing = hellos.filter((hello) => hello.restored !== restored).map((hello) => hello.self.id);
-      // Each would found a group of its own, which it could leave only with an emptied directory.
+      // Each node would found a separate cluster, which it could leave only by emptying its directory.
       const misnamed = hellos.find((hello) => (hello.clusterName ?? clusterName) !== clusterName);
       if (misnamed !== undefined) waitLog.misnamed(misnamed);
       else if (missing.length === 0 && differing.length === 0) {
@@ -97,12 +99,14 @@ export async function agreeOnFounding(options: FoundingOptions): Promise<FoundOr
   }
 }
 
-/** How a node introduces itself that has no catalog of a group yet. */
+/** The hello of a node that does not have a cluster's catalog yet. */
 export function blankHello(self: MemberInfo, restored?: BackupId, level = currentLevel): Hello {
   return { self, roster: undefined, restored, level };
 }
 
-/** Logs what is waited for: other seeds after a while, an operator at once; then from time to time. */
+/**
+ * Logs periodically why the node is waiting. A wait for an operator is logged at once, a wait for seeds after a delay.
+ */
 function createWaitLogger({ clusterName, self, onWaiting, clock, logger }: FoundingOptions) {
   let dueMs = clock.monotonicMs() + logIntervalMs;
   let isJoining = false;
@@ -114,14 +118,14 @@ function createWaitLogger({ clusterName, self, onWaiting, clock, logger }: Found
   };
   return {
     founding(missing: readonly NodeId[], errors: readonly string[]): void {
-      const reason = "first start: waiting for every node of the configuration";
-      onWaiting(`${reason}; ${missing.join(", ")} did not answer yet (${errors.join("; ")})`);
+      const reason = "first start: waiting for every node in the configuration";
+      onWaiting(`${reason}; no response yet from ${missing.join(", ")} (${errors.join("; ")})`);
       if (isDue()) logger.info({ missing, errors }, reason);
     },
     differing(nodes: readonly NodeId[]): void {
       const reason =
-        `first start: ${nodes.join(", ")} bring another catalog than this node, or none: ` +
-        "restore all of them from one backup, or none";
+        `first start: this node and ${nodes.join(", ")} were not restored from the same backup; ` +
+        "restore all nodes from one backup, or none of them";
       onWaiting(reason);
       if (isDue()) logger.warn({ nodes }, reason);
     },
@@ -135,7 +139,7 @@ function createWaitLogger({ clusterName, self, onWaiting, clock, logger }: Found
     joining({ clusterName: cluster }: Roster): void {
       if (!isJoining) dueMs = Number.NEGATIVE_INFINITY;
       isJoining = true;
-      const reason = `not in the group yet: ${addNodeHint(self)}`;
+      const reason = `not in the cluster yet: ${addNodeHint(self)}`;
       onWaiting(reason);
       if (isDue()) logger.info({ cluster }, reason);
     },
@@ -144,10 +148,13 @@ function createWaitLogger({ clusterName, self, onWaiting, clock, logger }: Found
 
 /** Tells an operator how to add a node. */
 export function addNodeHint({ id, peer }: Pick<MemberInfo, "id" | "peer">): string {
-  return `add this node with POST /v1/cluster/nodes ${JSON.stringify({ id, peer })} on a node of the group`;
+  return `add this node with POST /v1/cluster/nodes ${JSON.stringify({ id, peer })} on any node of the cluster`;
 }
 
-/** Why there is no answer, while a seed gives none. @throws {DepositoError} `config-invalid`: it has another secret, or is another node. */
+/**
+ * Returns the seed's hello, or the error if the seed is unavailable.
+ * @throws {DepositoError} `config-invalid` if the seed has a different secret or a different node id.
+ */
 async function sendHello(
   { hello }: FoundingOptions,
   seed: { readonly id: NodeId; readonly peer: Address },
@@ -157,10 +164,10 @@ async function sendHello(
     if (response.self.id === seed.id) return response;
     throw new DepositoError(
       "config-invalid",
-      `${formatAddress(seed.peer)} is configured as ${seed.id}, but ${response.self.id} answers there`,
+      `${formatAddress(seed.peer)} is configured as ${seed.id}, but the node at that address is ${response.self.id}`,
     );
   } catch (error) {
-    // A node that ends as no member counts as removed, and is not started again.
+    // A node that exits with `not-a-member` is treated as removed and is not restarted, so use another code.
     if (hasCode(error, "not-a-member")) throw new DepositoError("config-invalid", error.message, { cause: error });
     if (!hasCode(error, "peer-unreachable") && !hasCode(error, "peer-refused")) throw error;
     return error;
@@ -174,21 +181,22 @@ function newestRoster(rosters: readonly Roster[]): Roster | undefined {
   );
 }
 
-/** How this node begins in an existing group; undefined while it has to be added. */
+/** Decides how this node enters an existing cluster; undefined until an operator has added it. */
 function decideFoundOrJoin(roster: Roster, options: FoundingOptions): FoundOrJoin | undefined {
   const { self, clusterName, restored } = options;
   if (roster.clusterName !== clusterName)
     throw new DepositoError(
       "config-invalid",
-      `this node is configured for the cluster ${clusterName}, but the nodes it names are of ${roster.clusterName}`,
+      `this node is configured for the cluster ${clusterName}, but its configured peers belong to ${roster.clusterName}`,
     );
   const member = roster.members.find(({ id }) => id === self.id);
-  // While the former incarnation of this id is leaving, this node waits for its place.
+  // If the previous incarnation of this id is still being removed, wait until the id is free.
   if (member === undefined || (member.incarnation !== self.incarnation && !isStaying(member))) return undefined;
   if (member.incarnation !== self.incarnation)
     throw new DepositoError("data-directory-foreign", foreignDirectoryMessage(roster, options));
-  // While nothing has changed since, the first catalog needs no other node: a seed that comes late writes it by itself.
-  // That roster has the node's first incarnation: one that was removed and added again since would take itself for removed.
+  // If the roster is unchanged since founding, a late seed can write the first catalog without any other node. That
+  // catalog lists the node's first incarnation, so a node that was removed and added again must join instead. Otherwise
+  // it would conclude that it has been removed.
   const founders = roster.members.filter(({ state }) => state !== "lost");
   const isFounder = member.life === Math.min(...founders.map(({ life }) => life));
   const levels = Array.from({ length: currentLevel }, (_, below) => currentLevel - below);
@@ -198,24 +206,25 @@ function decideFoundOrJoin(roster: Roster, options: FoundingOptions): FoundOrJoi
   return founding !== undefined && isFounder ? { type: "found", founding } : { type: "join", roster };
 }
 
-/** A running group has changes that the backup lacks, so it is never replaced by one. */
+/** A running cluster has changes that a backup lacks, so a backup never replaces it. */
 function foreignDirectoryMessage({ clusterId, clusterName }: Roster, { self, restored }: FoundingOptions): string {
   const reAddHint = `remove the node with DELETE /v1/cluster/nodes/${self.id}, start it, and add it again`;
   if (restored === undefined)
     return (
-      `node ${self.id} is a known member of ${clusterName}, but its data directory is new or was emptied: bring the old ` +
+      `node ${self.id} is a known member of ${clusterName}, but its data directory is new or was emptied: put the old ` +
       `directory back, or ${reAddHint}`
     );
   return (
-    `node ${self.id} was restored from a backup, but the group ${clusterId} runs, and knows it by another data directory. ` +
-    `Do not restore that group again: all that came since the backup would be lost. To take this node in, ${reAddHint}. ` +
-    "Only a group that is to be given up is stopped instead, every node of it"
+    `node ${self.id} was restored from a backup, but the cluster ${clusterId} is running and knows it by another data directory. ` +
+    `Do not restore that cluster again: all changes since the backup would be lost. To add this node, ${reAddHint}. ` +
+    "Only if you mean to abandon the running cluster, stop all of its nodes instead"
   );
 }
 
 /**
- * The same on every seed: sorted by id, and the group's id is a digest of everything, the backup included. So a late seed
- * can tell from the id by which rules the others began.
+ * Builds the founding record, identically on every seed. Members are sorted by id, and the cluster id is a digest of
+ * all inputs, including the backup. A late seed can therefore derive from the id at which level the cluster was
+ * founded.
  */
 export function createFounding(
   clusterName: string,
@@ -238,7 +247,8 @@ export function createFounding(
   ]);
   const levelPart = level === firstLevel ? [] : [level];
   const digest = createHash("sha256")
-    // The last part distinguishes catalogs whose indexes begin far above the backup's from older ones that continue them.
+    // "apart" distinguishes catalogs whose indexes start far above the backup's from older ones that continue its
+    // indexes.
     .update(JSON.stringify([clusterName, fields, ...(restored === undefined ? levelPart : [restored, "apart"])]))
     .digest("hex");
   const text = [8, 12, 16, 20, 32].map((end, i, ends) => digest.slice(ends[i - 1] ?? 0, end)).join("-");

@@ -1,3 +1,8 @@
+/**
+ * Keeps the latest status that each peer has sent, and when the peer was last seen. This is how a node decides which
+ * peers are alive.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
@@ -5,7 +10,7 @@ import type { Gossip } from "../types.ts";
 
 /** A node is alive while it is connected and has sent something within this time. */
 const livenessTimeoutMs = 2500;
-/** How long this node's own status is reused, because every deposit reads it several times. */
+/** How long the local status is cached, because every deposit reads it several times. */
 const localStatusCacheMs = 20;
 
 interface PeerEntry {
@@ -18,11 +23,10 @@ export interface GossipTableOptions {
   readonly self: NodeId;
   readonly clock: Clock;
   readonly isConnected: (node: NodeId) => boolean;
-  /** This node's present status. */
+  /** Builds this node's current status. */
   readonly buildLocalStatus: () => NodeStatus;
 }
 
-/** The last status of every node, and when the node last sent anything. */
 export class GossipTable implements Gossip {
   readonly #options: GossipTableOptions;
   readonly #peers = new Map<NodeId, PeerEntry>();
@@ -34,7 +38,7 @@ export class GossipTable implements Gossip {
     this.#startedMs = options.clock.monotonicMs();
   }
 
-  /** Any frame from a peer shows that it runs. */
+  /** Records that a frame arrived from the peer. Any frame proves that the peer is running. */
   markSeen(node: NodeId, status?: NodeStatus): void {
     const { clock } = this.#options;
     let entry = this.#peers.get(node);
@@ -45,7 +49,8 @@ export class GossipTable implements Gossip {
     entry.seenMs = clock.monotonicMs();
     entry.seenWallMs = clock.wallMs();
     if (status === undefined) return;
-    // After a start a node does not report its promises before its peers have told it the former ones.
+    // A restarted node omits its ack counter until it has received the remembered one (`AckWatermark`), so keep the old
+    // value.
     entry.status = status.promises === undefined ? { ...status, promises: entry.status?.promises } : status;
   }
 

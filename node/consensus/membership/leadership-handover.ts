@@ -1,3 +1,8 @@
+/**
+ * Transfers Raft leadership before this node shuts down. Skips the wait if too many voters are down to elect a
+ * successor, as when the whole cluster stops at once.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { isQuorum } from "../../raft/quorum.ts";
@@ -7,16 +12,15 @@ export interface LeadershipHandoverOptions {
   readonly self: NodeId;
   readonly clock: Clock;
   readonly raft: () => RaftStatus;
-  /** Asks the core to hand leadership to the voter with the longest log. */
+  /** Asks the core to transfer leadership to the most up-to-date voter. */
   readonly transfer: () => void;
-  /** Answers every request that waits for a majority, and refuses new ones. */
+  /** Fails every request that is waiting for a majority, and refuses new ones. */
   readonly rejectPending: () => void;
 }
 
-/** Hands leadership over before the node stops, without waiting where the whole group stops at once. */
 export class LeadershipHandover {
   readonly #options: LeadershipHandoverOptions;
-  /** Peers whose process is known to be gone. */
+  /** Peers whose process is known to be down. */
   readonly #downPeers = new Set<NodeId>();
   #isStopping = false;
   #onHandedOver: (() => void) | undefined;
@@ -25,7 +29,7 @@ export class LeadershipHandover {
     this.#options = options;
   }
 
-  /** Resolves when another node leads, when too many voters are gone for that, or after `timeoutMs`. */
+  /** Resolves when another node leads, when too many voters are down for an election, or after `timeoutMs`. */
   async run(timeoutMs: number): Promise<void> {
     const { self, clock, raft, transfer } = this.#options;
     this.#isStopping = true;
@@ -45,18 +49,18 @@ export class LeadershipHandover {
     this.#downPeers.delete(peer);
   }
 
-  /** The host of `peer` refused a connection: its process is gone. */
+  /** Records that the peer's host refused a connection, which means that its process is down. */
   peerRefused(peer: NodeId): void {
     this.#downPeers.add(peer);
     this.#abortIfNoQuorum();
   }
 
   leadershipChanged({ role, leader }: Leadership): void {
-    // Not before the new one leads: it may still need this node's vote.
+    // Wait until the successor leads, because it may still need this node's vote.
     if (role !== "leader" && leader !== undefined) this.#onHandedOver?.();
   }
 
-  /** Whether so many voters are not known to be gone that they could decide anything. */
+  /** Whether the voters that are not known to be down form a quorum. */
   get #hasMajority(): boolean {
     return isQuorum(this.#options.raft().configuration, (voter) => !this.#downPeers.has(voter));
   }

@@ -1,3 +1,11 @@
+/**
+ * Determines each member's incarnation from this node's Raft log, including entries that are not applied yet.
+ *
+ * A Raft configuration takes effect when it is appended, but lists only node ids. The catalog has the incarnations, but
+ * can lag far behind the log, for example after a power failure. With the catalog alone, a vote from a previous
+ * incarnation could count for the current one.
+ */
+
 import type { CommandId, LogIndex } from "../../base/ids.ts";
 import { type ClusterAtIndex, pendingMembers } from "../../catalog/apply/pending-members.ts";
 import { mayChangeMembers } from "../../catalog/commands/proposal-codec.ts";
@@ -5,25 +13,24 @@ import type { MemberRecord } from "../../catalog/model/types.ts";
 import type { Roster } from "../../peers/calls/hello.ts";
 import type { Entry } from "../../raft/types.ts";
 
-/** The members by the catalog, and up to which entry. */
+/** The membership according to the catalog, as of the index `applied`. */
 export interface AppliedMembership extends ClusterAtIndex {
   readonly applied: LogIndex;
 }
 
-/**
- * Which incarnation of each member takes part in consensus, by this node's own log. A configuration counts from its
- * append on, and has ids only. The catalog, which knows their incarnations, may be far behind the log, for example
- * after a power cut: by it alone, the vote of a former incarnation could count for the present one.
- */
+/** Tracks the members that unapplied entries add. */
 export class LogMembership {
   readonly #isRecentCommand: (id: CommandId) => boolean;
   readonly #windowEntries: number | undefined;
   #applied: AppliedMembership;
-  /** Entries that are not applied yet and may change members or configuration. */
+  /** Unapplied entries that may change the members or the configuration. */
   #pending: readonly Entry[];
   #added: readonly MemberRecord[] = [];
 
-  /** `unapplied`: the log beyond what the group is known at. `isKnown`: whether the catalog has a command already. */
+  /**
+   * `unapplied`: the log entries after `membership.applied`. `isKnown`: whether the catalog has already applied a
+   * command.
+   */
   constructor(
     membership: AppliedMembership,
     unapplied: readonly Entry[],
@@ -37,7 +44,7 @@ export class LogMembership {
     this.#recompute();
   }
 
-  /** The log goes on with these entries from the first of them on. */
+  /** Records appended entries, which replace the log from their first index on. */
   appended(append: readonly Entry[]): void {
     const from = append[0]?.index ?? Number.POSITIVE_INFINITY;
     const kept = this.#pending.filter(({ index }) => index < from);
@@ -47,7 +54,7 @@ export class LogMembership {
     this.#recompute();
   }
 
-  /** The catalog has applied the log up to `membership`. */
+  /** Records the catalog's membership after an apply. */
   applied(membership: AppliedMembership): void {
     this.#applied = { ...membership, level: membership.level ?? this.#applied.level };
     if (this.#pending.length === 0) return;
@@ -55,7 +62,7 @@ export class LogMembership {
     this.#recompute();
   }
 
-  /** The members by `roster`, with those that this log has added since in their newer incarnations. */
+  /** The members in `roster`, updated with the incarnations that this log has added since. */
   overlay(roster: Pick<Roster, "applied" | "members">): Roster["members"] {
     const added = this.#added.filter(({ life }) => life > roster.applied);
     if (added.length === 0) return roster.members;

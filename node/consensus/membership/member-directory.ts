@@ -1,3 +1,8 @@
+/**
+ * Tells the peer transport which nodes are members and at which address to reach each. Members come from the catalog.
+ * Addresses come from the configuration file, the roster and peers' announcements, and are tried in that order.
+ */
+
 import type { Incarnation, NodeId } from "../../base/ids.ts";
 import type { Address, MemberInfo } from "../../catalog/model/types.ts";
 import type { PeerDirectory } from "../../peers/peer-directory.ts";
@@ -6,18 +11,17 @@ import type { NodeIdentity } from "../../storage/types.ts";
 
 export interface MemberDirectoryOptions {
   readonly self: () => NodeIdentity;
-  /** The addresses in this node's configuration file, which are tried before those of the roster, so that nodes can move. */
+  /** The addresses in this node's configuration file. They are tried before the roster's, so that nodes can move. */
   readonly configured: readonly { readonly id: NodeId; readonly peer: Address }[];
-  /** The members by the catalog; undefined while there is none. */
+  /** The members according to the catalog; undefined while this node has no catalog. */
   readonly members: () => readonly MemberInfo[] | undefined;
 }
 
-/** The peers: members by the catalog, with addresses by the configuration file. */
 export class MemberDirectory implements PeerDirectory, AddressBook {
   readonly #options: MemberDirectoryOptions;
-  /** Where each member was looked for in vain since it was last looked for everywhere. */
+  /** The addresses that have failed for each member. Reset once all of its addresses have failed. */
   readonly #failedAddresses = new Map<NodeId, readonly Address[]>();
-  /** Where each node last said that it is, and then where others last said so. */
+  /** For each node, the address that it last announced, followed by the addresses that others reported for it. */
   readonly #advertisedAddresses = new Map<NodeId, readonly Address[]>();
 
   constructor(options: MemberDirectoryOptions) {
@@ -36,7 +40,7 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
     return all.filter(({ id }) => id !== this.self.nodeId);
   }
 
-  /** Whether that node is found without a catalog too: it is where the configuration says. */
+  /** Whether `node` is at its configured address, so that it can be reached without a catalog. */
   isAtConfiguredAddress(node: NodeId): boolean {
     const configured = this.#options.configured.find(({ id }) => id === node);
     const found = this.peers().find(({ id }) => id === node);
@@ -49,7 +53,10 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
       this.#failedAddresses.set(node, [...missed, address]);
   };
 
-  /** Only of nodes that are not where the configuration of this one says: few are, and of too many for a handshake the last ones are told. */
+  /**
+   * The addresses to announce in a handshake: this node's own, and those that differ from the local configuration.
+   * There are usually few. If they do not all fit, the nodes learned of last are preferred.
+   */
   announcedAddresses(): readonly NodeAddress[] {
     const { configured } = this.#options;
     const { nodeId } = this.self;
@@ -85,7 +92,10 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
     return (members()?.some(({ id }) => id === node) ?? false) || configured.some(({ id }) => id === node);
   }
 
-  /** Each may be out of date: a node can move, and one that was removed can be added again on another machine. */
+  /**
+   * The first address that has not failed. Any of them may be outdated: a node can move, or be removed and added again
+   * on another machine.
+   */
   #addressOf(node: NodeId, configured: Address | undefined, rosterAddress: Address): Address {
     const candidates = [
       ...(configured ? [configured] : []),
@@ -99,7 +109,7 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
     return next ?? candidates[0] ?? rosterAddress;
   }
 
-  /** Present and former addresses of the group, including those of the configuration. */
+  /** The addresses of current members, and of configured nodes that are not members. */
   addresses(): readonly Address[] {
     const { configured } = this.#options;
     const known = this.peers();
@@ -108,8 +118,8 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
   }
 
   /**
-   * Without a catalog the incarnations are unknown. Then every configured node that proves the secret is admitted: this node
-   * only pulls a catalog from it, whose digest is checked, and serves none itself.
+   * Without a catalog, incarnations are unknown, so any configured node that proves the secret is admitted. This is
+   * safe because this node then only pulls a catalog, verifies its digest, and serves none itself.
    */
   isMember(nodeId: NodeId, incarnation: Incarnation): boolean {
     const { configured, members } = this.#options;
@@ -123,6 +133,6 @@ function isSameAddress(one: Address, other: Address): boolean {
   return one.host === other.host && one.port === other.port;
 }
 
-/** What a message of a handshake has room for besides the rest of it. */
+/** The space that a handshake message has left for addresses. */
 const maxAdvertisedBytes = 6 * 1024;
 const maxAddressesPerNode = 3;

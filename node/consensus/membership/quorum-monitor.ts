@@ -1,3 +1,8 @@
+/**
+ * Alerts the operator when there is no leader and waiting will not help: either the other nodes refuse this node, or
+ * too many voters have lost log entries to elect a leader.
+ */
+
 import { type Clock, repeatEvery } from "../../base/clock.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
@@ -12,18 +17,18 @@ export interface QuorumMonitorOptions {
   readonly logger: Logger;
   readonly raft: () => RaftStatus;
   readonly gossipOf: Gossip["of"];
-  /** Why the other nodes refuse this one, where they do. */
+  /** Why the other nodes refuse this node, if they do. */
   readonly refusal: () => string | undefined;
 }
 
 const pollIntervalMs = 1000;
-/** So long a leader may be unknown without meaning trouble. */
+/** How long the node may be without a leader before it raises an alert. */
 const leaderlessGraceMs = 5000;
 const logIntervalMs = 60_000;
 
 /**
- * Detects why there is no leader, where waiting does not help: the other nodes refuse this one, or the quorum is lost for good. A voter whose log lost promised entries cannot lead, and votes only for one that has
- * them. When a majority lost some and no leader is elected, the nodes that have them are down or gone: an operator must act.
+ * A voter that lost acknowledged entries cannot lead, and votes only for a candidate that has them. If a majority has
+ * lost entries and no leader is elected, the nodes that still have them must be down or gone.
  */
 export class QuorumMonitor {
   readonly #options: QuorumMonitorOptions;
@@ -36,7 +41,7 @@ export class QuorumMonitor {
     this.#options = options;
   }
 
-  /** What is wrong with the group that only an operator can mend, and what to do; undefined: nothing known. */
+  /** A problem that only an operator can fix, with instructions; undefined if none is known. */
   get operatorAlert(): string | undefined {
     return this.#operatorAlert;
   }
@@ -69,16 +74,16 @@ export class QuorumMonitor {
     const { raft, refusal } = this.#options;
     if (raft().leader !== undefined) return undefined;
     const refused = refusal();
-    if (refused !== undefined) return `no leader is known, since the other nodes refuse this one: ${refused}`;
+    if (refused !== undefined) return `no leader is known, because the other nodes refuse this node: ${refused}`;
     const damagedVoters = this.#votersBlockingQuorum();
     return (
       damagedVoters &&
-      `no node can be elected: ${damagedVoters.join(", ")} lost entries of their logs that they had promised to keep, and ` +
-        `too few other voters are left to say what stood there. ${disasterRecoveryHint}`
+      `no node can be elected: ${damagedVoters.join(", ")} lost log entries that they had acknowledged, and ` +
+        `too few other voters remain to recover them. ${disasterRecoveryHint}`
     );
   }
 
-  /** The voters that lost promised entries, if the others are no majority. */
+  /** The voters that lost acknowledged entries, if the remaining voters are not a quorum. */
   #votersBlockingQuorum(): readonly NodeId[] | undefined {
     const { self, raft, gossipOf } = this.#options;
     const { configuration, lostAcks } = raft();
@@ -88,6 +93,6 @@ export class QuorumMonitor {
   }
 }
 
-/** The same words wherever a majority is damaged, so that they are found in the manual. */
+/** Shared by all messages about a damaged majority, so that they point to the same section of the manual. */
 export const disasterRecoveryHint =
-  'Restore the group from a backup, or from the directory of the node that has most: see "When a majority is damaged" in docs/operations.md';
+  'Restore the cluster from a backup, or from the data directory of the most up-to-date node: see "When a majority is damaged" in docs/operations.md';

@@ -1,3 +1,8 @@
+/**
+ * Decides whether this node is ready for client requests. It becomes ready once it has applied everything that the
+ * leader had committed when it joined, and stays ready unless it is cut off from the majority.
+ */
+
 import { repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
@@ -5,7 +10,7 @@ import { QuorumMonitor, type QuorumMonitorOptions } from "./quorum-monitor.ts";
 
 export interface ReadinessOptions extends QuorumMonitorOptions {
   readonly barrier: () => Promise<void>;
-  /** Whether this node is connected to so many voters that they are a majority with it. Other members may be away. */
+  /** Whether this node and the voters that it is connected to form a majority. Other members may be down. */
   readonly hasMajority: () => boolean;
   readonly isInstalling: () => boolean;
   readonly signal: AbortSignal;
@@ -13,19 +18,15 @@ export interface ReadinessOptions extends QuorumMonitorOptions {
 
 const retryMs = 1000;
 const pollIntervalMs = 1000;
-/** So long a leader may be unknown or out of reach, as during an election, before clients are better served elsewhere. */
+/** How long the leader may be unknown or unreachable, as during an election, before clients should use another node. */
 const leaderlessGraceMs = 5000;
 
-/**
- * Whether the node should get requests: once it has applied what the leader had committed when it joined, and as long as it is not cut off
- * from the majority.
- */
 export class Readiness {
   readonly #options: ReadinessOptions;
   readonly #quorumMonitor: QuorumMonitor;
   readonly #caughtUp = Promise.withResolvers<void>();
   #hasCaughtUp = false;
-  /** When a leader was last known and within reach. */
+  /** When a leader was last known and reachable. */
   #leaderSeenMs: number;
 
   constructor(options: ReadinessOptions) {
@@ -34,17 +35,19 @@ export class Readiness {
     this.#leaderSeenMs = options.clock.monotonicMs();
   }
 
-  /** What only an operator can mend in this group, and how; undefined where no such thing is known. */
+  /** A problem that only an operator can fix, with instructions; undefined if none is known. */
   get operatorAlert(): string | undefined {
     return this.#quorumMonitor.operatorAlert;
   }
 
-  /** Resolves once the node should get requests; never if it is stopped before. */
+  /** Resolves once the node has caught up. Never resolves if the node stops first. */
   get caughtUp(): Promise<void> {
     return this.#caughtUp.promise;
   }
 
-  /** Resolves when the node has caught up, or is stopped; the group's health is watched until it is stopped. */
+  /**
+   * Resolves when the node has caught up or is stopped. Monitoring of leader and quorum continues until the node stops.
+   */
   async start(): Promise<void> {
     const { clock, barrier, hasMajority, signal } = this.#options;
     this.#quorumMonitor.start();
@@ -66,7 +69,7 @@ export class Readiness {
     if (this.#hasCaughtUp) this.#caughtUp.resolve();
   }
 
-  /** Why the node should not get requests; empty when it should. */
+  /** Why the node is not ready; empty if it is. */
   get reasons(): readonly string[] {
     if (this.operatorAlert !== undefined) return [this.operatorAlert];
     const reasons: string[] = [];
@@ -82,7 +85,10 @@ export class Readiness {
     if (this.#isLeaderReachable) this.#leaderSeenMs = this.#options.clock.monotonicMs();
   }
 
-  /** Heartbeats come on the leader's connection, and requests leave on this node's own, which alone may be refused. */
+  /**
+   * Knowing the leader is not enough. Heartbeats arrive on the connection that the leader opened, but requests use this
+   * node's outgoing connection, which can be refused independently.
+   */
   get #isLeaderReachable(): boolean {
     const { raft, gossipOf } = this.#options;
     const { leader } = raft();

@@ -1,3 +1,8 @@
+/**
+ * Learns of membership changes that this node missed while it was away, including its own removal. While no leader is
+ * known, it polls all known nodes for a newer roster (member list).
+ */
+
 import { type Clock, repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { ClusterId, Incarnation, LogIndex, NodeId } from "../../base/ids.ts";
@@ -8,26 +13,26 @@ import { removedError } from "./member-list.ts";
 
 export interface RosterWatchOptions {
   readonly self: { readonly id: NodeId; readonly incarnation: Incarnation };
-  /** The group as this node has applied it. */
+  /** The roster as this node has applied it. */
   readonly localRoster: () => Roster;
-  /** The members by a roster, in the incarnations that this node's log has. */
+  /** The members of a roster, updated with the incarnations in this node's log. */
   readonly membersByLog: (roster: Roster) => Roster["members"];
   readonly hasLeader: () => boolean;
-  /** Where other nodes of the group may be. */
+  /** The addresses at which other nodes of the cluster may be reachable. */
   readonly addresses: () => readonly Address[];
   readonly hello: (address: Address) => Promise<Hello>;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Called with `not-a-member` once it is known that this node was removed, and with any bug. */
+  /** Called with `not-a-member` when this node turns out to be removed, and with any unexpected error. */
   readonly onFatal: (error: unknown) => void;
 }
 
 const pollIntervalMs = 1000;
 
 /**
- * The members of the group, also after changes that this node has missed. A node that was away would refuse members that were
- * added meanwhile, who alone may be able to bring it up to date. So without a leader it asks every node it knows for a newer
- * roster, and uses that until its own catalog has come as far. If the roster lacks this node, it was removed.
+ * With an outdated roster, a node would refuse newly added members, which may be the only ones that can bring it up to
+ * date. So it uses a peer's newer roster until its own catalog catches up. If that roster lacks this node, the node was
+ * removed.
  */
 export class RosterWatch {
   readonly #options: RosterWatchOptions;
@@ -51,14 +56,17 @@ export class RosterWatch {
     this.#cancel();
   }
 
-  /** By the newest roster there is, or by the log where that is newer. */
+  /** The members according to the newest known roster, or to the log where that is newer. */
   members(): readonly MemberInfo[] {
     const local = this.#options.localRoster();
     if (this.#newerRoster !== undefined && this.#newerRoster.applied <= local.applied) this.#newerRoster = undefined;
     return this.#options.membersByLog(this.#newerRoster ?? local);
   }
 
-  /** Why every node that answers refuses this one, as with another secret; undefined where one does not, or a leader is known. */
+  /**
+   * Why all responding nodes refuse this node, for example because of a different secret. Undefined if any node accepts
+   * it, or a leader is known.
+   */
   get refusal(): string | undefined {
     return this.#options.hasLeader() ? undefined : this.#refusal;
   }
@@ -81,7 +89,7 @@ export class RosterWatch {
   async #queryPeers(): Promise<void> {
     const refusals: string[] = [];
     let isAccepted = false;
-    // Each answer counts at once: a paused node must not delay the others.
+    // Handle each response as it arrives, so that a paused node does not delay the others.
     const queries = this.#options.addresses().map(async (address) => {
       const response = await this.#sendHello(address);
       if (response instanceof DepositoError) {
@@ -111,18 +119,18 @@ export class RosterWatch {
     if (!roster.members.some(({ id, incarnation }) => id === self.id && incarnation === self.incarnation))
       throw removedError(self.id, roster.clusterName);
     this.#newerRoster = roster;
-    logger.info({ applied: roster.applied, members: roster.members.map(({ id }) => id) }, "heard of a newer roster");
+    logger.info({ applied: roster.applied, members: roster.members.map(({ id }) => id) }, "received a newer roster");
   }
 }
 
 interface RemovalWatchOptions extends Pick<RosterWatchOptions, "self" | "addresses" | "hello" | "clock" | "logger"> {
   readonly clusterId: ClusterId;
   readonly clusterName: string;
-  /** The last entry at which this node is known to have been a member. */
+  /** The last log index at which this node is known to have been a member. */
   readonly lastMemberIndex: LogIndex;
 }
 
-/** Finds out whether a node without a usable catalog was removed from the group. */
+/** Detects that a node without a usable catalog was removed from the cluster. */
 export class RemovalWatch implements Disposable {
   readonly #removed = new AbortController();
   readonly #rosters: RosterWatch;

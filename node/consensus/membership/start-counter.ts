@@ -1,17 +1,21 @@
+/**
+ * Detects that a node runs on an older copy of its data directory, such as a restored disk snapshot, which lacks votes
+ * and replicas that other nodes rely on. Each start has a number that is encoded in the node's reports. An older copy
+ * reuses a number that the cluster has already seen.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { LogIndex, NodeId } from "../../base/ids.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
 import { readLastReport } from "../../catalog/tables/read-rows.ts";
 import type { AcceptedReport } from "../../peers/streams/node-status.ts";
 
-/** Positions of one start: far more than there can be. */
+/** The report positions reserved for each start; far more than one start can use. */
 const positionsPerStart = 2 ** 30;
 
 /**
- * The number of this start among all of the data directory; starts without any report, or refused by peers, do not
- * count. Its reports have higher positions than those of earlier starts. An older copy of the directory, such as a
- * restored snapshot, is recognised by a number that the group knows already; it lacks votes and replicas that others
- * rely on.
+ * Numbers the starts of a data directory, so that each start's reports have higher positions than earlier ones. A start
+ * does not count if it makes no report or the peers refuse it.
  */
 export class StartCounter {
   readonly #startNumber: number;
@@ -19,7 +23,7 @@ export class StartCounter {
   #persisted: Promise<void> | undefined;
   #reportCount = 0;
 
-  /** `persistIncrement` makes the next start's higher number durable. */
+  /** `persistIncrement` durably stores a higher number for the next start. */
   constructor(startNumber: number, persistIncrement: () => Promise<void>) {
     this.#startNumber = startNumber;
     this.#persistIncrement = persistIncrement;
@@ -33,8 +37,8 @@ export class StartCounter {
   }
 
   /**
-   * Whether the group's last report of this membership came from a later start, or from another start with the same
-   * number.
+   * Whether the last report that the cluster accepted in this membership epoch came from a later start, or from a
+   * different start with the same number.
    */
   isOlderThan(last: AcceptedReport | undefined, life: LogIndex): boolean {
     if (last?.life !== life) return false;
@@ -49,10 +53,13 @@ interface AppliedCatalog {
   readonly applied: LogIndex;
 }
 
-/** The last accepted report of each node, as far as this node has applied. */
+/** Looks up the last accepted report of each node in the local catalog. */
 export class LastReports {
   readonly #replication: AppliedCatalog;
-  /** Kept for the time without a catalog: without the last report an older copy of a data directory could vote. */
+  /**
+   * Also serves while the catalog is unavailable. Without the last report, an older copy of a data directory could
+   * vote.
+   */
   readonly #cache = new Map<NodeId, { readonly applied: LogIndex; readonly report: AcceptedReport | undefined }>();
 
   constructor(replication: AppliedCatalog) {
@@ -67,14 +74,14 @@ export class LastReports {
         this.#cache.set(node, { applied, report: last && { life: last.life, position: last.position, applied } });
       }
     } catch (error) {
-      // It was found damaged, or is closed already.
+      // The catalog is damaged or already closed; use the cached report.
       if (!(error instanceof DepositoError)) throw error;
     }
     return this.#cache.get(node)?.report;
   }
 }
 
-/** Whether a peer that has applied as much does not know the last report that the group accepted from this node. */
+/** Whether a peer lacks this node's last accepted report, although it has applied at least as much of the log. */
 export function peerLostReport(peerReport: AcceptedReport | undefined, last: AcceptedReport | undefined): boolean {
   if (peerReport?.applied === undefined || last?.applied === undefined || peerReport.life !== last.life) return false;
   return peerReport.applied >= last.applied && peerReport.position < last.position;
@@ -83,17 +90,17 @@ export function peerLostReport(peerReport: AcceptedReport | undefined, last: Acc
 export function staleDirectoryError(node: NodeId): DepositoError {
   return new DepositoError(
     "data-directory-foreign",
-    `the data directory of node ${node} is an older copy: the group has heard of more than it knows of. Put the newest directory back; ` +
-      `where that is gone, remove the node with DELETE /v1/cluster/nodes/${node}, start it with an empty directory, and add it again`,
+    `the data directory of node ${node} is an older copy: the cluster has seen later activity from this node. Put the newest directory back; ` +
+      `if it is gone, remove the node with DELETE /v1/cluster/nodes/${node}, start it with an empty directory, and add it again`,
   );
 }
 
-/** The group has lost changes that a majority had acknowledged, and this directory may be the only one that has them. */
+/** The cluster has lost changes that a majority had acknowledged, and this directory may hold the only copy. */
 export function lostChangesError(node: NodeId): DepositoError {
   return new DepositoError(
     "data-directory-foreign",
-    `the group has lost changes that the data directory of node ${node} holds: most of its voters run on older copies of theirs. Nothing is ` +
-      "changed here. To keep those changes, begin again from this directory, as after the damage of a majority; to give them up, " +
+    `the cluster has lost changes that the data directory of node ${node} holds: most voters run on older copies of their directories. This directory ` +
+      "was not modified. To keep those changes, run disaster recovery from this directory, as for a damaged majority; to discard them, " +
       `remove the node with DELETE /v1/cluster/nodes/${node}, start it with an empty directory, and add it again`,
   );
 }

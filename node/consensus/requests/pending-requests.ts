@@ -1,3 +1,8 @@
+/**
+ * Holds this node's proposals and reads while they wait for a majority and for the local apply. Routes consensus events
+ * to the `Proposer` and the `ReadBarrier`.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import type { LogIndex } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
@@ -11,13 +16,13 @@ import { ReadBarrier } from "./read-barrier.ts";
 export interface PendingRequestsOptions {
   readonly clock: Clock;
   readonly random: RandomSource;
-  /** How often this node was started: makes read positions unique. */
+  /** How many times this node has started. Makes read positions unique across restarts. */
   readonly boots: number;
   readonly timeoutMs: number;
   readonly applied: () => LogIndex;
-  /** Sends proposals to the leader, if there is one; may lose them. */
+  /** Sends proposals to the leader, if there is one. Delivery is not guaranteed. */
   readonly submit: (proposals: readonly Uint8Array[]) => void;
-  /** Bytes that still wait for the link to the leader. */
+  /** The bytes that are still queued for sending to the leader. */
   readonly queuedBytes: () => number;
   /** Starts a read in the core. */
   readonly requestReadIndex: (position: number) => void;
@@ -27,7 +32,6 @@ const maxPositionsPerBoot = 2 ** 30;
 const maxPendingBytes = 32 << 20;
 const maxWaitingReads = 65_536;
 
-/** Changes and reads of this door that wait for a majority, and for this node's own apply. */
 export class PendingRequests implements Pick<DriverEvents, "readsConfirmed" | "readsRefused"> {
   readonly #proposer: Proposer;
   readonly #reads: ReadBarrier;
@@ -50,7 +54,7 @@ export class PendingRequests implements Pick<DriverEvents, "readsConfirmed" | "r
     return this.#reads.waiting;
   }
 
-  /** As `Proposer.propose`. */
+  /** See `Proposer.propose`. */
   propose(proposal: ProposalRequest, settle: (result: ProposalResult) => void): void {
     this.#proposer.propose(proposal, settle);
   }
@@ -67,13 +71,13 @@ export class PendingRequests implements Pick<DriverEvents, "readsConfirmed" | "r
     this.#reads.refused(positions);
   }
 
-  /** There is another leader than before. */
+  /** Resends pending proposals and refused reads to the new leader. */
   leaderChanged(): void {
     this.#proposer.resubmit();
     this.#reads.retry();
   }
 
-  /** The connection to the leader is back; what was sent on the former one may be lost. */
+  /** Resends pending proposals, which may have been lost with the previous connection to the leader. */
   leaderReconnected(): void {
     this.#proposer.resubmit();
   }
@@ -83,7 +87,7 @@ export class PendingRequests implements Pick<DriverEvents, "readsConfirmed" | "r
     this.#reads.appliedAdvanced();
   }
 
-  /** Answers every request that waits for a majority here, and refuses new ones. */
+  /** Fails every request that is waiting for a majority, and refuses new ones. */
   rejectAll(): void {
     this.#proposer.stop();
     this.#reads.stop();

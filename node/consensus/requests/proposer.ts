@@ -1,3 +1,9 @@
+/**
+ * Submits this node's commands to the Raft leader, and returns each outcome once this node has applied the command. A
+ * proposal can be lost or reach several leaders, so it is resubmitted until its id appears in an applied entry. The
+ * catalog deduplicates by id, so each command takes effect only once.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { type CommandId, type LogIndex, newCommandId } from "../../base/ids.ts";
@@ -12,12 +18,14 @@ export interface ProposerOptions {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly timeoutMs: number;
-  /** Beyond this many bytes of unanswered proposals, no more are taken. */
+  /** New proposals are refused while this many bytes of proposals are pending. */
   readonly maxPendingBytes: number;
   readonly applied: () => LogIndex;
-  /** Sends encoded proposals to the leader, at most `maxSubmitBytes` of them or a single one; may lose them. */
+  /**
+   * Sends encoded proposals to the leader: at most `maxSubmitBytes`, or a single proposal. Delivery is not guaranteed.
+   */
   readonly submit: (proposals: readonly Uint8Array[]) => void;
-  /** Bytes that still wait for the link to the leader; they leave in the order in which they were submitted. */
+  /** The bytes that are still queued for sending to the leader. They are sent in the order of submission. */
   readonly queuedBytes: () => number;
 }
 
@@ -29,36 +37,30 @@ interface Waiter {
 
 interface Pending {
   readonly command: Command;
-  /** The command is repeated under the same id. */
+  /** Whether the requester supplied the id, which must then stay the same on every retry. */
   readonly hasGivenId: boolean;
-  /** More than one where a client retries at this node. */
+  /** More than one if a client retries on this node. */
   readonly waiters: Waiter[];
   readonly deadlineMs: number;
   id: CommandId;
   bytes: Uint8Array;
-  /** When it is submitted again, and the wait after that. */
+  /** When the proposal is next resubmitted. `backoffMs` is the current interval. */
   dueMs: number;
   backoffMs: number;
-  /** The bytes of all that was submitted up to its last copy. */
+  /** The value of `#submittedBytes` just after this proposal was last submitted. */
   throughBytes: number;
 }
 
 /**
- * A proposal without an outcome is submitted again after this time, then after twice as long, and so on, so that a slow log
- * does not get ever more copies to write.
+ * The initial delay before a proposal without an outcome is resubmitted. It doubles each time, so that a slow log is
+ * not flooded with duplicates.
  */
 const resubmitMs = 1000;
-/** Well below what one frame between nodes may hold. */
+/** Well below the size limit of a peer frame. */
 const maxSubmitBytes = 1 << 20;
-/** The estimated memory of a pending proposal besides its bytes. */
+/** The estimated memory overhead of a pending proposal, in addition to its encoded bytes. */
 const overheadBytes = 1024;
 
-/**
- * The door's side of the log: proposes commands exactly once and answers from this node's own apply.
- *
- * A proposal may be lost on the way or reach several leaders; it is submitted until its id is seen among the applied
- * entries. The catalog's window of recent ids makes the copies harmless.
- */
 export class Proposer {
   readonly #options: ProposerOptions;
   readonly #pending = new Map<CommandId, Pending>();
@@ -79,16 +81,20 @@ export class Proposer {
   }
 
   /**
-   * Calls `settle` once, with the outcome or the error: `no-quorum` after the timeout: the command may still happen, or never;
-   * `upload-aborted` when the request was given up before it was sent: it never happens.
-   * @throws {DepositoError} `no-quorum` when this node is stopping; `too-many-requests` when too much waits already;
-   *   `invalid-request` when the command is beyond the limits of the codec. It never happens then.
+   * Calls `settle` exactly once, with the outcome or an error. After `no-quorum` (timeout), the command may or may not
+   * take effect. After `upload-aborted` (the request was aborted before the command was sent), it never does.
+   * @throws {DepositoError} `no-quorum` if this node is stopping; `too-many-requests` if too many proposals are
+   * pending; `invalid-request` if the command exceeds the codec's limits. In these cases the command never takes
+   * effect.
    */
   propose(proposal: ProposalRequest, settle: Waiter["settle"]): void {
     const { clock, timeoutMs, applied, maxPendingBytes } = this.#options;
-    if (this.#stopped) throw new DepositoError("no-quorum", "this node is stopping; ask another node");
+    if (this.#stopped) throw new DepositoError("no-quorum", "this node is stopping; retry on another node");
     if (this.#pendingBytes >= maxPendingBytes)
-      throw new DepositoError("too-many-requests", `${this.#pending.size} changes wait for a majority already`);
+      throw new DepositoError(
+        "too-many-requests",
+        `${this.#pending.size} changes are already waiting for a majority; retry later`,
+      );
     const givenId = proposal.requester?.id;
     const id = givenId ?? newCommandId(this.#options.random);
     const waiter = { isAborted: proposal.requester?.isAborted, settle };
@@ -110,13 +116,13 @@ export class Proposer {
     this.#track(pending);
   }
 
-  /** This node has applied the command. */
+  /** Settles a proposal that this node has applied, or proposes it again if it had expired. */
   applied(id: CommandId, outcome: Outcome): void {
     const pending = this.#pending.get(id);
     if (pending === undefined) return;
     this.#remove(pending);
     if (outcome.type === "refused" && outcome.code === "expired") {
-      // This node applies every entry in order and would have seen an earlier copy, so the command never happened.
+      // This node applies every entry in order and would have seen an earlier copy, so the command never took effect.
       if (!pending.hasGivenId) pending.id = newCommandId(this.#options.random);
       pending.bytes = reencodeProposal({ id: pending.id, basis: this.#options.applied(), command: pending.command });
       this.#track(pending);
@@ -125,14 +131,14 @@ export class Proposer {
     }
   }
 
-  /** A leader has become known: everything unanswered goes to it at once. */
+  /** Resends all pending proposals at once. Called when a leader becomes known or reconnects. */
   resubmit(): void {
     const all = this.#dropAborted([...this.#pending.values()]);
     for (const pending of all) this.#setBackoff(pending, resubmitMs);
     this.#send(all);
   }
 
-  /** Gives up all that waits, and refuses whatever comes. */
+  /** Fails all pending proposals, and refuses new ones. */
   stop(): void {
     this.#stopped = true;
     this.#cancelResubmit?.();
@@ -157,20 +163,20 @@ export class Proposer {
     this.#unsent.push(pending);
     if (this.#unsent.length > 1) return;
     this.#options.clock.defer(() => {
-      // After a pause, the process learns only in this turn of the event loop that clients have left.
+      // Check only now: after a pause, the process learns of disconnected clients during this event loop tick.
       const proposals = this.#dropAborted(this.#unsent);
       this.#unsent = [];
       if (!this.#stopped) this.#send(proposals);
     });
   }
 
-  /** Gives up the proposals that no request waits for any more, and returns the others. */
+  /** Drops the proposals whose requests have all been aborted, and returns the rest. */
   #dropAborted(proposals: readonly Pending[]): readonly Pending[] {
     return proposals.filter((pending) => {
-      if (this.#pending.get(pending.id) !== pending) return false; // settled since it was gathered
+      if (this.#pending.get(pending.id) !== pending) return false; // settled since it was queued
       if (pending.waiters.some(({ isAborted }) => isAborted?.() !== true)) return true;
       this.#remove(pending);
-      settle(pending, new DepositoError("upload-aborted", "the client went away"));
+      settle(pending, new DepositoError("upload-aborted", "the client disconnected"));
       return false;
     });
   }
@@ -182,7 +188,8 @@ export class Proposer {
     const nowMs = clock.monotonicMs();
     const all = [...this.#pending.values()];
     const sentBytes = this.#submittedBytes - queuedBytes();
-    // What has not left is not lost, so its wait begins at the next look at the earliest.
+    // A proposal that is still in the send queue cannot be lost, so its backoff starts at the next check at the
+    // earliest.
     for (const pending of all)
       if (pending.throughBytes > sentBytes) pending.dueMs = nowMs + resubmitMs + pending.backoffMs;
     const due = this.#dropAborted(all.filter(({ dueMs }) => dueMs <= nowMs));
@@ -196,7 +203,7 @@ export class Proposer {
     pending.dueMs = this.#options.clock.monotonicMs() + backoffMs;
   }
 
-  /** Sends many at a time, but not more bytes than fit into one frame. */
+  /** Sends the proposals in batches that each fit into one frame. */
   #send(proposals: readonly Pending[]): void {
     let part: Uint8Array[] = [];
     let partBytes = 0;
@@ -215,7 +222,7 @@ export class Proposer {
     if (part.length > 0) this.#options.submit(part);
   }
 
-  /** One timer for all proposals, set for the next one that is due. */
+  /** Rejects the proposals that have timed out, and sets the shared timer for the next deadline. */
   #rejectExpired(): void {
     const { clock } = this.#options;
     this.#cancelDeadline = undefined;
@@ -229,7 +236,7 @@ export class Proposer {
       this.#cancelDeadline = clock.after(nextMs - nowMs, () => this.#rejectExpired());
   }
 
-  #reject(pending: Pending, reason = `no majority of voters answered within ${this.#options.timeoutMs} ms`): void {
+  #reject(pending: Pending, reason = `no majority of voters responded within ${this.#options.timeoutMs} ms`): void {
     this.#remove(pending);
     settle(pending, unknownOutcomeError(reason));
   }
@@ -242,6 +249,6 @@ function settle({ waiters }: Pending, result: ProposalResult): void {
 function unknownOutcomeError(reason: string): DepositoError {
   return new DepositoError(
     "no-quorum",
-    `${reason}; it may have happened or not: ask again, a repeated request is safe`,
+    `${reason}; the change may or may not have been applied, and it is safe to retry the request`,
   );
 }

@@ -1,3 +1,8 @@
+/**
+ * Makes reads of the local catalog linearizable (ReadIndex, Raft §6.4). The leader records its commit index, and a
+ * majority confirms that it still leads. The barrier resolves once this node has applied the log up to that index.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { LogIndex } from "../../base/ids.ts";
@@ -14,25 +19,22 @@ export interface ReadBarrierOptions {
   readonly timeoutMs: number;
   /** Readers beyond this number are refused at once. */
   readonly maxWaiting: number;
-  /** The first position of this process; grows with every start of the node, so no position is used twice. */
+  /** The first read position of this process. It grows with every start of the node, so no position is reused. */
   readonly firstPosition: number;
   /** Starts a read in the core. */
   readonly requestReadIndex: (position: number) => void;
   readonly applied: () => LogIndex;
 }
 
-/** A refused read is repeated after this time, or as soon as a leader is known. */
+/** A refused read is retried after this delay, or as soon as a leader is known. */
 const retryMs = 50;
 
 /**
- * Linearizable reads (Raft §6.4). The leader notes its commit index, and a majority then confirms that it still leads. The
- * barrier resolves once this node has applied everything up to that index.
+ * Only one ReadIndex request is in flight at a time. It covers all reads that were queued when it was sent.
  *
- *   gathering ──one question──► asked ──confirmed──► confirmed ──applied──► resolved
- *       ▲                         │
- *       └─────────refused─────────┘
- *
- * One question is under way at a time, for all reads that were waiting when it was sent.
+ *   queued ──one request──► in flight ──confirmed──► confirmed ──applied──► resolved
+ *     ▲                         │
+ *     └─────────refused─────────┘
  */
 export class ReadBarrier {
   readonly #options: ReadBarrierOptions;
@@ -40,7 +42,7 @@ export class ReadBarrier {
   /** All waiting reads, the oldest first. */
   readonly #readers = new Set<Reader>();
   #queued: Reader[] = [];
-  /** The question under way. */
+  /** The ReadIndex request in flight. */
   #inFlight: { readonly position: number; readonly readers: readonly Reader[] } | undefined;
   #confirmed: { readonly readIndex: LogIndex; readonly readers: readonly Reader[] }[] = [];
   #isSendScheduled = false;
@@ -53,18 +55,21 @@ export class ReadBarrier {
     this.#nextPosition = options.firstPosition;
   }
 
-  /** How many readers wait. */
+  /** The number of waiting readers. */
   get waiting(): number {
     return this.#readers.size;
   }
 
-  /** @throws {DepositoError} `no-quorum` after the timeout, `too-many-requests` when too many wait already. */
+  /** @throws {DepositoError} `no-quorum` after the timeout; `too-many-requests` if too many readers are waiting. */
   barrier(): Promise<void> {
     const { clock, timeoutMs, maxWaiting } = this.#options;
     if (this.#stopped) return Promise.reject(stoppingError());
     if (this.waiting >= maxWaiting)
       return Promise.reject(
-        new DepositoError("too-many-requests", `${this.waiting} readers of this node wait for a majority already`),
+        new DepositoError(
+          "too-many-requests",
+          `${this.waiting} reads on this node are already waiting for a majority; retry later`,
+        ),
       );
     return new Promise((resolve, reject) => {
       const reader = { deadlineMs: clock.monotonicMs() + timeoutMs, resolve, reject };
@@ -93,7 +98,7 @@ export class ReadBarrier {
     }
   }
 
-  /** Asks again at once after a refusal; called when a leader has become known. */
+  /** Retries refused reads at once. Called when a leader becomes known. */
   retry(): void {
     if (this.#cancelRetry === undefined) return;
     this.#cancelRetry();
@@ -113,7 +118,7 @@ export class ReadBarrier {
     for (const reader of readers) if (this.#readers.delete(reader)) reader.resolve();
   }
 
-  /** Refuses every read that waits, and every later one. */
+  /** Rejects all waiting reads, and all later ones. */
   stop(): void {
     this.#stopped = true;
     this.#cancelRetry?.();
@@ -122,7 +127,7 @@ export class ReadBarrier {
     this.#readers.clear();
   }
 
-  /** Asks at the end of this turn of the event loop, for all reads that came in it. */
+  /** Sends one request at the end of this event loop tick, for all reads that arrived during the tick. */
   #scheduleSend(): void {
     if (this.#isSendScheduled || this.#queued.length === 0) return;
     this.#isSendScheduled = true;
@@ -142,7 +147,7 @@ export class ReadBarrier {
     this.#options.requestReadIndex(position);
   }
 
-  /** The readers of that question; undefined if none of them waits any more. */
+  /** Removes and returns the readers of the request at `position`; undefined if that request is not in flight. */
   #takeInFlight(position: number): readonly Reader[] | undefined {
     if (this.#inFlight?.position !== position) return undefined;
     const { readers } = this.#inFlight;
@@ -150,7 +155,7 @@ export class ReadBarrier {
     return readers;
   }
 
-  /** One timer for all readers, set for the next one that is due. */
+  /** Rejects the readers that have timed out, and sets the shared timer for the next deadline. */
   #rejectExpired(): void {
     const { clock, timeoutMs } = this.#options;
     this.#cancelDeadline = undefined;
@@ -163,7 +168,7 @@ export class ReadBarrier {
       this.#readers.delete(reader);
       reader.reject(readTimeoutError(timeoutMs));
     }
-    // A question that no reader waits for any more must not delay the next one.
+    // A request whose readers have all timed out must not delay the next request.
     if (this.#inFlight?.readers.every((reader) => !this.#readers.has(reader))) this.#inFlight = undefined;
     this.#scheduleSend();
   }
@@ -172,10 +177,10 @@ export class ReadBarrier {
 function readTimeoutError(timeoutMs: number): DepositoError {
   return new DepositoError(
     "no-quorum",
-    `no majority of voters confirmed the read within ${timeoutMs} ms; try again, or ask another node`,
+    `no majority of voters confirmed the read within ${timeoutMs} ms; retry here or on another node`,
   );
 }
 
 function stoppingError(): DepositoError {
-  return new DepositoError("no-quorum", "this node is stopping; ask another node");
+  return new DepositoError("no-quorum", "this node is stopping; retry on another node");
 }

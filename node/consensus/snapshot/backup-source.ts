@@ -1,3 +1,8 @@
+/**
+ * Streams a consistent backup of this node's catalog. Only one backup runs at a time, because its frozen view keeps old
+ * LevelDB tables on disk.
+ */
+
 import { writeBackup } from "../../backup/write.ts";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
@@ -9,7 +14,6 @@ export interface BackupSourceOptions {
   readonly clock: Clock;
 }
 
-/** Hands out this node's catalog as a backup, to one reader at a time: a frozen view keeps old LevelDB tables on disk. */
 export class BackupSource {
   readonly #options: BackupSourceOptions;
   #isReading = false;
@@ -19,13 +23,14 @@ export class BackupSource {
   }
 
   /**
-   * The backup, in pieces of about 1 MiB; it has everything that was acknowledged before. Reading may stop at any piece.
-   * @throws {DepositoError} `too-many-requests` while another one is being read; `no-quorum`; `catalog-damaged`
+   * Yields the backup in chunks of about 1 MiB. It contains every change that was acknowledged before the read started.
+   * The reader may stop after any chunk.
+   * @throws {DepositoError} `too-many-requests` while another backup is being read; `no-quorum`; `catalog-damaged`
    */
   async *read(): AsyncGenerator<Buffer, void, void> {
     const { store, barrier, clock } = this.#options;
     if (this.#isReading)
-      throw new DepositoError("too-many-requests", "a backup of this node is being made already; try again later");
+      throw new DepositoError("too-many-requests", "a backup of this node is already running; try again later");
     this.#isReading = true;
     try {
       await barrier();

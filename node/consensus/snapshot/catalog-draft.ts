@@ -1,3 +1,8 @@
+/**
+ * The partly received catalog during a snapshot pull. It makes the transfer incremental: this node sends the digests of
+ * short key ranges that it already has, and the source sends only the ranges that differ.
+ */
+
 import { hasCode } from "../../base/errors.ts";
 import type { CatalogReader, Write } from "../../catalog/model/types.ts";
 import { type Digest, DigestAccumulator, digestHex, emptyDigest } from "../../catalog/tables/digest.ts";
@@ -6,25 +11,24 @@ import type { Row } from "../../catalog/tables/read-rows.ts";
 import type { HeldRange, SnapshotChunk } from "../../peers/types.ts";
 import type { CatalogInstaller } from "../../storage/types.ts";
 
-/** Some rows in a row that this node has, and need not be sent again where the source has the same. */
+/** Consecutive rows that this node already has. The source skips them if its own rows are identical. */
 interface LocalRange extends HeldRange {
   readonly rows: readonly Row[];
   readonly sum: Digest;
-  /** Whether they stand in the draft; else in the present catalog. */
+  /** True if the rows are in the draft, false if they are in the current catalog. */
   readonly isInDraft: boolean;
 }
 
-/** So small, because the changes of a busy group lie everywhere. */
+/** Ranges are small, because a busy cluster's changes are scattered across the key space. */
 const rangeBytes = 4 << 10;
 const windowBytes = 1 << 20;
 const pageRows = 256;
 
 /**
- * A catalog while it is pulled. What one source sent is kept for the next: each is told the digests of short ranges, and sends only those
- * that differ.
+ * Rows from one source are kept when the pull switches to another source. The key space during a pull:
  *
- *   ├── of this source ──┤── of former ones ──┤── of the present catalog ──┤ meta row: always sent
- *                        after                #writtenTo
+ *   ├── from this source ──┤── from earlier sources ──┤── from the current catalog ──┤ meta row: always sent
+ *                          after                      #writtenTo
  */
 export class CatalogDraft {
   readonly #createInstaller: () => Promise<CatalogInstaller>;
@@ -45,7 +49,7 @@ export class CatalogDraft {
     return (this.#installer ??= await this.#createInstaller());
   }
 
-  /** Nothing of it stays on disk. */
+  /** Deletes the draft from disk. */
   async discard(): Promise<void> {
     const installer = this.#installer;
     this.#installer = undefined;
@@ -53,7 +57,7 @@ export class CatalogDraft {
     await installer?.cancel();
   }
 
-  /** What there is after the key `after`, as far as it is worth one question. */
+  /** The local ranges after the key `after`, as many as one chunk request should cover. */
   async localRanges(after: Uint8Array): Promise<readonly LocalRange[]> {
     const isInDraft = Buffer.compare(after, this.#writtenTo) < 0;
     const reader = isInDraft ? this.#installer : this.#currentCatalog;
@@ -63,7 +67,7 @@ export class CatalogDraft {
     let from: Uint8Array = keyAfter(after);
     for (let sizeBytes = 0; sizeBytes < windowBytes; ) {
       const rows = await reader.range({ from, before, limit: pageRows }).catch((error: unknown) => {
-        // The present catalog only saves bytes: a bad sector in it must not keep its successor away.
+        // The current catalog is only read to save bandwidth, so a bad sector in it must not block its replacement.
         if (isInDraft || !hasCode(error, "storage-unreadable")) throw error;
         return [];
       });
@@ -76,7 +80,9 @@ export class CatalogDraft {
     return ranges;
   }
 
-  /** Makes the rows up to the end of `chunk` those of its source; the digest of those that this node had already. */
+  /**
+   * Makes the draft match the source up to the end of `chunk`. Returns the digest of the local rows that were reused.
+   */
   async applyChunk(
     { rows, same = [], through = rows.at(-1)?.key }: SnapshotChunk,
     localRanges: readonly LocalRange[],
@@ -102,7 +108,7 @@ export class CatalogDraft {
   }
 }
 
-/** The digest of the rows of both, which have none in common. */
+/** The combined digest of two disjoint sets of rows. */
 export function addDigests(one: Digest, other: Digest): Digest {
   const lane = (at: 0 | 1 | 2 | 3) => (one[at] + other[at]) % 2 ** 32;
   return [lane(0), lane(1), lane(2), lane(3)];

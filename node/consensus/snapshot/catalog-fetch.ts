@@ -1,3 +1,8 @@
+/**
+ * Pulls a newer catalog from a peer when a running node has fallen behind the leader's trimmed log. The new catalog
+ * takes effect when the node restarts on it.
+ */
+
 import { hasCode } from "../../base/errors.ts";
 import type { LogIndex, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -7,7 +12,10 @@ import type { Effects } from "../../raft/types.ts";
 import type { Gossip } from "../types.ts";
 import { pullSnapshot, type SnapshotPullOptions } from "./pull-snapshot.ts";
 
-/** What a node begins anew on: a newer catalog beside the present one, or none, where that leaves no room for another. */
+/**
+ * What the node restarts on: a newer catalog stored next to the current one, or no catalog if the disk cannot hold
+ * both.
+ */
 export interface CatalogReplacement {
   readonly meta: { readonly applied: { readonly index: LogIndex } };
   complete(): Promise<unknown>;
@@ -16,47 +24,47 @@ export interface CatalogReplacement {
 
 export interface CatalogFetchOptions
   extends Pick<SnapshotPullOptions, "self" | "peers" | "createInstaller" | "clock" | "logger" | "onTransfer"> {
-  /** What this node has applied. */
+  /** This node's current catalog. */
   readonly catalog: () => CatalogReader;
   readonly applied: () => LogIndex;
-  /** Each command is remembered for so many entries. */
+  /** A command's id is remembered for this many entries. */
   readonly commandWindowEntries: number;
   /** Nodes to pull from, best first. */
   readonly sources: (need: { readonly leader: NodeId; readonly minIndex: LogIndex }) => readonly NodeId[];
-  /** Up to where a majority has applied the log without this node; 0: too few others are there. */
+  /** The index up to which a majority has applied the log without counting this node; 0 if too few others are alive. */
   readonly appliedByOthers: () => LogIndex;
-  /** Whether this node finds that one without a catalog too. */
+  /** Whether `node` is at its configured address, so that it can be reached without a catalog. */
   readonly isAtConfiguredAddress: (node: NodeId) => boolean;
-  /** Makes this a node without a catalog, durably. */
+  /** Durably discards this node's catalog. */
   readonly dropCatalog: () => Promise<void>;
   readonly onFetched: (replacement: CatalogReplacement) => void;
   readonly onFatal: (error: unknown) => void;
 }
 
 /**
- * Gets a newer catalog from a peer while the node runs. It takes effect when the node begins anew. Where there is no room for it beside the
- * present one, that goes first, once nothing in it depends on this node.
+ * Runs one pull at a time. If the disk cannot hold two catalogs, the current one is discarded first, but only after a
+ * majority of other nodes has applied everything in it.
  */
 export class CatalogFetch {
   readonly #options: CatalogFetchOptions;
   readonly #stopping = new AbortController();
   #inFlight: Promise<void> | undefined;
   #isFetched = false;
-  /** The latest snapshot request of a leader. */
+  /** The latest snapshot request from a leader. */
   #need: SnapshotNeed | undefined;
 
   constructor(options: CatalogFetchOptions) {
     this.#options = options;
   }
 
-  /** Until the node begins anew. */
+  /** True from the start of a pull until the node restarts. */
   get isInFlight(): boolean {
     return this.#inFlight !== undefined || this.#isFetched;
   }
 
   /**
-   * The leader's log begins after what this node has, so it asks this node to pull a snapshot. It repeats that, and the
-   * wanted position may grow until the snapshot that is being pulled is too old.
+   * Handles the leader's request to pull a snapshot. The leader repeats the request, and the required position may grow
+   * until the snapshot being pulled is too old.
    */
   request(need: SnapshotNeed): void {
     if (this.#stopping.signal.aborted) return;
@@ -75,7 +83,7 @@ export class CatalogFetch {
     );
   }
 
-  /** Resolves once nothing is pulled any more. */
+  /** Aborts the pull, and resolves when it has ended. */
   async stop(reason: Error): Promise<void> {
     this.#stopping.abort(reason);
     await this.#inFlight;
@@ -95,17 +103,19 @@ export class CatalogFetch {
         if (hasCode(error, "not-enough-space")) this.#dropCatalogForSpace(source);
       },
     });
-    // The log may have brought the present one as far meanwhile.
+    // The current catalog may have caught up from the log during the pull.
     if (pulled.meta.applied.index <= applied()) return await pulled.cancel();
     this.#announceReplacement(pulled);
   }
 
-  /** The source has this catalog's last command: it was asked for that before anything was written. */
+  /**
+   * The source is known to have this catalog's last command, because the pull checks that before it writes anything.
+   */
   #dropCatalogForSpace(source: NodeId): void {
     const { appliedByOthers, applied, isAtConfiguredAddress, dropCatalog, logger } = this.#options;
     const meta = { applied: { index: appliedByOthers() } };
     if (this.#isFetched || meta.applied.index <= applied() || !isAtConfiguredAddress(source)) return;
-    logger.warn({ applied: applied() }, "no room for two catalogs: the outdated one goes first");
+    logger.warn({ applied: applied() }, "not enough space for two catalogs: discarding the outdated one first");
     this.#announceReplacement({ meta, complete: dropCatalog, cancel: async () => undefined });
   }
 
@@ -116,14 +126,14 @@ export class CatalogFetch {
 
   get #target(): { readonly leader: NodeId; readonly minIndex: LogIndex } {
     const need = this.#need;
-    invariant(need !== undefined, () => "a snapshot is pulled that is not needed");
+    invariant(need !== undefined, () => "a snapshot pull is running without a request from a leader");
     return { leader: need.from, minIndex: need.position.index };
   }
 }
 
 /**
- * Puts a successor in the place of the present one, which has `applied` and is not used any more. False where the log has brought that as
- * far meanwhile.
+ * Installs the replacement in place of the current catalog, which is at `applied` and must not be in use. If the
+ * current catalog has caught up in the meantime, cancels the replacement and returns false.
  */
 export async function installIfNewer(replacement: CatalogReplacement, applied: LogIndex | undefined): Promise<boolean> {
   const isNewer = applied === undefined || replacement.meta.applied.index > applied;
@@ -137,14 +147,15 @@ interface SourceRankingOptions {
   readonly self: NodeId;
   readonly leader: NodeId | undefined;
   readonly members: readonly NodeId[];
-  /** What a source must have applied. */
+  /** The index that a source must have applied. */
   readonly minIndex: LogIndex;
   readonly gossipOf: Gossip["of"];
 }
 
 /**
- * Nodes to pull a snapshot from, best first: followers that have applied enough, then the leader, which is busier, then
- * nodes that may be down or behind. Each node begins with another follower, so that two do not choose the same source.
+ * Ranks the nodes to pull a snapshot from: first followers that have applied enough, then the leader, which is busier,
+ * then nodes that may be down or behind. Each node starts with a different follower, so that two nodes do not choose
+ * the same source.
  */
 export function rankSnapshotSources({
   self,

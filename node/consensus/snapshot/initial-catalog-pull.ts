@@ -1,3 +1,8 @@
+/**
+ * Pulls a catalog from a peer at startup, for a node that has no usable one and so cannot take part in Raft yet. It
+ * keeps trying while any peer may have a catalog, and alerts the operator if all peers report that they have none.
+ */
+
 import type { DepositoError } from "../../base/errors.ts";
 import { logIndex, type NodeId } from "../../base/ids.ts";
 import { decodeProposal } from "../../catalog/commands/proposal-codec.ts";
@@ -14,10 +19,6 @@ export interface InitialCatalogPullOptions extends Omit<SnapshotPullOptions, "on
 
 const logIntervalMs = 60_000;
 
-/**
- * Gets a catalog for a node that has no usable one, before it takes part in the group. It waits as long as another node may
- * have one. When all have answered that they have none, an operator must act, and it says so.
- */
 export class InitialCatalogPull {
   readonly #options: InitialCatalogPullOptions;
   /** The last refusal of each source. */
@@ -39,20 +40,23 @@ export class InitialCatalogPull {
     });
   }
 
-  /** Why this node does not serve yet. */
+  /** Why this node is not ready yet. */
   get reasons(): readonly string[] {
     const answers = [...this.#refusals.values()].map(({ message }) => message);
     if (this.#noPeerHasCatalog)
-      return [`no node of the group has a usable catalog. ${disasterRecoveryHint}`, ...answers];
-    if (this.#wasRemoved) return [`not in the group any more: ${addNodeHint(this.#options.self)}`, ...answers];
-    return ["this node has no usable catalog and waits for one from a peer", ...answers];
+      return [`no node of the cluster has a usable catalog. ${disasterRecoveryHint}`, ...answers];
+    if (this.#wasRemoved) return [`not in the cluster any more: ${addNodeHint(this.#options.self)}`, ...answers];
+    return ["this node has no usable catalog and is waiting for one from a peer", ...answers];
   }
 
   get #noPeerHasCatalog(): boolean {
     return this.#options.sources().every((source) => this.#refusals.get(source)?.code === "no-catalog");
   }
 
-  /** This node was removed before it ever had a catalog: no node that answers knows it, until it is added again. */
+  /**
+   * Whether this node was removed before it ever had a catalog. Every reachable node then refuses it until it is added
+   * again.
+   */
   get #wasRemoved(): boolean {
     const answers = [...this.#refusals.values()].filter(({ code }) => code !== "peer-unreachable");
     return this.#options.minIndex() === 0 && answers.length > 0 && answers.every(({ code }) => code === "not-a-member");
@@ -72,7 +76,10 @@ export class InitialCatalogPull {
 const maxScannedEntries = 256;
 const maxScannedBytes = 16 << 20;
 
-/** The last command that the log of a node without a catalog is sure of; undefined where there is none near its committed end. */
+/**
+ * The last command that the log shows as committed, for a node without a catalog. Undefined if there is no command near
+ * the commit index.
+ */
 export async function lastCommittedCommand(
   log: {
     readonly recovered: Pick<LogStore["recovered"], "base" | "commitIndex">;
@@ -87,7 +94,7 @@ export async function lastCommittedCommand(
   if (last === undefined) return undefined;
   const proposal = decodeProposal(last.data);
   if (refuseExpired(proposal, last.index, windowEntries) !== undefined) return undefined;
-  // It may stand in the log before, too, where it counts; but not before its door made it.
+  // An earlier duplicate may be the copy that took effect, but no copy can precede the proposal's basis.
   const from = logIndex(proposal.basis + 1);
   return { id: proposal.id, from, through: last.index, windowEntries };
 }

@@ -1,3 +1,8 @@
+/**
+ * The receiving side of a snapshot transfer: downloads a peer's catalog in chunks and verifies its digest. Used at
+ * startup and by a running node that has fallen too far behind the log.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { sleep, unlessAborted } from "../../base/flow/abort.ts";
@@ -20,13 +25,18 @@ export interface SnapshotPullOptions {
   /** Nodes to pull from, best first; read again after each failure. */
   readonly sources: () => readonly NodeId[];
   readonly createInstaller: () => Promise<CatalogInstaller>;
-  /** The catalog that this node has: what is the same in it need not be sent. */
+  /** This node's current catalog. Rows that it shares with the source need not be sent. */
   readonly currentCatalog?: Pick<CatalogReader, "range"> | undefined;
-  /** The oldest useful position. When it grows beyond the snapshot that is being pulled, a newer one is pulled in its place. */
+  /**
+   * The lowest useful applied index. If it grows past the snapshot being pulled, a newer snapshot is pulled instead.
+   */
   readonly minIndex: () => LogIndex;
-  /** The incarnation that a snapshot must list; a source that lags behind may not have it yet. */
+  /** This node, which the snapshot must list in this incarnation. A lagging source may not list it yet. */
   readonly self: Pick<MemberInfo, "id" | "incarnation">;
-  /** The last command that this node knows to be committed. A source that remembers as far back must have it, too. */
+  /**
+   * The last command that this node knows to be committed. A source whose command window reaches that far back must
+   * have it too.
+   */
   readonly lastCommand?: KnownCommand | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -37,12 +47,12 @@ export interface SnapshotPullOptions {
   readonly onRefusal?: ((source: NodeId, error: DepositoError) => void) | undefined;
 }
 
-/** A command that the group has decided, at an entry between `from` and `through`. */
+/** A committed command whose log index is between `from` and `through`. */
 export interface KnownCommand {
   readonly id: CommandId;
   readonly from: LogIndex;
   readonly through: LogIndex;
-  /** Each command is remembered for so many entries. */
+  /** A command's id is remembered for this many entries. */
   readonly windowEntries: number;
 }
 
@@ -53,27 +63,27 @@ export interface SnapshotTransfer {
   readonly durationMs: number;
 }
 
-/** A complete, verified catalog on disk, not switched to yet. */
+/** A complete, verified catalog on disk that is not in use yet. */
 export interface PulledSnapshot {
   readonly meta: CatalogMeta;
-  /** Makes it this node's catalog, atomically. Nothing else may use the present one, nor the log. */
+  /** Atomically makes it this node's catalog. Neither the current catalog nor the log may be in use. */
   complete(): Promise<CatalogStore>;
-  /** Removes it. */
+  /** Deletes the pulled catalog. */
   cancel(): Promise<void>;
 }
 
 const retryMs = 200;
 const maxRetryMs = 5000;
-/** A source is left for another after so many broken connections in a row, and so long a time. */
+/** A source is abandoned after this many consecutive disconnects, once `reconnectTimeoutMs` has also passed. */
 const maxDisconnects = 5;
 const reconnectTimeoutMs = 10_000;
 
 /**
- * Pulls a catalog from the peers until one whole, new enough and with the right digest is on disk. Where a source fails, the next one sends
- * what differs from what it sent.
- * Rejects with the signal's reason when it aborts; then nothing stays on disk.
- * @throws {DepositoError} `data-directory-foreign`: the group is of a level that this build does not know, or has lost changes that this
- *   node has.
+ * Pulls from the peers until a complete, sufficiently recent catalog with the right digest is on disk. If a source
+ * fails, the next source sends only the rows that differ from those already received. On abort, rejects with the
+ * signal's reason and leaves nothing on disk.
+ * @throws {DepositoError} `data-directory-foreign` if the cluster is at a level that this build does not support, or
+ * has lost changes that this node has.
  */
 export async function pullSnapshot(options: SnapshotPullOptions): Promise<PulledSnapshot> {
   const draft = new CatalogDraft(options.createInstaller, options.currentCatalog);
@@ -124,9 +134,9 @@ class Transfer {
   readonly #options: SnapshotPullOptions;
   readonly #draft: CatalogDraft;
   readonly #source: NodeId;
-  /** Of the rows that the source sent. */
+  /** The digest of the rows that the source sent. */
   readonly #digest = new DigestAccumulator();
-  /** Of those that it did not send, since this node had them. */
+  /** The digest of the rows that the source skipped because this node already had them. */
   #reusedDigest = emptyDigest;
   /** Rows outside the digest: the meta row. */
   readonly #undigestedRows = new Map<string, Uint8Array>();
@@ -143,11 +153,11 @@ class Transfer {
     const { clock, logger } = this.#options;
     // Fetched before anything is created on disk, because often there is no source yet.
     const first = await this.#fetchChunk(undefined);
-    // Before anything else of it is read: rows of a newer release may be of another form.
+    // Check the level before reading any other row, because a newer release may use a different row format.
     readLevel({ get: (wanted) => first.rows.find(({ key }) => keyText(key) === keyText(wanted))?.value });
     this.#checkMembership(first);
     await this.#checkLastCommand(first);
-    // An older release sends all rows whatever it is told, and a small catalog has come already.
+    // An older release ignores the range digests and sends all rows. A small catalog fits into the first chunk.
     const isFullTransfer = first.through === undefined || first.last;
     if (isFullTransfer) await this.#draft.discard();
     const installer = await this.#draft.open();
@@ -156,7 +166,7 @@ class Transfer {
     const meta = this.#verifyDigest();
     logger.info({ source: this.#source, index: meta.applied.index, bytes: this.#sizeBytes }, "snapshot received");
     this.#reportTransfer("complete");
-    // No entry in it was committed in a later term than the source's.
+    // No entry in the snapshot was committed in a later term than the source's.
     return { meta, complete: () => installer.complete(first.term), cancel: () => installer.cancel() };
   }
 
@@ -164,7 +174,9 @@ class Transfer {
     if (this.#startedMs !== undefined) this.#reportTransfer("failed");
   }
 
-  /** Rows lie in key order, so the transfer goes on after the last key when a connection breaks in between. */
+  /**
+   * Receives all chunks. Rows arrive in key order, so after a broken connection the transfer resumes from the last key.
+   */
   async #receiveAll(first: SnapshotChunk, localRangesAfter: CatalogDraft["localRanges"]): Promise<void> {
     const { session } = first;
     let after: Uint8Array = allRowsRange.from;
@@ -188,7 +200,7 @@ class Transfer {
   #verifyDigest(): CatalogMeta {
     const meta = readMeta({ get: (key) => this.#undigestedRows.get(keyText(key)) });
     if (digestHex(addDigests(this.#digest.value, this.#reusedDigest)) === digestHex(meta.digest)) return meta;
-    throw new DepositoError("catalog-damaged", `the snapshot of ${this.#source} does not have the digest it claims`);
+    throw new DepositoError("catalog-damaged", `the snapshot from ${this.#source} does not match its digest`);
   }
 
   async #fetchChunk(cursor: SnapshotCursor | undefined): Promise<SnapshotChunk> {
@@ -210,28 +222,37 @@ class Transfer {
   #checkChunk({ session, applied }: SnapshotChunk, cursor: SnapshotCursor | undefined): void {
     const minIndex = this.#options.minIndex();
     if (applied < minIndex)
-      throw new DepositoError("no-catalog", `the catalog of ${this.#source} is at ${applied}, ${minIndex} is needed`);
+      throw new DepositoError(
+        "no-catalog",
+        `the catalog of ${this.#source} is at index ${applied}, but ${minIndex} is needed`,
+      );
     if (cursor !== undefined && session !== cursor.session)
-      throw new DepositoError("peer-refused", `${this.#source} has started another snapshot meanwhile`);
+      throw new DepositoError("peer-refused", `${this.#source} started a different snapshot during the transfer`);
   }
 
-  /** The members stand in the first row of every catalog. */
+  /** Checks that the snapshot lists this node. The member list is the first row of every catalog. */
   #checkMembership({ rows }: SnapshotChunk): void {
     const row = rows.find(({ key }) => keyText(key) === keyText(membersKey));
     const { id, incarnation } = this.#options.self;
     const members = row === undefined ? [] : decodeMembers(row.value);
     if (members.some((member) => member.id === id && member.incarnation === incarnation)) return;
-    throw new DepositoError("peer-refused", `${this.#source} does not know that this node belongs to the group`);
+    throw new DepositoError("peer-refused", `${this.#source} does not list this node as a member of the cluster`);
   }
 
-  /** A group without the last command that this node knows has lost it, and this node may have the only copy. */
+  /**
+   * Checks that the source has this node's last known command. If not, the cluster has lost that command, and this node
+   * may hold the only copy.
+   */
   async #checkLastCommand({ session, applied }: SnapshotChunk): Promise<void> {
     const { lastCommand, self } = this.#options;
     if (lastCommand === undefined || applied - lastCommand.from >= lastCommand.windowEntries) return;
     const { from, through } = lastCommand;
-    // A node that has just started may still have to apply it.
+    // A source that has just started may not have applied the command yet.
     if (applied < through)
-      throw new DepositoError("peer-refused", `the catalog of ${this.#source} is at ${applied}, before ${through}`);
+      throw new DepositoError(
+        "peer-refused",
+        `the catalog of ${this.#source} is at index ${applied}, but ${through} is needed`,
+      );
     const index = await fetchIndexOfCommand(lastCommand, async (wanted) => {
       const { rows } = await this.#fetchChunk({ session, after: keyBefore(wanted) });
       return rows.find(({ key }) => keyText(key) === keyText(wanted))?.value;
@@ -246,7 +267,10 @@ class Transfer {
   }
 }
 
-/** A key that comes before `key`, with no row between them: of those that differ in their last byte, or the start they share. */
+/**
+ * A key that sorts just before `key`: its last byte is decremented, or dropped if it is 0. No row lies between the two,
+ * as long as neighboring keys differ only in their last byte.
+ */
 function keyBefore(key: Uint8Array): Uint8Array {
   const before = Uint8Array.from(key);
   const last = before.length - 1;

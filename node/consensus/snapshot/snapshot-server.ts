@@ -1,3 +1,9 @@
+/**
+ * The sending side of a snapshot transfer: serves this node's catalog to peers in key order, in resumable chunks. Each
+ * transfer holds a frozen view that keeps old LevelDB tables on disk, so at most two are open, and idle ones are
+ * closed.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { type LogIndex, logIndex, type NodeId, type Term } from "../../base/ids.ts";
@@ -11,9 +17,9 @@ import type { CatalogSnapshot, CatalogStore } from "../../storage/types.ts";
 import type { LogDemand } from "../log/log-retention.ts";
 
 export interface ChunkLimits {
-  /** A chunk is complete once its keys and values have so many bytes. */
+  /** A chunk is complete once its keys and values reach this size. */
   readonly chunkBytes: number;
-  /** The size of a chunk is checked after so many rows. */
+  /** How many rows are read from the catalog at a time. */
   readonly pageRows: number;
 }
 
@@ -21,7 +27,7 @@ export const defaultChunkLimits: ChunkLimits = { chunkBytes: 1 << 20, pageRows: 
 
 export interface SnapshotServerOptions {
   readonly store: () => CatalogStore;
-  /** The term that this node's consensus is in. */
+  /** This node's current Raft term. */
   readonly term: () => Term;
   readonly clock: Clock;
   readonly random: RandomSource;
@@ -30,25 +36,21 @@ export interface SnapshotServerOptions {
   readonly onChunk: (chunk: SnapshotChunk) => void;
 }
 
-/** One transfer: a frozen view, and the nodes that still need it. */
+/** One transfer: a frozen view of the catalog, and the peer that pulls it. */
 interface Session {
   readonly id: string;
   readonly peer: NodeId;
   readonly view: CatalogSnapshot;
-  /** Read after the view was taken, so that nothing in it was committed in a later one. */
+  /** Read after the view was taken, so nothing in the view was committed in a later term. */
   readonly term: Term;
-  /** The last entry in the view; undefined until that was read. */
+  /** The view's applied index; undefined until the first chunk is read. */
   applied: LogIndex | undefined;
-  /** The chunk that is being read, and from which key on. */
+  /** The chunk that is being read, and its start key. */
   reading: { readonly from: Uint8Array; readonly chunk: Promise<SnapshotChunk> } | undefined;
   lastUsedMs: number;
   cancelIdle: () => void;
 }
 
-/**
- * Serves snapshots of this node's catalog in key order, in chunks after which a broken transfer can continue. A frozen view
- * keeps old LevelDB tables on disk, so there are at most two, and unused ones are closed.
- */
 export class SnapshotServer implements SnapshotSource {
   readonly #options: SnapshotServerOptions;
   readonly #sessions = new Map<string, Session>();
@@ -57,7 +59,7 @@ export class SnapshotServer implements SnapshotSource {
     this.#options = options;
   }
 
-  /** The nodes that are pulling a snapshot here, or did so a moment ago: they will need the log after it. */
+  /** One demand per open session: the peer will need the log entries that follow its snapshot. */
   get logDemands(): readonly LogDemand[] {
     return [...this.#sessions.values()].map(({ applied = logIndex(0) }) => ({ after: applied, isActive: true }));
   }
@@ -67,7 +69,7 @@ export class SnapshotServer implements SnapshotSource {
     const existing = cursor === undefined ? undefined : this.#sessions.get(cursor.session);
     const from = existing === undefined || cursor === undefined ? allRowsRange.from : keyAfter(cursor.after);
     if (existing?.reading !== undefined) {
-      // Its peer's connection broke meanwhile, and it asks for the same chunk again.
+      // The peer's connection broke during the read, and it is requesting the same chunk again.
       if (Buffer.compare(existing.reading.from, from) === 0) return await existing.reading.chunk;
       throw new DepositoError("node-busy", "another chunk of this session is being read");
     }
@@ -88,7 +90,7 @@ export class SnapshotServer implements SnapshotSource {
     }
   }
 
-  /** Closes every view; transfers under way fail. */
+  /** Closes every view. Transfers in flight fail. */
   async close(): Promise<void> {
     await Promise.all([...this.#sessions.values()].map((session) => this.#closeSession(session)));
   }
@@ -118,20 +120,23 @@ export class SnapshotServer implements SnapshotSource {
     return session;
   }
 
-  /** A peer has one session, and all together have `maxSessions`. @throws {DepositoError} `node-busy` */
+  /**
+   * Frees a slot for a new session. The limits are one per peer and `maxSessions` in total.
+   * @throws {DepositoError} `node-busy`
+   */
   #evictSessions(peer: NodeId): void {
     const previous = [...this.#sessions.values()].find((session) => session.peer === peer);
     if (previous !== undefined) this.#closeInBackground(previous);
     if (this.#sessions.size >= maxSessions) this.#closeInBackground(this.#oldestIdleSession());
   }
 
-  /** The session to give up for a new one. @throws {DepositoError} `node-busy` while both are in use. */
+  /** The session to evict for a new one. @throws {DepositoError} `node-busy` if all sessions are in use. */
   #oldestIdleSession(): Session {
     const nowMs = this.#options.clock.monotonicMs();
     const idle = [...this.#sessions.values()]
       .filter((session) => session.reading === undefined && nowMs - session.lastUsedMs >= evictableAfterMs)
       .sort((one, other) => one.lastUsedMs - other.lastUsedMs)[0];
-    if (idle === undefined) throw new DepositoError("node-busy", `${maxSessions} snapshots are being served already`);
+    if (idle === undefined) throw new DepositoError("node-busy", `${maxSessions} snapshots are already being served`);
     return idle;
   }
 
@@ -151,7 +156,10 @@ export class SnapshotServer implements SnapshotSource {
   }
 }
 
-/** The rows from `start` on, up to the end of what the peer has after it, without those that it has already. */
+/**
+ * Reads a chunk from `start` up to, at most, the end of the peer's ranges (`held`). Omits the ranges that the peer
+ * already has.
+ */
 async function readChunk(
   session: Session,
   start: Uint8Array,
@@ -179,7 +187,9 @@ async function readChunk(
   }
 }
 
-/** Tells which rows a peer lacks that has some ranges of an older catalog, or another one's. */
+/**
+ * Computes which rows a peer lacks, given the digests of the ranges that it holds from an older or different catalog.
+ */
 class RowDiff {
   readonly #peerRanges: readonly HeldRange[];
   readonly #rows: Row[] = [];
@@ -194,7 +204,10 @@ class RowDiff {
     this.#peerRanges = held;
   }
 
-  /** Of the rows to send so far. Those of a range that may be the same do not count, unless it has grown by far. */
+  /**
+   * The size of the rows to send so far. The current range may still match, so it counts only once it reaches
+   * `maxRangeBytes`.
+   */
   get sizeBytes(): number {
     const isInRange = this.#rangeIndex < this.#peerRanges.length && this.#rangeBytes < maxRangeBytes;
     return this.#sentBytes + (isInRange ? 0 : this.#rangeBytes);
@@ -213,7 +226,7 @@ class RowDiff {
     this.#rangeBytes += row.key.length + row.value.length;
   }
 
-  /** A range that was not read to its end counts as another one. */
+  /** Ends the chunk. A partly read range has a different digest, so its rows are sent. */
   finish(): Pick<SnapshotChunk, "rows" | "same"> {
     const range = this.#peerRanges[this.#rangeIndex];
     if (range !== undefined) this.#finishRange(range);
@@ -236,8 +249,8 @@ class RowDiff {
 
 const maxRangeBytes = 64 << 10;
 const maxSessions = 2;
-/** A session is kept for so long after it was last asked for. */
+/** A session is closed this long after its last request. */
 const sessionIdleMs = 60_000;
 
-/** A session unused for this long may be given up for another one. */
+/** A session that has been idle this long may be evicted for a new one. */
 const evictableAfterMs = 5_000;
