@@ -1,21 +1,28 @@
+/**
+ * Computes the combined effect of overlapping S3 lifecycle rules on each folder. In S3, every rule whose prefix matches
+ * applies, and the earliest action wins. `folder-rules.ts` uses the result to translate between lifecycle rules and
+ * folder rules.
+ */
+
 import type { AgedReplicaCount, FolderRules, Rules } from "../../../catalog/tables/rules.ts";
 
 export const durationKinds = ["removeAfterMs", "keepFormerMs", "endUploadsMs"] as const;
 export const ruleKinds = [...durationKinds, "later"] as const;
-/** The kinds of rules that a lifecycle can express. */
+/** The kinds of folder rule that an S3 lifecycle configuration can express. */
 export type LifecycleActions = Pick<Rules, (typeof ruleKinds)[number]>;
 
-/** Of each kind, the least of all rules that apply to a folder. */
+/** For each kind of rule, the minimum over all rules that apply to a folder. */
 interface Minimums extends LifecycleActions {
-  /** Whether a single rule has both the least time and the least count of `later`. */
+  /** Whether a single rule has both the shortest delay and the lowest replica count in `later`. */
   readonly isOneTransition?: boolean;
 }
 
 /**
  * Visits each folder once, after the folders that contain it, in O(n log n).
  *
- * `combined` is what S3 would do with the folder's files, for the kinds of which it has a rule of its own. It lacks `later` where no single
- * change of the count has the same effect. `visit` returns those of the folder's rules that apply to the folders inside it.
+ * `combined` is what S3 would do with the folder's files, limited to the kinds for which the folder has its own rule.
+ * It omits `later` if no single change of the replica count has the same effect. `visit` returns the folder's rules
+ * that its subfolders inherit.
  */
 export function walkFolders(
   rules: readonly FolderRules[],
@@ -23,7 +30,7 @@ export function walkFolders(
 ): void {
   const byFolder = Map.groupBy(rules, ({ folder }) => folder);
   const outer: { readonly folder: string; readonly minimums: Minimums }[] = [];
-  // In this order, all folders that begin with a prefix follow it directly.
+  // In sorted order, a folder is directly followed by all folders that have it as a prefix.
   for (const folder of [...byFolder.keys()].sort()) {
     while (!folder.startsWith(outer.at(-1)?.folder ?? "")) outer.pop();
     const inherited = outer.at(-1)?.minimums ?? {};
@@ -38,7 +45,7 @@ export function walkFolders(
   }
 }
 
-/** `combined` of each folder, where all rules apply. */
+/** Returns each folder's `combined` actions (see `walkFolders`), with every rule inherited by subfolders. */
 export function combineRules(rules: readonly FolderRules[]): ReadonlyMap<string, LifecycleActions> {
   const result = new Map<string, LifecycleActions>();
   walkFolders(rules, (folder, combined, own) => {
@@ -65,7 +72,9 @@ function mergeMinimums(minimums: Minimums, rule: LifecycleActions): Minimums {
   };
 }
 
-/** S3 takes the cheaper class, so a transition leaves nothing to do for those that are neither sooner nor cheaper. */
+/**
+ * S3 prefers the cheaper storage class, so a transition supersedes every other one that is neither earlier nor cheaper.
+ */
 function mergeTransition({ later: previous, isOneTransition = false }: Minimums, next: AgedReplicaCount): Minimums {
   if (previous === undefined || (next.afterMs <= previous.afterMs && next.replicas <= previous.replicas))
     return { later: next, isOneTransition: true };

@@ -1,27 +1,35 @@
+/**
+ * The stored form of a bucket's S3 lifecycle configuration. It is kept as JSON in the rules of the bucket's folder, so
+ * that clients read back what they put. The keys of these types are stored and must not be renamed.
+ */
+
 import { type FolderRules, maxLifecycleLength } from "../../../catalog/tables/rules.ts";
 import { S3Error } from "../errors.ts";
 import type { XmlFields } from "../xml/writer.ts";
 
-/** What a client has put as the lifecycle of a bucket: it wants to read the same again. */
 export interface LifecycleConfiguration {
   readonly rules: readonly LifecycleRule[];
-  /** What it said of small objects; they are treated like all others. */
+  /**
+   * The value of the `x-amz-transition-default-minimum-object-size` header. It is only returned to the client: rules
+   * apply to objects of every size.
+   */
   readonly leastSize?: string | undefined;
 }
 
 export interface LifecycleRule {
+  /** The rule as the client sent it, with a generated `ID` if it had none. Returned unchanged to S3 clients. */
   readonly told: S3Rule;
-  /** Undefined: it is switched off. */
+  /** The folder rules that this rule translates to. Undefined if the rule is disabled. */
   readonly asks: FolderRules | undefined;
 }
 
-/** As S3 writes it. */
+/** A `Rule` element, with S3's XML element names as keys. */
 export interface S3Rule extends XmlFields {
   readonly ID: string;
   readonly Expiration?: Readonly<Record<string, string | number | undefined>> | undefined;
 }
 
-/** That of the bucket whose files' names begin so; undefined: none was put. */
+/** Returns the configuration of the bucket with the file name prefix `bucket`, or undefined if it has none. */
 export function findConfiguration(
   folderRules: readonly FolderRules[],
   bucket: string,
@@ -30,17 +38,14 @@ export function findConfiguration(
   return bucketRules && parseConfiguration(bucketRules);
 }
 
-/** The same where the rules of the bucket are at hand. */
+/** Parses the configuration in the rules of a bucket's folder. Returns undefined if there is none. */
 export function parseConfiguration({ lifecycle }: Pick<FolderRules, "lifecycle">): LifecycleConfiguration | undefined {
   return lifecycle === undefined ? undefined : (JSON.parse(lifecycle) as LifecycleConfiguration);
 }
 
-/** @throws {S3Error} `InvalidRequest`: it is too long to be kept */
+/** @throws {S3Error} `InvalidRequest` if the configuration is too long to store */
 export function serializeConfiguration(configuration: LifecycleConfiguration): string {
   const text = JSON.stringify(configuration);
   if (text.length <= maxLifecycleLength) return text;
-  throw new S3Error(
-    "InvalidRequest",
-    `the configuration is too long: it has room for ${maxLifecycleLength} characters`,
-  );
+  throw new S3Error("InvalidRequest", `the configuration is too long: the limit is ${maxLifecycleLength} characters`);
 }

@@ -1,16 +1,24 @@
+/**
+ * The XML schema of the request body of S3's PutBucketLifecycleConfiguration. `parse-rules.ts` validates the parsed
+ * values.
+ */
+
 import { documentShape, group, list, type Parsed, text } from "../xml/shape.ts";
 
 /** S3's limits. */
 const maxRules = 1000;
 const maxTags = 10;
-/** More than S3 has storage classes. */
+/** More than the number of S3 storage classes. */
 const maxTransitions = 10;
 
 const value = text();
 const tag = group({ Key: value, Value: value });
 const sizes = { ObjectSizeGreaterThan: value, ObjectSizeLessThan: value };
 
-/** All of S3's and MinIO's elements: a disabled rule is stored and returned whatever it asks for. `parse-rules.ts` refuses what an enabled one cannot do. */
+/**
+ * Accepts every S3 and MinIO element, because a disabled rule is stored and returned whatever it contains.
+ * `parse-rules.ts` rejects unsupported elements in enabled rules.
+ */
 const rule = group({
   ID: value,
   Status: value,

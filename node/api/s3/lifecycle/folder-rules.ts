@@ -1,11 +1,13 @@
 /**
- * S3's lifecycle configuration of a bucket and the rules of its folders are the same rules, but S3 combines them in another way:
+ * Translates between a bucket's S3 lifecycle configuration and the catalog's folder rules, in both directions. They
+ * describe the same actions, but resolve overlapping rules differently:
  *
- *   S3         all rules for a file hold, and the first that is due acts
- *   deposito   of each kind, the rule of the longest folder decides
+ *   S3         all rules that match a file apply, and the first that is due acts
+ *   deposito   for each kind of rule, the longest matching folder decides
  *
- * So each folder for which S3 has a rule of a kind gets the shortest time of all such rules that hold for it. Some rules of folders S3
- * cannot say, such as a longer time inside a shorter one: it neither tells nor changes them.
+ * So each folder that has an S3 rule of some kind gets the shortest time of all matching rules of that kind. S3 cannot
+ * express some folder rules, such as a longer time nested inside a shorter one. The S3 API neither reports nor changes
+ * those.
  */
 import { isDeepStrictEqual } from "node:util";
 import { type FolderRules, foreverMs, patchRules, type RulesChange } from "../../../catalog/tables/rules.ts";
@@ -20,7 +22,10 @@ import {
 
 export const dayMs = 86_400_000;
 
-/** The rules of all folders, once the bucket whose files' names begin with `bucket` has this configuration; undefined: none. */
+/**
+ * Returns the rules of all folders after applying `configuration` to the bucket with the file name prefix `bucket`. An
+ * undefined configuration deletes the existing one.
+ */
 export function withConfiguration(
   allRules: readonly FolderRules[],
   bucket: string,
@@ -29,20 +34,21 @@ export function withConfiguration(
   const previous = requestedActions(findConfiguration(allRules, bucket));
   const next = requestedActions(configuration);
   const removals = expressibleRules(allRules, bucket).map(({ folder, keepFormerMs, ...actions }) => {
-    // For how long former versions are kept stays where S3 did not say it.
+    // Keep the retention time of noncurrent versions, unless the previous lifecycle configuration set it.
     const isOwn = keepFormerMs !== undefined && previous.get(folder)?.keepFormerMs === keepFormerMs;
     const kept = isOwn ? defaultNoncurrentMs(allRules, bucket, folder) : undefined;
     return [folder, { ...removalChange(actions), keepFormerMs: kept }] as const;
   });
   const markers = markerChanges(allRules, bucket, configuration);
   const rules = dropOrphanedExceptions(withChanges(allRules, [...removals, ...next, ...markers]), bucket, next);
-  // Without one, what others have said of former versions would look like S3's.
+  // Store an empty configuration if rules remain. Otherwise a retention time for noncurrent versions that was set
+  // outside S3 would be reported as a lifecycle rule.
   const isNeeded = configuration !== undefined || expressibleRules(rules, bucket).length > 0;
   const lifecycle = isNeeded ? serializeConfiguration(configuration ?? { rules: [] }) : null;
   return patchRules(rules, bucket, { lifecycle });
 }
 
-/** Only a lifecycle makes rules for expired delete markers, so it replaces them all. */
+/** Replaces all of the bucket's rules for expired delete markers, since only a lifecycle configuration creates them. */
 function markerChanges(
   allRules: readonly FolderRules[],
   bucket: string,
@@ -58,7 +64,7 @@ function markerChanges(
   ];
 }
 
-/** `patchRules` for many folders, with one sort for all of them. */
+/** Applies `patchRules` to many folders, and sorts only once. */
 function withChanges(
   allRules: readonly FolderRules[],
   changes: readonly (readonly [folder: string, change: RulesChange])[],
@@ -71,7 +77,10 @@ function withChanges(
     .flatMap(({ rules }) => rules);
 }
 
-/** Without exceptions to rules that are gone: S3 would tell them now, and nobody has put them. */
+/**
+ * Removes folder rules that were exceptions to a deleted rule. They would otherwise appear in the lifecycle
+ * configuration, although no S3 client put them there.
+ */
 function dropOrphanedExceptions(
   rules: readonly FolderRules[],
   bucket: string,
@@ -91,7 +100,10 @@ function removalChange(rules: LifecycleActions): RulesChange {
   return Object.fromEntries(Object.keys(rules).map((kind) => [kind, null]));
 }
 
-/** The rules of a bucket as S3 tells them: as they were put, but for those that were changed in another way since. */
+/**
+ * Returns the bucket's rules in S3's form. A rule is returned as it was put, unless its folder's rules have since been
+ * changed outside S3; then it is rebuilt from the folder's rules.
+ */
 export function toS3Rules(allRules: readonly FolderRules[], bucket: string): readonly S3Rule[] {
   const configuration = findConfiguration(allRules, bucket);
   const existing = new Map(expressibleRules(allRules, bucket).map((entry) => [entry.folder, entry]));
@@ -107,7 +119,7 @@ export function toS3Rules(allRules: readonly FolderRules[], bucket: string): rea
   walkFolders([...stored.flatMap(({ asks }) => asks ?? []), ...folders], (folder, combined, own) => {
     if (isUnchanged(combined, folder)) return own;
     changed.add(folder);
-    // A rule that is left out does not shorten the times of those inside it.
+    // An omitted rule must not shorten the times of its subfolders.
     return [];
   });
   const unchanged = stored.filter(({ asks }) => asks === undefined || !changed.has(asks.folder));
@@ -115,7 +127,10 @@ export function toS3Rules(allRules: readonly FolderRules[], bucket: string): rea
   return [...unchanged.map(({ told }) => told), ...others.map((rules) => toS3Rule(rules, bucket))];
 }
 
-/** What a configuration asks for, by folder. @throws {S3Error} `NotImplemented`: some objects would change their class twice */
+/**
+ * Returns the actions that a configuration requests, by folder.
+ * @throws {S3Error} `NotImplemented` if some objects would change their storage class twice
+ */
 function requestedActions(configuration: LifecycleConfiguration | undefined): ReadonlyMap<string, LifecycleActions> {
   const rules = configuration?.rules.flatMap(({ asks }) => asks ?? []) ?? [];
   const combined = combineRules(rules);
@@ -125,11 +140,11 @@ function requestedActions(configuration: LifecycleConfiguration | undefined): Re
   if (conflicting === undefined) return combined;
   throw new S3Error(
     "NotImplemented",
-    `objects can have one Transition, and there are several for ${conflicting.folder}`,
+    `only one Transition per object is supported, but several apply to ${conflicting.folder}`,
   );
 }
 
-/** The rules of a bucket's folders, as far as S3 can say them. */
+/** Returns those rules of the bucket's folders that S3 can express. */
 function expressibleRules(
   allRules: readonly FolderRules[],
   bucket: string,
@@ -143,7 +158,7 @@ function expressibleRules(
     .filter((entry) => Object.keys(entry).length > 1);
 }
 
-/** The rules of a bucket's folders, without the times that a lifecycle cannot express. */
+/** Returns the rules of the bucket's folders, without the durations that a lifecycle configuration cannot express. */
 function inWholeDays(
   allRules: readonly FolderRules[],
   bucket: string,
@@ -157,7 +172,10 @@ function inWholeDays(
     }));
 }
 
-/** S3 counts whole days, from 1 on where something ends. The longest time means "for ever", unless S3 has `said` it. */
+/**
+ * S3 counts in whole days, and an expiration needs at least one. `foreverMs` means "never expires" and is not
+ * expressible, unless the configuration `requested` exactly that duration.
+ */
 function isExpressible(
   value: LifecycleActions[keyof LifecycleActions],
   requested: LifecycleActions[keyof LifecycleActions],
@@ -166,7 +184,10 @@ function isExpressible(
   return value !== undefined && value > 0 && value % dayMs === 0 && (value < foreverMs || value === requested);
 }
 
-/** For how long former versions are kept where S3 does not say it any more: for ever, where it has switched them on. */
+/**
+ * Returns the retention time of noncurrent versions once their lifecycle rule is removed: forever on the folder of a
+ * bucket with S3 versioning, and otherwise unset.
+ */
 function defaultNoncurrentMs(allRules: readonly FolderRules[], bucket: string, folder: string): number | null {
   const hasVersions =
     folder === bucket && allRules.some((entry) => entry.folder === bucket && entry.s3Versions !== undefined);

@@ -1,3 +1,8 @@
+/**
+ * Validates the rules of a PutBucketLifecycleConfiguration request, and converts each enabled rule to the catalog's
+ * folder rules. Rejects unsupported features, such as tag filters.
+ */
+
 import type { ReplicaCount } from "../../../base/ids.ts";
 import type { S3Settings } from "../../../base/settings.ts";
 import { parseFileName } from "../../../catalog/model/names.ts";
@@ -10,19 +15,20 @@ import { dayMs, maxRuleIdLength } from "./folder-rules.ts";
 
 const maxDays = foreverMs / dayMs;
 
-/** What no rule can ask for here, and why. */
+/** The explanation for each unsupported element, by name. */
 const unsupportedReasons: Readonly<Record<string, string>> = {
-  Date: "say after how many Days",
-  Tag: "a rule is for all objects with a prefix",
-  ObjectSizeGreaterThan: "a rule is for objects of all sizes",
-  ObjectSizeLessThan: "a rule is for objects of all sizes",
-  NewerNoncurrentVersions: "former versions are kept for a time, however many there are",
-  NoncurrentVersionTransition: "former versions keep the replicas that they had",
+  Date: "specify Days instead",
+  Tag: "rules can filter only by prefix",
+  ObjectSizeGreaterThan: "rules apply to objects of all sizes",
+  ObjectSizeLessThan: "rules apply to objects of all sizes",
+  NewerNoncurrentVersions: "noncurrent versions expire by age, not by count",
+  NoncurrentVersionTransition: "noncurrent versions keep their replica count",
 };
 
 /**
- * The rules of a document, for the bucket whose files' names begin with `bucket`.
- * @throws {S3Error} `MalformedXML`, `InvalidArgument`, `InvalidRequest`; `NotImplemented`: a rule asks for what is not there
+ * Parses the rules of a document for the bucket with the file name prefix `bucket`.
+ * @throws {S3Error} `MalformedXML`, `InvalidArgument`, `InvalidRequest`; `NotImplemented` if a rule uses an unsupported
+ * feature
  */
 export function parseLifecycleRules(
   { Rule: rules = [] }: LifecycleDocument,
@@ -45,7 +51,10 @@ export function parseLifecycleRules(
   });
 }
 
-/** Each rule has one: clients name it by that. Steps of `ruleCount` keep those of different rules apart. */
+/**
+ * Generates an id for a rule that has none, since clients refer to rules by id. Stepping by `ruleCount` prevents
+ * collisions between generated ids.
+ */
 function unusedRuleId(taken: ReadonlySet<string>, number: number, ruleCount: number): string {
   const id = `rule-${number}`;
   return taken.has(id) ? unusedRuleId(taken, number + ruleCount, ruleCount) : id;
@@ -57,7 +66,7 @@ function isInvalidDate(date: string | undefined): boolean {
 
 function isEnabled({ Status }: RuleElement): boolean {
   if (Status === "Enabled" || Status === "Disabled") return Status === "Enabled";
-  throw malformed("the Status of a Rule is Enabled or Disabled");
+  throw malformed("the Status of a Rule must be Enabled or Disabled");
 }
 
 function toFolderRules(rule: RuleElement, bucket: string, settings: S3Settings): FolderRules {
@@ -74,17 +83,17 @@ function toFolderRules(rule: RuleElement, bucket: string, settings: S3Settings):
   ] as const;
   requireOnly("Rule", rule, ["ID", "Status", "Prefix", "Filter", ...actions]);
   requireOnly("Expiration", expiration, ["Days", "ExpiredObjectDeleteMarker"]);
-  // Keeping 0 newer versions asks for nothing.
+  // `NewerNoncurrentVersions` of 0 has no effect, so it is accepted.
   if (noncurrent?.NewerNoncurrentVersions !== "0")
     requireOnly("NoncurrentVersionExpiration", noncurrent, ["NoncurrentDays"]);
   const later = parseTransition(rule, settings);
   if (actions.every((action) => rule[action] === undefined))
     throw new S3Error("InvalidRequest", "At least one action needs to be specified in a rule");
   if (!/^(?:true|false)$/.test(expiration?.ExpiredObjectDeleteMarker?.trim() ?? "false"))
-    throw malformed("ExpiredObjectDeleteMarker is true or false");
+    throw malformed("ExpiredObjectDeleteMarker must be true or false");
   const isForMarkers = expiration?.Days === undefined && expiration?.ExpiredObjectDeleteMarker !== undefined;
   const folder = bucket + parsePrefix(rule);
-  // A prefix is only the start of names: `tmp/.` is no name, but `tmp/.cache` is.
+  // A prefix need not be a valid name itself: `tmp/.` is invalid, but it is a prefix of `tmp/.cache`.
   parseFileName(folder.replace(/\.$/, "x"));
   return {
     folder,
@@ -97,14 +106,15 @@ function toFolderRules(rule: RuleElement, bucket: string, settings: S3Settings):
   };
 }
 
-/** What the keys of its objects begin with. */
+/** Returns the key prefix that the rule applies to. */
 function parsePrefix({ Prefix, Filter }: RuleElement): string {
-  if ((Prefix === undefined) === (Filter === undefined)) throw malformed("a Rule has either a Filter or a Prefix");
+  if ((Prefix === undefined) === (Filter === undefined))
+    throw malformed("a Rule must have either a Filter or a Prefix");
   if (Filter === undefined) return Prefix ?? "";
   requireOnly("Filter", Filter, ["Prefix", "And"]);
   requireOnly("And", Filter.And, ["Prefix"]);
   if (Filter.And !== undefined && Filter.Prefix !== undefined)
-    throw malformed("a Filter has one condition: put others into And");
+    throw malformed("a Filter must have only one condition; combine several with And");
   return (Filter.And ?? Filter).Prefix ?? "";
 }
 
@@ -112,14 +122,13 @@ function parseTransition(
   { Transition: [transition, ...more] = [] }: RuleElement,
   settings: S3Settings,
 ): AgedReplicaCount | undefined {
-  if (more.length > 0)
-    throw new S3Error("NotImplemented", "several Transitions in a Rule are not there: objects can have one");
+  if (more.length > 0) throw new S3Error("NotImplemented", "more than one Transition in a Rule is not supported");
   if (transition === undefined) return undefined;
   requireOnly("Transition", transition, ["Days", "StorageClass"]);
   const name = transition.StorageClass ?? "";
   const replicas = replicasOfClass(name, settings);
   if (replicas === undefined)
-    throw invalid(`a Transition to ${name || "no StorageClass"} says no number of replicas: name REPLICAS_<n>`);
+    throw invalid(`a Transition to ${name || "no StorageClass"} does not specify a replica count; use REPLICAS_<n>`);
   return { afterMs: parseDaysAsMs("Transition", transition, "Days", 0), replicas: replicas as ReplicaCount };
 }
 
@@ -130,7 +139,7 @@ function parseDaysAsMs<Name extends string>(
   minDays: number,
 ): number {
   const text = element[name]?.trim() ?? "";
-  if (!/^-?\d{1,10}$/.test(text)) throw malformed(`${action} needs ${name}, a whole number`);
+  if (!/^-?\d{1,10}$/.test(text)) throw malformed(`${action} needs ${name} as an integer`);
   const days = Number(text);
   if (days >= minDays && days <= maxDays) return days * dayMs;
   throw invalid(`'${name}' for ${action} action must be from ${minDays} to ${maxDays}`);
@@ -146,12 +155,12 @@ function requireOnly<Element extends object>(
   const reason = unsupportedReasons[unsupported];
   throw new S3Error(
     "NotImplemented",
-    `${unsupported} in ${parent} is not there${reason === undefined ? "" : `: ${reason}`}`,
+    `${unsupported} in ${parent} is not supported${reason === undefined ? "" : `: ${reason}`}`,
   );
 }
 
 function malformed(reason: string): S3Error {
-  return new S3Error("MalformedXML", `the configuration is not as it should be: ${reason}`);
+  return new S3Error("MalformedXML", `invalid lifecycle configuration: ${reason}`);
 }
 
 function invalid(reason: string): S3Error {

@@ -1,7 +1,15 @@
+/**
+ * Computes the CRC of a multipart object from the CRCs of its parts, so that CompleteMultipartUpload does not have to
+ * read the data again.
+ */
+
 import type { Checksum, FileRecord } from "../../../catalog/model/types.ts";
 import type { ChecksumAlgorithm } from "../body/checksums.ts";
 
-/** A polynomial over GF(2) in the bit order of a reflected CRC, as two words since `BigInt` is slow. A CRC of 32 bits uses `low`. */
+/**
+ * A polynomial over GF(2) in the bit order of a reflected CRC. It is held in two 32-bit words because `BigInt` is slow.
+ * A 32-bit CRC uses only `low`.
+ */
 interface Polynomial {
   readonly high: number;
   readonly low: number;
@@ -19,8 +27,9 @@ const crcs: Partial<Record<ChecksumAlgorithm, Crc>> = {
 };
 
 /**
- * The CRC of an object from those of its parts: crc(a ‖ b) = crc(a) · x^(8 · length of b) + crc(b). That holds for every CRC
- * whose initial value equals its final mask. Undefined where the algorithm is no CRC, or a part does not have it.
+ * Combines the CRCs of the parts: crc(a ‖ b) = crc(a) · x^(8 · length of b) + crc(b). This holds for every CRC whose
+ * initial value equals its final XOR mask. Returns undefined if the algorithm is not a CRC, or if a part has no
+ * checksum of that algorithm.
  */
 export function combinedCrc(
   algorithm: ChecksumAlgorithm,
@@ -44,7 +53,7 @@ export function combinedCrc(
   return { algorithm, value: digest.toString("base64", 8 - crc.bits / 8), of: "bytes" };
 }
 
-/** x^(8 · 2^n) for every bit n that a size can have. */
+/** Returns x^(8 · 2^n) for each of the 53 bit positions n of a size. */
 function byteShifts(crc: Crc): readonly Polynomial[] {
   const x8 = 0x00800000;
   let shift: Polynomial = crc.bits === 64 ? { high: x8, low: 0 } : { high: 0, low: x8 };
@@ -53,7 +62,7 @@ function byteShifts(crc: Crc): readonly Polynomial[] {
   return shifts;
 }
 
-/** Modulo the generator. The highest bit is the coefficient of x^0. */
+/** Multiplies two polynomials modulo the generator. The highest bit is the coefficient of x^0. */
 function multiply({ bits, generator }: Crc, one: Polynomial, other: Polynomial): Polynomial {
   let { high, low } = other;
   let productHigh = 0;

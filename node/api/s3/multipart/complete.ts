@@ -1,3 +1,8 @@
+/**
+ * The S3 operation CompleteMultipartUpload. Validates the listed parts, assembles them into one object with a single
+ * deposit, and then removes the upload.
+ */
+
 import { createHash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { hasCode } from "../../../base/errors.ts";
@@ -42,10 +47,13 @@ import {
 } from "./upload-store.ts";
 
 const minPartBytes = 5 * 1024 * 1024;
-/** A smaller object is written again, which costs less than the folder and the syncs of a linked blob. */
+/**
+ * Objects of at least this size link to their parts' data. A smaller object is rewritten, which costs less than the
+ * directory and the syncs of a linked blob.
+ */
 const minLinkedBytes = 1024 * 1024;
 
-/** All that S3 has. One that was not kept for a part is refused as a wrong one. */
+/** The element names of all S3 checksums. A checksum that was not stored for the part is rejected as a mismatch. */
 const checksumNames = [
   "CRC32",
   "CRC32C",
@@ -63,7 +71,7 @@ const partShape = group<Readonly<Record<string, typeof shortText>>>({
   PartNumber: shortText,
   ETag: shortText,
   ...Object.fromEntries(checksumNames.map((name) => [name, shortText])),
-  // Programs pass these on from ListParts. The ETag already identifies the bytes that they describe.
+  // Tools copy these elements from ListParts. They are ignored, since the ETag already identifies the part's data.
   Size: shortText,
   LastModified: shortText,
   ChecksumType: shortText,
@@ -71,12 +79,12 @@ const partShape = group<Readonly<Record<string, typeof shortText>>>({
 const completeDocument = documentShape("CompleteMultipartUpload", { Part: list(partShape, maxFileParts) });
 type PartElement = Parsed<typeof partShape>;
 
-/** What a completion fails with where parts are missing. */
+/** The error codes with which a completion fails when the upload or its parts are missing. */
 const missingPartsCodes: readonly S3Code[] = ["NoSuchUpload", "InvalidPart", "NoSuchKey"];
 
 /**
- * CompleteMultipartUpload: the parts become one object, in one deposit like any other. A repeated request is answered the same, as long as the
- * object is the one that these parts have made.
+ * CompleteMultipartUpload. Idempotent: a retry gets the same response, as long as the object is the one assembled from
+ * these parts.
  */
 export async function completeUpload(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { Part = [] } = await readDocument(options, exchange, completeDocument, requireAddObject);
@@ -90,16 +98,16 @@ async function complete(
 ): Promise<XmlFields> {
   const id = exchange.query.get("uploadId") ?? "";
   const uploads = clientUploads(options, exchange);
-  if (requestedParts.length === 0) throw new S3Error("MalformedXML", "at least one part must be named");
+  if (requestedParts.length === 0) throw new S3Error("MalformedXML", "the request must list at least one part");
   const name = fileNameOf(exchange);
   const { grant } = exchange;
   const request = { grant, name, operation: "deposit", retriesRefusals: true } as const;
   const idempotency = new RequestIdempotency({ ...request, key: `upload ${id}`, impliesSameBytes: true });
   const previous = (await options.service.storedDeposit({ ...request, idempotency }))?.record;
   if (previous !== undefined) {
-    // Of other parts no object was made.
+    // The upload was completed with a different list of parts, so this request is not a retry.
     if (etagOf(previous) !== multipartEtag(requestedParts.map(etagOfElement))) throw noSuchUpload(id);
-    await removeUpload(uploads, id); // what was not taken away then
+    await removeUpload(uploads, id); // in case the first attempt did not finish its cleanup
     setVersionIdHeader(options, exchange, previous);
     return resultOf(exchange, previous);
   }
@@ -115,7 +123,7 @@ async function complete(
     const { code } = toS3Error(error) ?? {};
     if (code === undefined || !missingPartsCodes.includes(code))
       throw await refineIfMatchError(options, exchange, error);
-    // Another request may have completed it, and taken away the parts.
+    // A concurrent request may have completed the upload and removed the parts.
     const existing = await findCompletedObject(options, exchange, requestedParts);
     if (existing === undefined) throw code === "NoSuchKey" ? noSuchUpload(id) : error;
     setVersionIdHeader(options, exchange, existing);
@@ -126,7 +134,11 @@ async function complete(
   return resultOf(exchange, record);
 }
 
-/** One that only the completion names is made of all bytes. @throws {S3Error} `InvalidRequest`: it is not the one of the upload */
+/**
+ * Applies the checksum algorithm that the completion declares. If the upload has no algorithm, the checksum covers the
+ * full object.
+ * @throws {S3Error} `InvalidRequest` if the upload uses a different algorithm
+ */
 function withDeclaredChecksum(upload: Upload, headers: IncomingHttpHeaders): Upload {
   const algorithm = declaredAlgorithm(headers);
   if (algorithm === undefined || algorithm === upload.checksum?.algorithm) return upload;
@@ -134,7 +146,7 @@ function withDeclaredChecksum(upload: Upload, headers: IncomingHttpHeaders): Upl
   const { algorithm: uploadAlgorithm } = upload.checksum;
   throw new S3Error(
     "InvalidRequest",
-    `the upload has ${uploadAlgorithm} checksums, and its completion names ${algorithm}`,
+    `the upload uses ${uploadAlgorithm} checksums, but this request specifies ${algorithm}`,
   );
 }
 
@@ -172,7 +184,7 @@ async function assembleObject(
   if (declaredSize !== undefined && Number(declaredSize) !== sizeBytes)
     throw new S3Error(
       "InvalidRequest",
-      `x-amz-mp-object-size is ${String(declaredSize)}, and the parts have ${sizeBytes} bytes`,
+      `x-amz-mp-object-size is ${String(declaredSize)}, but the parts total ${sizeBytes} bytes`,
     );
   const derived = checksumFromParts(upload, parts);
   const full = upload.checksum && derived === undefined ? createChecksum(upload.checksum.algorithm) : undefined;
@@ -181,7 +193,7 @@ async function assembleObject(
     const { algorithm, value } = checksum() ?? {};
     const field = algorithm && checksumHeader(algorithm);
     const declared = field && exchange.request.headers[field];
-    // Of a checksum of checksums some leave out how many there are.
+    // Some clients omit the `-<part count>` suffix of a composite checksum.
     if (declared !== undefined && declared !== value && declared !== value?.replace(/-\d+$/, ""))
       throw badDigest(field ?? "");
   };
@@ -192,7 +204,7 @@ async function assembleObject(
   const { record } = await options.service.deposit({
     name: fileNameOf(exchange),
     body: concatParts(completion, full, verifyChecksum),
-    // A checksum that the parts do not yield needs the bytes to pass this node.
+    // Do not link the parts if the checksum must be computed from the data, which then has to stream through this node.
     parts: full === undefined && sizeBytes >= minLinkedBytes ? parts : undefined,
     declaredBytes: sizeBytes,
     declaredSha256: undefined,
@@ -205,7 +217,7 @@ async function assembleObject(
     expectsContinue: false,
     ...uploads.context,
     idempotency,
-    // A client that leaves does not take the object back: it asks again and wants to find it.
+    // A disconnect does not abort the completion: the client will retry and expects to find the object.
     isAborted: undefined,
     onAbort: undefined,
     requestBody: () => undefined,
@@ -224,9 +236,12 @@ async function* concatParts(
   for (const part of parts) {
     const retrieval = await service.retrieve(context.grant, part.name);
     const { record } = retrieval;
-    // The same bytes may have come again: a late attempt that its client has given up.
+    // Compare content, not versions: a delayed attempt that the client abandoned may have rewritten the same bytes.
     if (record.blob.sha256 !== part.blob.sha256)
-      throw new S3Error("InvalidPart", `part ${partNumberOf(part)} was replaced meanwhile`).toServiceError();
+      throw new S3Error(
+        "InvalidPart",
+        `part ${partNumberOf(part)} was replaced while the upload was being completed`,
+      ).toServiceError();
     for await (const chunk of retrieval.read({ start: 0, end: record.blob.sizeBytes }, signal)) {
       checksum?.update(chunk);
       yield copyTransient(chunk);
@@ -264,7 +279,10 @@ function multipartEtag(tags: readonly string[]): string {
   return `${md5.digest("hex")}-${tags.length}`;
 }
 
-/** Undefined where the upload has none, or it can only be computed from the bytes. */
+/**
+ * Derives the object's checksum from those of its parts. Returns undefined if the upload has no checksum, or if it can
+ * only be computed from the data.
+ */
 function checksumFromParts({ checksum }: Upload, parts: readonly FileRecord[]): Checksum | undefined {
   if (checksum === undefined) return undefined;
   const { algorithm, of } = checksum;
@@ -274,11 +292,14 @@ function checksumFromParts({ checksum }: Upload, parts: readonly FileRecord[]): 
   return { algorithm, of, value: `${running.digest().toString("base64")}-${parts.length}` };
 }
 
-/** The parts that the request names, as they are here. @throws {S3Error} `InvalidPart`, `InvalidPartOrder`, `BadDigest`, `EntityTooSmall` */
+/**
+ * Validates the requested parts and returns their stored records.
+ * @throws {S3Error} `InvalidPart`, `InvalidPartOrder`, `BadDigest`, `EntityTooSmall`
+ */
 function resolveParts(requestedParts: readonly PartElement[], parts: readonly FileRecord[]): readonly FileRecord[] {
   const byNumber = new Map(parts.map((part) => [partNumberOf(part), part]));
   const numbers = requestedParts.map((element) => Number(element["PartNumber"]));
-  // First, since the last part alone may be small.
+  // Check the order first, because the size check below exempts the last part.
   if (numbers.some((number, index) => number <= (numbers[index - 1] ?? 0)))
     throw new S3Error(
       "InvalidPartOrder",
@@ -309,7 +330,10 @@ function etagOfElement(part: PartElement): string {
   return (part["ETag"] ?? "").replaceAll('"', "");
 }
 
-/** @throws {S3Error} `BadDigest`: a checksum that the request says of a part is not the one that was kept, or none was */
+/**
+ * @throws {S3Error} `BadDigest` if the request lists a checksum for the part that differs from the stored one, or none
+ * is stored
+ */
 function verifyPartChecksums(part: PartElement, { attributes }: FileRecord): void {
   const stored = attributes?.checksum;
   for (const name of checksumNames)

@@ -1,3 +1,5 @@
+/** The S3 operations on the parts of a multipart upload: UploadPart, UploadPartCopy and ListParts. */
+
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import { copyDepositFields, readSource } from "../../transfer/copy-source.ts";
 import { fileBody } from "../../transfer/file-body.ts";
@@ -32,7 +34,7 @@ export async function putPart(options: S3Options, exchange: S3Exchange): Promise
   const implied = algorithm === undefined ? {} : { "x-amz-sdk-checksum-algorithm": algorithm };
   const body = new ObjectBody({ headers: { ...implied, ...headers }, payload, signing, bytes: requestBody });
   if (algorithm !== undefined && body.algorithm !== algorithm)
-    throw new S3Error("InvalidRequest", `the upload has ${algorithm} checksums, and this part ${body.algorithm}`);
+    throw new S3Error("InvalidRequest", `the upload uses ${algorithm} checksums, but this part uses ${body.algorithm}`);
   try {
     const record = await writePart(target.uploads, target, {
       body,
@@ -49,7 +51,7 @@ export async function putPart(options: S3Options, exchange: S3Exchange): Promise
   }
 }
 
-/** UploadPartCopy: a part that is in another object already. */
+/** UploadPartCopy. Creates a part from an existing object, or from a range of it. */
 export async function copyPart(options: S3Options, exchange: S3Exchange): Promise<void> {
   await sendXmlWithKeepAlive(exchange, "CopyPartResult", copyBytes(options, exchange));
 }

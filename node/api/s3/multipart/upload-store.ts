@@ -1,3 +1,14 @@
+/**
+ * Stores unfinished S3 multipart uploads as hidden files. They are replicated like any other file, so they are equally
+ * durable and any node can serve the next request:
+ *
+ *   s3/uploads/<upload>        the `Upload` as JSON: the parameters of CreateMultipartUpload
+ *   s3/parts/<upload>/<part>   the bytes of a part
+ *
+ * Completing or aborting an upload deletes both. The parts are deleted first, so that an upload whose cleanup was
+ * interrupted is still listed and the cleanup can be repeated.
+ */
+
 import { encodeSecret } from "../../../base/encode-secret.ts";
 import { hasCode } from "../../../base/errors.ts";
 import type { RandomSource } from "../../../base/random-source.ts";
@@ -21,19 +32,19 @@ import { S3Error } from "../errors.ts";
 import { fileNameOf, prefixOf, requestContextOf, type S3Exchange, type S3Options } from "../exchange.ts";
 
 /**
- * An upload in parts is made of files that no list shows, so it is at every node, as safe as any file, and seen by the next request:
- *
- *   s3/uploads/<upload>        what was said when it began
- *   s3/parts/<upload>/<part>   the bytes of a part
- *
- * When it is completed or aborted, both go: the parts first, so that one whose end was interrupted is still listed, and can be ended again.
+ * An unfinished upload: the target object's name and metadata. It is stored as JSON, so its keys must not be renamed.
  */
 export interface Upload extends FileMetadata {
   readonly bucket: string;
   readonly key: string;
+  /** When the upload was created, in milliseconds since the Unix epoch. */
   readonly startedAt: number;
-  /** Some programs say them when they begin, and not when they complete it. Left out by older nodes. */
+  /**
+   * The conditions sent with CreateMultipartUpload; some tools do not repeat them on completion. Absent in uploads that
+   * older nodes created.
+   */
   readonly preconditions?: Partial<Preconditions>;
+  /** The object's checksum. `of` is `bytes` for S3's type FULL_OBJECT and `parts` for COMPOSITE. */
   readonly checksum: { readonly algorithm: ChecksumAlgorithm; readonly of: "bytes" | "parts" } | undefined;
 }
 
@@ -43,12 +54,12 @@ export interface ListedUpload extends Pick<Upload, "key" | "startedAt" | "replic
 
 const idLength = 22;
 const uploadIdPattern = /^[A-Za-z0-9_-]{22}$/;
-/** So many may be unfinished of a client: they are listed in one piece. */
+/** The limit on a client's unfinished uploads, because a listing loads them all at once. */
 const maxUploads = 10_000;
 export const maxParts = 10_000;
 const pageSize = 1000;
 
-/** Whose uploads, in which depot. */
+/** The service and the request context through which one client's uploads are accessed. */
 export interface ClientUploads {
   readonly service: Service;
   readonly context: Pick<RequestContext, "isAborted" | "onAbort" | "hasUnreadBytes" | "grant">;
@@ -58,20 +69,26 @@ export function clientUploads({ service }: S3Options, exchange: S3Exchange): Cli
   return { service, context: requestContextOf(exchange) };
 }
 
-/** One that cannot be guessed. Those of a limited key begin with its tag, so that it reaches no other. */
+/**
+ * Returns an unguessable upload id. For a limited key, the id starts with the key's tag, which confines the key to its
+ * own uploads.
+ */
 export function newUploadId({ tag }: Grant, random: Pick<RandomSource, "secret">): string {
   return (tag + encodeSecret(Buffer.from(random.secret(16)))).slice(0, idLength);
 }
 
-/** @throws {S3Error} `SlowDown`: too many are unfinished */
+/** Stores a new upload. @throws {S3Error} `SlowDown` if too many uploads are unfinished */
 export async function writeUpload(uploads: ClientUploads, id: string, upload: Upload): Promise<void> {
   if ((await listUploadRecords(uploads)).length >= maxUploads)
-    throw new S3Error("SlowDown", `${maxUploads} uploads are unfinished: complete or abort some of them`);
+    throw new S3Error(
+      "SlowDown",
+      `the limit of ${maxUploads} unfinished uploads is reached; complete or abort some of them`,
+    );
   const bytes = Buffer.from(JSON.stringify(upload));
   await depositHidden(uploads, uploadName(id), {
     body: [bytes],
     declaredBytes: bytes.length,
-    // A count that cannot be is refused before the bytes are sent.
+    // Using the object's replica count here rejects an impossible count before any part is sent.
     metadata: {
       replicas: replicasWhileUnfinished(uploads, upload),
       attributes: targetNameAttributes(fullNameOf(upload)),
@@ -79,7 +96,11 @@ export async function writeUpload(uploads: ClientUploads, id: string, upload: Up
   });
 }
 
-/** That of the object, so that each of its holders has the parts. One replica would be too few to go on with when its node dies. */
+/**
+ * Returns the replica count for the upload and its parts. It equals the object's count, so that each of the object's
+ * holders has the parts. A count of 1 falls back to the default, because the upload could not continue if that one node
+ * failed.
+ */
 function replicasWhileUnfinished({ service, context }: ClientUploads, upload: Upload): Upload["replicas"] {
   const replicas =
     upload.replicas ?? service.rules.replicasOf({ clientId: context.grant.clientId, name: fileNameOf(upload) });
@@ -103,14 +124,17 @@ async function readUpload({ service, context }: ClientUploads, id: string): Prom
   }
 }
 
-/** The unfinished upload of this very object. @throws {S3Error} `NoSuchUpload` */
+/** Returns the unfinished upload `id`, which must belong to the requested object. @throws {S3Error} `NoSuchUpload` */
 export async function requireUpload(uploads: ClientUploads, exchange: S3Exchange, id: string): Promise<Upload> {
   const upload = await readUpload(uploads, id);
   if (fullNameOf(upload) === fullNameOf(exchange)) return upload;
   throw noSuchUpload(id);
 }
 
-/** The whole name of an object: the same one has another key in the bucket that has all files. */
+/**
+ * Returns the object's full file name. Keys cannot be compared, because the same object has a different key in the
+ * all-files bucket.
+ */
 function fullNameOf({ bucket, key }: Pick<S3Exchange, "bucket" | "key">): string {
   return prefixOf(bucket) + key;
 }
@@ -121,7 +145,7 @@ export function noSuchUpload(id: string): S3Error {
   return new S3Error("NoSuchUpload", message, { UploadId: id });
 }
 
-/** Those that are neither completed nor aborted, in the order of their keys and then of their age. */
+/** Returns the bucket's unfinished uploads, sorted by key and then by start time. */
 export async function readUploads(uploads: ClientUploads, bucket: string): Promise<readonly ListedUpload[]> {
   const found: ListedUpload[] = [];
   const prefix = prefixOf(bucket);
@@ -134,13 +158,13 @@ export async function readUploads(uploads: ClientUploads, bucket: string): Promi
       if (fullName.startsWith(prefix))
         found.push({ key: fullName.slice(prefix.length), startedAt, replicas, uploadId: id });
     } catch (error) {
-      if (!(error instanceof S3Error)) throw error; // ended meanwhile
+      if (!(error instanceof S3Error)) throw error; // an S3Error means that the upload was just completed or aborted
     }
   }
   return found.sort((one, other) => compareKeys(one.key, other.key) || one.startedAt - other.startedAt);
 }
 
-/** In the order of all lists: that of their UTF-8 bytes. */
+/** Compares keys by their UTF-8 bytes, which is the order of all listings. */
 export function compareKeys(one: string, other: string): number {
   return Buffer.compare(Buffer.from(one), Buffer.from(other));
 }
@@ -149,18 +173,21 @@ export function partNumberOf({ name }: Pick<FileRecord, "name">): number {
   return Number(name.slice(name.lastIndexOf("/") + 1));
 }
 
-/** In their order. */
+/** Returns the upload's parts, sorted by part number. */
 export function listParts(uploads: ClientUploads, id: string): Promise<readonly FileRecord[]> {
   return listHidden(uploads, `${partsFolder}${id}/`);
 }
 
-/** As the deposits of the whole object and of each part name it, for the log to see that it has not ended. */
+/**
+ * Returns the reference to the upload that accompanies the deposit of each part and of the final object. The catalog
+ * uses it to verify that the upload still exists.
+ */
 export function completedUpload(id: string, parts: readonly FileRecord[]): CompletedUpload {
   const partsBytes = parts.reduce((sum, { blob }) => sum + blob.sizeBytes, 0);
   return { name: uploadName(id), partsBytes };
 }
 
-/** @throws {S3Error} `NoSuchUpload`: it ended while the part was on its way */
+/** @throws {S3Error} `NoSuchUpload` if the upload was completed or aborted while the part was in flight */
 export async function writePart(
   uploads: ClientUploads,
   target: { readonly id: string; readonly part: number; readonly upload: Upload },
@@ -168,7 +195,7 @@ export async function writePart(
     Partial<Pick<DepositRequest, "declaredSha256" | "copySource">>,
 ): Promise<FileRecord> {
   try {
-    // The log refuses a part of an upload that has ended, which nothing would remove any more.
+    // With `completes`, the catalog refuses the part if the upload is gone. Nothing would ever remove such a part.
     const completes = completedUpload(target.id, []);
     const metadata = { replicas: replicasWhileUnfinished(uploads, target.upload) };
     return await depositHidden(uploads, partName(target.id, target.part), { ...request, metadata, completes });
@@ -178,7 +205,7 @@ export async function writePart(
   }
 }
 
-/** Takes away what an upload is made of, or what is left of it. */
+/** Deletes the upload and its parts, or whatever remains of them. */
 export async function removeUpload(uploads: ClientUploads, id: string): Promise<void> {
   const removeParts = async () =>
     removeAll(
@@ -187,10 +214,10 @@ export async function removeUpload(uploads: ClientUploads, id: string): Promise<
     );
   await removeParts();
   await removeAll(uploads, [uploadName(id)]);
-  await removeParts(); // those that came meanwhile
+  await removeParts(); // parts that arrived in the meantime
 }
 
-/** Also for a client that has left: what is half taken away is of no use. */
+/** Deletes the files. Continues if the client disconnects, because a half-deleted upload is useless. */
 async function removeAll({ service, context }: ClientUploads, names: readonly FileName[]): Promise<void> {
   const removeOptions = { ifMatch: undefined, ifNoneMatch: undefined, grant: context.grant };
   const pending = names.values();

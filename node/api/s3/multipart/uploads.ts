@@ -1,3 +1,8 @@
+/**
+ * The S3 operations CreateMultipartUpload, AbortMultipartUpload and ListMultipartUploads. `parts.ts` and `complete.ts`
+ * implement the other multipart operations.
+ */
+
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { addOnlyMessage, requireDeposit } from "../../../service/request/permissions.ts";
 import { parseAlgorithm } from "../body/checksums.ts";
@@ -49,7 +54,7 @@ export async function createUpload(options: S3Options, exchange: S3Exchange): Pr
   sendXml(exchange, "InitiateMultipartUploadResult", fields, checksumHeaders);
 }
 
-/** What the completed object would be refused with for its name is told before the bytes are sent. */
+/** Fails before any part is sent if the key may not write this name, or is add-only and the object exists. */
 async function precheckDeposit({ service }: S3Options, exchange: S3Exchange): Promise<void> {
   const { grant } = exchange;
   const name = fileNameOf(exchange);
@@ -125,7 +130,7 @@ export async function listUploads(options: S3Options, exchange: S3Exchange): Pro
   });
 }
 
-/** An upload, or a group of uploads by what their keys have in common. */
+/** One entry of the listing: an upload, or a common prefix (then `upload` is undefined). */
 interface ListEntry {
   readonly text: string;
   readonly upload: ListedUpload | undefined;
@@ -148,7 +153,10 @@ function groupByDelimiter(
   return entries;
 }
 
-/** Behind what the markers name. Where that upload has ended since, the others of its key may not have been told yet. */
+/**
+ * Returns the index of the first entry after the markers. If the marker's upload no longer exists, resumes at the first
+ * upload with the same key, since those may not have been listed yet.
+ */
 function startIndex(entries: readonly ListEntry[], key: string, id: string): number {
   const markerIndex = entries.findIndex(({ text, upload }) => text === key && upload?.uploadId === id);
   if (markerIndex !== -1) return markerIndex + 1;

@@ -1,3 +1,8 @@
+/**
+ * The S3 operations that read and set the ACL of a bucket or an object, and the parsing of ACL headers on writes. Only
+ * two ACLs are supported: `private` and `public-read`.
+ */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { parseClientId } from "../../../base/ids.ts";
 import { matchesWildcard } from "../../../base/wildcard.ts";
@@ -19,12 +24,12 @@ import { hasBody, readDocument } from "../xml/read-document.ts";
 import { documentShape, group, list, type Parsed, text } from "../xml/shape.ts";
 import { bucketSettingsOf } from "./bucket/settings.ts";
 
-/** The owner may do everything in any case; everyone may read, or nothing. */
+/** The owner always has full control. The ACL decides only whether everyone else may read. */
 export type Acl = "private" | "public-read";
 
 const allUsersUri = "http://acs.amazonaws.com/groups/global/AllUsers";
 const aclLimitsMessage =
-  "an ACL lets everyone read (public-read), or nobody else than its client (private): give others a key of their own";
+  "an ACL can only be private or public-read; to give someone else access, create a key for them";
 
 /** S3's limit. */
 const maxGrants = 100;
@@ -39,9 +44,9 @@ const aclDocument = documentShape("AccessControlPolicy", {
   }),
 });
 
-/** One line of an ACL. */
+/** One grant of an ACL. */
 interface AclGrant {
-  /** A client's id, or the address of a group. */
+  /** A client id, or the URI of a group. */
   readonly grantee: string;
   readonly permission: string;
 }
@@ -57,7 +62,7 @@ export async function getAcl(options: S3Options, exchange: S3Exchange): Promise<
   sendXml(exchange, "AccessControlPolicy", { Owner: owner, AccessControlList: { Grant } });
 }
 
-/** Clients read of which kind it is from the attribute. */
+/** S3 clients read the kind of grantee from the `xsi:type` attribute. */
 function granteeElement(kind: "CanonicalUser" | "Group"): string {
   return `Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="${kind}"`;
 }
@@ -68,7 +73,7 @@ async function isTargetPublic(options: S3Options, exchange: S3Exchange): Promise
   return options.service.publications.hasPublicAcl(await requestedRecord(options, exchange));
 }
 
-/** PutBucketAcl, by which everyone may list the bucket, and PutObjectAcl, by which everyone may read the object. */
+/** PutBucketAcl and PutObjectAcl. `public-read` lets everyone list the bucket or read the object, respectively. */
 export async function putAcl(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { request } = exchange;
   await requireBucket(options, exchange);
@@ -80,12 +85,12 @@ export async function putAcl(options: S3Options, exchange: S3Exchange): Promise<
     const headers = { "x-amz-acl": acl };
     await prepareObjectAcl(options, exchange, headers);
     const isPublic = headers["x-amz-acl"] === "public-read";
-    // An ACL that `unpublish` has ended is still stored, and is replaced either way.
+    // After `unpublish`, a public ACL has no effect but is still stored. Setting either ACL must overwrite it.
     const isSet = isPublic ? options.service.publications.hasPublicAcl(record) : record.attributes?.isPublic !== true;
     const changed = isSet ? undefined : await editRequestedVersion(options, exchange, { isPublic });
-    // Level 3 keeps noncurrent versions private.
+    // A cluster at level 3 cannot make noncurrent versions public.
     if (changed !== undefined && (changed.attributes?.isPublic === true) !== isPublic)
-      throw new S3Error("NotImplemented", "everyone reads only what an object is now: a former version stays private");
+      throw new S3Error("NotImplemented", "only the current version of an object can be made public");
   }
   sendEmpty(exchange, 200);
 }
@@ -96,8 +101,10 @@ async function changeBucketAcl(options: S3Options, exchange: S3Exchange, acl: Ac
 }
 
 /**
- * Before an object is written whose header fields make it public: the bucket gets a public name, so that it can be asked for. Leaves one plain field
- * of the ACL. @throws {S3Error} `AccessDenied`, `NotImplemented`; {DepositoError} `forbidden`, `name-taken`
+ * Handles the ACL headers before an object is written. If they make the object public, publishes the bucket so that
+ * anonymous readers can address it. Rewrites `headers` in place: the only ACL header left is `x-amz-acl: public-read`,
+ * or none.
+ * @throws {S3Error} `AccessDenied`, `NotImplemented`; {DepositoError} `forbidden`, `name-taken`
  */
 export async function prepareObjectAcl(
   options: S3Options,
@@ -110,19 +117,23 @@ export async function prepareObjectAcl(
   for (const field of Object.keys(headers)) if (field.startsWith("x-amz-grant-")) delete headers[field];
   delete headers["x-amz-acl"];
   if (acl !== "public-read") return;
-  // A publication would create the bucket, and would outlast a request that is refused for its key.
+  // Validate first: publishing would create a missing bucket, and would persist if the object key is then rejected.
   await requireBucket(options, target);
   fileNameOf(target);
   requirePublicAcls(options, target);
   const { readsMarked = false, reads = [] } = publicationOf(options, target) ?? {};
-  // Programs say it of each object, also where their key may not publish, and need not.
+  // Tools send `public-read` with every object, even when their access key may not publish. That is harmless if the
+  // object is public anyway.
   if (!grant.hasFullAccess && reads.some((pattern) => matchesWildcard(pattern, key))) return;
   if (!grant.hasFullAccess) throw forbidden("not make files public: publish the folder with the client's own secret");
   if (!readsMarked) await changePublication(options, target, { readsMarked: true });
   headers["x-amz-acl"] = acl;
 }
 
-/** Also an ACL that would be refused in any case: programs try so whether the block holds. */
+/**
+ * Checks the bucket's public access settings for every public canned ACL, including unsupported ones: tools send those
+ * to test whether the block works.
+ */
 function refuseBlocked(
   options: S3Options,
   target: Parameters<typeof requireUnblocked>[1],
@@ -138,7 +149,10 @@ function requirePublicAcls(options: S3Options, target: Parameters<typeof require
   requireUnblocked(options, target, "BlockPublicAcls");
 }
 
-/** What the header fields say; undefined: nothing. @throws {S3Error} as `aclFromGrants`, `InvalidArgument` */
+/**
+ * Returns the ACL that the headers request, or undefined if they request none.
+ * @throws {S3Error} as `aclFromGrants`, `InvalidArgument`
+ */
 export function parseAclHeaders(headers: IncomingHttpHeaders, grant: S3Exchange["grant"]): Acl | undefined {
   const canned = headers["x-amz-acl"];
   const grants = Object.entries(headers).flatMap(([field, value]) => {
@@ -154,26 +168,26 @@ function parseCannedAcl(canned: string): Acl {
   if (canned === "public-read") return canned;
   if (["private", "bucket-owner-full-control", "bucket-owner-read"].includes(canned)) return "private";
   if (!["public-read-write", "authenticated-read", "aws-exec-read", "log-delivery-write"].includes(canned))
-    throw new S3Error("InvalidArgument", `there is no ACL ${canned}`);
-  throw new S3Error("NotImplemented", `the ACL ${canned} is not there: ${aclLimitsMessage}`);
+    throw new S3Error("InvalidArgument", `unknown canned ACL: ${canned}`);
+  throw new S3Error("NotImplemented", `the ACL ${canned} is not supported: ${aclLimitsMessage}`);
 }
 
-/** `id="…", uri="…"` */
+/** Parses an `x-amz-grant-*` header of the form `id="…", uri="…"`. */
 function parseGrantHeader(permission: string, field: string): readonly AclGrant[] {
   return field.split(",").map((item) => {
-    // No two neighbouring parts of the pattern match spaces: a long run of them would backtrack for minutes.
+    // Adjacent parts of the pattern must not both match spaces, or a long run of spaces would backtrack for minutes.
     const [, kind = "", grantee = ""] = /^(\w+)\s*=\s*"?([^"\s]*)"?$/.exec(item.trim()) ?? [];
     if (kind.toLowerCase() === "emailaddress") throw emailGranteeError();
     return { grantee, permission };
   });
 }
 
-/** From the headers or from the document. */
+/** Reads the requested ACL from the headers or from the XML body. */
 async function readAcl(options: S3Options, exchange: S3Exchange): Promise<Acl> {
   const { request, grant, key } = exchange;
   const headerAcl = parseAclHeaders(request.headers, grant);
   if (headerAcl !== undefined && !hasBody(request)) return headerAcl;
-  // s3cmd repeats the ACL of an object that it has just added, which changes nothing.
+  // The right to add objects is enough here: after an upload, s3cmd sends the object's unchanged ACL again.
   const document = await readDocument(
     options,
     exchange,
@@ -183,10 +197,10 @@ async function readAcl(options: S3Options, exchange: S3Exchange): Promise<Acl> {
   const grants = parseGrantElements(document);
   if (headerAcl !== undefined && grants.length > 0) throw conflictingAclError();
   if (headerAcl === undefined && grants.length === 0)
-    throw new S3Error("NotImplemented", "the owner of an object cannot be shut out");
+    throw new S3Error("NotImplemented", "an ACL without grants is not supported: the owner always has full control");
   const acl = headerAcl ?? aclFromGrants(grants, grant);
   if ((document.Owner?.ID || grant.clientId) !== grant.clientId)
-    throw new S3Error("InvalidArgument", "the Owner must be the client whose bucket it is");
+    throw new S3Error("InvalidArgument", "the Owner must be the client that owns the bucket");
   return acl;
 }
 
@@ -203,7 +217,7 @@ function conflictingAclError(): S3Error {
   return new S3Error("InvalidRequest", "give the ACL in one way only: x-amz-acl, x-amz-grant-* or a document");
 }
 
-/** @throws {S3Error} `NotImplemented`: it says more than there is */
+/** @throws {S3Error} `NotImplemented` if the grants amount to neither `private` nor `public-read` */
 function aclFromGrants(grants: readonly AclGrant[], { clientId }: S3Exchange["grant"]): Acl {
   for (const { grantee, permission } of grants) {
     if (grantee === allUsersUri && permission === "READ") continue;
@@ -213,5 +227,5 @@ function aclFromGrants(grants: readonly AclGrant[], { clientId }: S3Exchange["gr
 }
 
 function emailGranteeError(): S3Error {
-  return new S3Error("UnresolvableGrantByEmailAddress", "clients have no e-mail addresses here");
+  return new S3Error("UnresolvableGrantByEmailAddress", "grants by e-mail address are not supported");
 }

@@ -1,3 +1,5 @@
+/** The S3 operations that get, put and delete the tags of an object or a bucket. */
+
 import type { OutgoingHttpHeaders } from "node:http";
 import { requireChangeBucket, requireChangeObject } from "../auth/rights.ts";
 import { S3Error } from "../errors.ts";
@@ -11,7 +13,7 @@ import { changeSettings, readSettings, removeSetting } from "./bucket/settings.t
 
 export type Tags = Readonly<Record<string, string>>;
 
-/** S3's limit for a bucket; `checkTags` has the lower one for an object. */
+/** S3's limit for a bucket. `checkTags` enforces the lower limit for an object. */
 const maxTags = 50;
 export const tagSet = group({ Tag: list(group({ Key: text(), Value: text() }), maxTags, "InvalidTag") });
 export const taggingDocument = documentShape("Tagging", { TagSet: tagSet });
@@ -60,7 +62,7 @@ export async function putBucketTagging(options: S3Options, exchange: S3Exchange)
   const { TagSet } = await readDocument(options, exchange, taggingDocument, requireChangeBucket);
   const tags = parseTagSet(TagSet, "bucket");
   await changeSettings(options, exchange, { tags: Object.keys(tags).length > 0 ? tags : null });
-  // Not 204: MinIO's library for JavaScript accepts nothing else.
+  // MinIO's JavaScript library accepts only 200 here, not 204.
   sendEmpty(exchange, 200);
 }
 

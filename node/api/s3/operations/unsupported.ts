@@ -1,25 +1,33 @@
+/**
+ * Rejects requests for S3 features that deposito does not support, such as server-side encryption. Each
+ * `NotImplemented` error names the subresource or header and, where possible, an alternative.
+ */
+
 import { S3Error } from "../errors.ts";
 import { eventHoldAdvice } from "../object/lock.ts";
 
 const noEncryptionReason =
-  "nodes do not encrypt objects: leave this out, and encrypt the disks, or the files before they are sent";
+  "nodes do not encrypt objects; omit this option, and encrypt the disks or encrypt files before uploading them";
 
-/** Why a subresource is not there, by its name. */
+/** The explanation for each unsupported subresource, by name. */
 const reasons: Readonly<Record<string, string>> = {
   encryption: noEncryptionReason,
-  notification: "nodes do not announce what becomes of objects",
-  events: "nodes do not announce what becomes of objects: look again for what has changed",
-  select: "nodes do not search in objects",
-  replication: "the nodes of a cluster keep the replicas; copy to another cluster with mc mirror or rclone sync",
+  notification: "nodes do not send event notifications",
+  events: "nodes do not send event notifications; poll for changes instead",
+  select: "nodes do not query the contents of objects",
+  replication: "a cluster replicates only among its own nodes; copy to another cluster with mc mirror or rclone sync",
 };
 
-/** What is said where a subresource is refused. */
+/** Returns the error for a request to an unsupported subresource. */
 export function unsupportedSubresource(description: string, name: string): S3Error {
   const reason = reasons[name];
-  return new S3Error("NotImplemented", `${description} is not there${reason === undefined ? "" : `: ${reason}`}`);
+  return new S3Error("NotImplemented", `${description} is not supported${reason === undefined ? "" : `: ${reason}`}`);
 }
 
-/** Wishes of a change by their header fields; `defaultValue` is the value that wishes for nothing. */
+/**
+ * Headers of write requests that ask for an unsupported feature. `defaultValue` leaves the feature off, and is
+ * accepted.
+ */
 const unsupportedHeaders: readonly {
   readonly field: RegExp;
   readonly defaultValue?: string;
@@ -27,23 +35,29 @@ const unsupportedHeaders: readonly {
 }[] = [
   { field: /^x-amz-server-side-encryption-bucket-key-enabled$/, defaultValue: "false", reason: noEncryptionReason },
   { field: /^x-amz-(?:copy-source-)?server-side-encryption/, reason: noEncryptionReason },
-  { field: /^x-amz-website-redirect-location$/, reason: "let the proxy in front of the nodes redirect" },
-  { field: /^x-amz-copy-source-range$/, reason: "a copy has the whole object; UploadPartCopy copies a part of one" },
-  { field: /^x-amz-write-offset-bytes$/, reason: "nothing is appended to an object: upload all of it" },
+  {
+    field: /^x-amz-website-redirect-location$/,
+    reason: "configure redirects in a reverse proxy in front of the nodes",
+  },
+  {
+    field: /^x-amz-copy-source-range$/,
+    reason: "CopyObject copies the whole object; use UploadPartCopy to copy a range",
+  },
+  { field: /^x-amz-write-offset-bytes$/, reason: "objects cannot be appended to; upload the whole object" },
   {
     field: /^x-amz-meta-snowball-auto-extract$/,
     defaultValue: "false",
-    reason: "archives are not unpacked: upload each object",
+    reason: "archives are not unpacked; upload each object separately",
   },
-  { field: /^x-minio-force-delete$/, reason: "mc rm --recursive --force deletes the objects of a folder" },
+  { field: /^x-minio-force-delete$/, reason: "use mc rm --recursive --force to delete the objects in a folder" },
   { field: /^x-amz-object-lock-event-hold$/, defaultValue: "off", reason: eventHoldAdvice },
   { field: /^x-amz-object-lock-event-hold-/, reason: eventHoldAdvice },
   {
     field: /^x-amz-bucket-namespace$/,
     defaultValue: "global",
-    reason: "each client has its own names for buckets in any case",
+    reason: "bucket names are always scoped to their client",
   },
-  // Whole families, so that a protection or condition that S3 adds later is refused too.
+  // These patterns match whole header families, so that a protection or condition that S3 adds later is also rejected.
   { field: /^x-amz-object-lock-(?!(?:mode|retain-until-date|legal-hold)$)/, reason: "use a retention or a legal hold" },
   {
     field: /^x-amz-bucket-(?!(?:object-lock-enabled|object-lock-token|region)$)/,
@@ -56,7 +70,10 @@ const unsupportedHeaders: readonly {
   },
 ];
 
-/** A change that wants what is not there must not succeed without it. `supported`: the headers that this operation does support. */
+/**
+ * Rejects a write that asks for an unsupported feature, so that the feature is never silently ignored. `supported`
+ * lists the headers that this operation does support.
+ */
 export function refuseUnsupportedHeaders(
   headers: NodeJS.Dict<string | readonly string[]>,
   supported: readonly string[] = [],
@@ -65,6 +82,6 @@ export function refuseUnsupportedHeaders(
     if (!name.startsWith("x-") || supported.includes(name)) continue;
     const unsupported = unsupportedHeaders.find(({ field }) => field.test(name));
     if (unsupported !== undefined && String(value).toLowerCase() !== unsupported.defaultValue)
-      throw new S3Error("NotImplemented", `${name} is not there: ${unsupported.reason}`);
+      throw new S3Error("NotImplemented", `${name} is not supported: ${unsupported.reason}`);
   }
 }

@@ -1,3 +1,8 @@
+/**
+ * The S3 operations ListBuckets, HeadBucket, DeleteBucket and GetBucketLocation. A bucket is a top-level folder of a
+ * client.
+ */
+
 import type { WallMs } from "../../../../catalog/model/types.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { Service } from "../../../../service/service.ts";
@@ -15,7 +20,7 @@ const bucketName = /^(?!\d+\.\d+\.\d+\.\d+$)(?!.*(?:\.\.|-\.|\.-))[a-z0-9][a-z0-
 const listPageSize = 1000;
 const maxBucketsPerPage = 10_000;
 
-/** ListBuckets: the folders that S3 clients can name. */
+/** ListBuckets. Lists the top-level folders whose names are valid bucket names. */
 export async function listBuckets(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { query, grant } = exchange;
   const prefix = query.get("prefix") ?? "";
@@ -43,7 +48,10 @@ interface Bucket extends XmlFields {
   readonly CreationDate: string;
 }
 
-/** In the order of the folders. The whole depot is not among them: who copies all buckets wants each file once. */
+/**
+ * Yields the buckets in folder order. Omits the all-files bucket, so that a tool that copies every bucket gets each
+ * file once.
+ */
 async function* bucketsAfter(
   { service }: S3Options,
   { grant }: S3Exchange,
@@ -64,7 +72,10 @@ async function* bucketsAfter(
   }
 }
 
-/** A bucket that S3 has not created is as old as its first file, or else as its client. Undefined: it is gone. */
+/**
+ * Returns the bucket's creation time, or undefined if the bucket does not exist. A bucket that was not created through
+ * S3 uses the creation time of its first file, or else that of its client.
+ */
 async function creationTimeOf(service: Service, grant: Grant, prefix: string): Promise<WallMs | undefined> {
   const { createdAt } = service.buckets.row(grant, prefix) ?? {};
   if (createdAt !== undefined) return createdAt;
@@ -82,12 +93,12 @@ export async function headBucket(options: S3Options, exchange: S3Exchange): Prom
   sendEmpty(exchange, 200, { "x-amz-bucket-region": region });
 }
 
-/** DeleteBucket, which must be empty. */
+/** DeleteBucket. The bucket must be empty. */
 export async function deleteBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { bucket, grant } = exchange;
   await requireBucket(options, exchange);
   const uploads = clientUploads(options, exchange);
-  // Nobody would find them afterwards, and they take space.
+  // Abort the bucket's unfinished uploads, which would otherwise use space without being listed anywhere.
   const whenEmpty = async () => {
     for (const { uploadId } of await readUploads(uploads, bucket)) await removeUpload(uploads, uploadId);
   };
@@ -97,7 +108,7 @@ export async function deleteBucket(options: S3Options, exchange: S3Exchange): Pr
   sendEmpty(exchange, 204);
 }
 
-/** GetBucketLocation. Any region is taken; the first one has no name there. */
+/** GetBucketLocation. The cluster accepts any region and reports us-east-1, which S3 writes as an empty element. */
 export async function getLocation(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   sendXml(exchange, "LocationConstraint", {});

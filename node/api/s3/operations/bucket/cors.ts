@@ -1,3 +1,8 @@
+/**
+ * The S3 operations that get, put and delete a bucket's CORS configuration, and the functions that apply its rules to
+ * responses and preflight requests.
+ */
+
 import { z } from "zod";
 import { matchesWildcard } from "../../../../base/wildcard.ts";
 import type { BucketSettings } from "../../../../catalog/folders/folder.ts";
@@ -10,7 +15,7 @@ import { readDocument } from "../../xml/read-document.ts";
 import { documentShape, group, list, type Parsed, text } from "../../xml/shape.ts";
 import { bucketSettingsOf, changeSettings, readSettings, removeSetting } from "./settings.ts";
 
-/** What pages of some origins may ask of a bucket; each element by its name in S3's XML. */
+/** One CORS rule: the requests that pages from certain origins may send. The keys are S3's XML element names. */
 type CorsRule = Parsed<typeof ruleShape>;
 
 const elements = ["ID", "AllowedMethod", "AllowedOrigin", "AllowedHeader", "ExposeHeader", "MaxAgeSeconds"] as const;
@@ -45,7 +50,7 @@ export async function putBucketCors(options: S3Options, exchange: S3Exchange): P
   if (rules.length === 0) throw new S3Error("MalformedXML", "at least one CORSRule is needed");
   const json = JSON.stringify(rules);
   if (json.length > maxLength)
-    throw new S3Error("InvalidRequest", `CORS rules may have ${maxLength} characters in all`);
+    throw new S3Error("InvalidRequest", `the CORS rules must not exceed ${maxLength} characters in total`);
   await changeSettings(options, exchange, { cors: json });
   sendEmpty(exchange, 200);
 }
@@ -60,12 +65,12 @@ function validateRule(element: CorsRule): CorsRule {
   const rule: CorsRule = Object.fromEntries(elements.flatMap((name) => (element[name] ? [[name, element[name]]] : [])));
   const invalid = elements.find((name) => rule[name]?.every(isValidHeaderValue) === false);
   if (invalid !== undefined)
-    throw new S3Error("InvalidRequest", `${invalid} may have only printable ASCII characters, and no line breaks`);
+    throw new S3Error("InvalidRequest", `${invalid} must contain only printable ASCII characters and no line breaks`);
   const { AllowedMethod = [], AllowedOrigin = [], AllowedHeader = [], MaxAgeSeconds = [] } = rule;
   if (MaxAgeSeconds.some((seconds) => !/^-?\d*$/.test(seconds.trim())))
-    throw new S3Error("MalformedXML", "MaxAgeSeconds must be a whole number");
+    throw new S3Error("MalformedXML", "MaxAgeSeconds must be an integer");
   if (AllowedMethod.length === 0 || AllowedOrigin.length === 0)
-    throw new S3Error("MalformedXML", "a CORSRule has at least one AllowedMethod and one AllowedOrigin");
+    throw new S3Error("MalformedXML", "a CORSRule must have at least one AllowedMethod and one AllowedOrigin");
   const unsupported = AllowedMethod.find((method) => !methods.includes(method));
   if (unsupported !== undefined)
     throw new S3Error("InvalidRequest", `Found unsupported HTTP method in CORS config: ${unsupported}`);
@@ -75,7 +80,8 @@ function validateRule(element: CorsRule): CorsRule {
 }
 
 function corsRulesOf({ cors }: BucketSettings): readonly CorsRule[] | undefined {
-  // Rules from a marker file of level 3 need not have passed `validateRule`. Without a value, a rule allows less.
+  // Rules from a level 3 marker file may not have passed `validateRule`. Dropping an invalid value is safe, since the
+  // rule then allows less.
   return parseRules(cors)?.map((rule) =>
     Object.fromEntries(Object.entries(rule).map(([name, texts]) => [name, texts.filter(isValidHeaderValue)])),
   );
@@ -94,8 +100,10 @@ function isValidHeaderValue(value: string): boolean {
 }
 
 /**
- * Tells a browser whether a page of another origin may read the answer, where the bucket has rules; else each may. What comes before a signature
- * (a preflight, a refusal) goes by no rules: buckets belong to clients, and whose is meant is not known yet.
+ * Sets the CORS response headers according to the bucket's rules. A bucket without rules allows every origin.
+ *
+ * The rules do not apply to responses that are sent before authentication (preflights and early errors): bucket names
+ * are scoped to a client, and the client is not known yet.
  */
 export function applyCorsRules(options: S3Options, exchange: S3Exchange): void {
   const { request, response } = exchange;
@@ -110,8 +118,9 @@ export function applyCorsRules(options: S3Options, exchange: S3Exchange): void {
 }
 
 /**
- * The answer to what a browser asks before a page reads a public bucket; undefined: the bucket has no rules.
- * @throws {S3Error} `AccessDenied` where they do not allow it
+ * Returns the response headers for a preflight request to a public bucket, or undefined if the bucket has no CORS
+ * rules.
+ * @throws {S3Error} `AccessDenied` if no rule allows the request
  */
 export function preflightFromRules(
   options: S3Options,

@@ -1,3 +1,8 @@
+/**
+ * The S3 operation CreateBucket, including the settings that it can give a new bucket: ACL, object lock, ownership and
+ * tags.
+ */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { isDeepStrictEqual } from "node:util";
 import type { Ownership } from "../../../../catalog/folders/folder.ts";
@@ -19,16 +24,16 @@ import { parseTagSet, type Tags, tagSet } from "../tagging.ts";
 import { bucketSettingsOf } from "./settings.ts";
 import { parseOwnershipHeader } from "./simple-settings.ts";
 
-const directoryBucket = unsupported("there are no directory buckets; create an ordinary one");
+const directoryBucket = unsupported("create a general purpose bucket instead of a directory bucket");
 const configuration = documentShape("CreateBucketConfiguration", {
-  // A cluster answers for every region.
+  // Ignored: a cluster serves every region.
   LocationConstraint: text(),
   Location: directoryBucket,
   Bucket: directoryBucket,
   Tags: tagSet,
 });
 
-/** What the request wants the bucket to have. */
+/** The bucket settings that the request specifies. */
 interface Settings {
   readonly acl: Acl | undefined;
   readonly hasLocks: boolean;
@@ -37,8 +42,9 @@ interface Settings {
 }
 
 /**
- * CreateBucket. It never changes a bucket that exists: programs such as rclone send it before every upload, with the ACL that is meant for
- * their objects. The answer is then 200 if the bucket has the requested settings, and otherwise 409, which those programs accept too.
+ * CreateBucket. Never changes an existing bucket, because tools such as rclone send this request before every upload,
+ * with the ACL that is meant for their objects. For an existing bucket the response is 200 if the bucket has the
+ * requested settings, and otherwise 409, which those tools also accept.
  */
 export async function createBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { bucket, grant } = exchange;
@@ -51,7 +57,7 @@ export async function createBucket(options: S3Options, exchange: S3Exchange): Pr
   const isNew = isRetry || !(await bucketExists(options, exchange));
   const settings = await readRequest(options, exchange, isNew ? name : undefined);
   if (isNew) await buckets.create(grant, prefixOf(bucket), newBucket(name, settings), context);
-  // Another request may have created it first.
+  // Compare even after creating: a concurrent request may have created the bucket first.
   const neededOperation = isRetry ? undefined : differingSetting(options, exchange, settings);
   if (neededOperation !== undefined)
     throw new S3Error(
@@ -62,7 +68,7 @@ export async function createBucket(options: S3Options, exchange: S3Exchange): Pr
   sendEmpty(exchange, 200, { Location: `/${bucket}` });
 }
 
-/** `newName`: undefined where the bucket exists. */
+/** Parses the requested settings from the headers and the body. `newName` is undefined if the bucket exists. */
 async function readRequest(
   options: S3Options,
   exchange: S3Exchange,
@@ -81,7 +87,8 @@ async function readRequest(
     if (newName !== undefined)
       requireBucketCreate(grant, prefixOf(bucket), newBucket(newName, { ...inHeaders, tags: undefined }));
   };
-  // The bytes of an object whose key is empty come here, too, and must not seem to be kept.
+  // A PutObject with an empty key is routed here too. Parse every body, so that such a request fails instead of
+  // appearing to store its data.
   const { Tags } = hasBody(request) ? await readDocument(options, exchange, configuration, requireRights) : {};
   return { ...inHeaders, tags: Tags?.Tag && parseTagSet(Tags, "bucket") };
 }
@@ -100,7 +107,10 @@ function wantsLocks({ "x-amz-bucket-object-lock-enabled": header = "false" }: In
   throw new S3Error("InvalidArgument", "x-amz-bucket-object-lock-enabled must be true or false");
 }
 
-/** The operation that sets what the existing bucket lacks; undefined if it has all requested settings. */
+/**
+ * Returns the name of the S3 operation that would apply a missing setting, or undefined if the bucket has all requested
+ * settings.
+ */
 function differingSetting(
   options: S3Options,
   exchange: S3Exchange,

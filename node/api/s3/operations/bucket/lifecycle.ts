@@ -1,3 +1,8 @@
+/**
+ * The S3 operations that get, put and delete a bucket's lifecycle configuration, and the `x-amz-expiration` response
+ * header. `s3/lifecycle/` translates between lifecycle rules and the catalog's folder rules.
+ */
+
 import type { OutgoingHttpHeaders } from "node:http";
 import { dueAt } from "../../../../catalog/folders/rule-actions.ts";
 import { ageStartOf } from "../../../../catalog/model/record-updates.ts";
@@ -14,7 +19,9 @@ import { idempotentBucketContext } from "../../request/idempotency.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
 import { readDocument } from "../../xml/read-document.ts";
 
-/** Terraform waits until it reads what it has sent. */
+/**
+ * This header has no effect, but is stored and returned: Terraform polls until it reads back the value that it sent.
+ */
 const minSizeHeader = "x-amz-transition-default-minimum-object-size";
 
 /** GetBucketLifecycleConfiguration */
@@ -54,7 +61,7 @@ async function requireLifecycleBucket(options: S3Options, exchange: S3Exchange):
   if (exchange.bucket === allFilesBucket)
     throw new S3Error(
       "InvalidRequest",
-      `${allFilesBucket} has no lifecycle: put that of a bucket, or use deposito rule`,
+      `${allFilesBucket} cannot have a lifecycle configuration; configure an individual bucket, or use deposito rule`,
     );
   await requireBucket(options, exchange);
 }
@@ -73,7 +80,10 @@ function minSizeHeaders(configuration: LifecycleConfiguration | undefined): Outg
   return configuration?.leastSize === undefined ? {} : { [minSizeHeader]: configuration.leastSize };
 }
 
-/** Says when a rule will remove an object, and which. */
+/**
+ * Returns the `x-amz-expiration` header, which says when the object expires and under which rule. Empty if it does not
+ * expire.
+ */
 export function expirationHeaders({ service }: Pick<S3Options, "service">, record: FileRecord): OutgoingHttpHeaders {
   const { removeAfterMs = 0, lifecycle } = service.rules.of(record);
   if (removeAfterMs === 0) return {};
@@ -83,7 +93,9 @@ export function expirationHeaders({ service }: Pick<S3Options, "service">, recor
   };
 }
 
-/** The id of the rule that removes it, where S3 has made it. */
+/**
+ * Returns the id of the lifecycle rule that expires the object, or a placeholder if the rule was not set through S3.
+ */
 function expiryRuleId(
   { name }: FileRecord,
   { lifecycle, removeAfterMs }: { readonly lifecycle: string | undefined; readonly removeAfterMs: number },

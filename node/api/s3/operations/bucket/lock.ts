@@ -1,3 +1,8 @@
+/**
+ * The S3 operations that get and put a bucket's Object Lock configuration: whether objects can be locked, and their
+ * default retention. `../object/retention.ts` handles the locks of individual objects.
+ */
+
 import type { DefaultRetention } from "../../../../catalog/tables/rules.ts";
 import { requireChangeRules } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
@@ -10,7 +15,7 @@ import type { XmlFields } from "../../xml/writer.ts";
 import { changeVersioning } from "./versioning.ts";
 
 const dayMs = 86_400_000;
-/** The mean one, which no number of days comes to: so each is told as it was said. */
+/** A mean year is not a whole number of days, so `Years` and `Days` both round-trip. */
 const yearMs = 365.2425 * dayMs;
 const maxYears = 100;
 
@@ -44,7 +49,10 @@ function periodOf({ forMs }: DefaultRetention): XmlFields {
   return forMs % yearMs === 0 ? { Years: forMs / yearMs } : { Days: Math.ceil(forMs / dayMs) };
 }
 
-/** PutObjectLockConfiguration. Locks are there for good: only the usual retention can be taken away again. */
+/**
+ * PutObjectLockConfiguration. Object Lock cannot be disabled once it is enabled; only the default retention can be
+ * removed.
+ */
 export async function putBucketLock(options: S3Options, exchange: S3Exchange): Promise<void> {
   const document = await readDocument(options, exchange, lockDocument, requireChangeRules);
   if (document.ObjectLockEnabled !== "Enabled") throw new S3Error("MalformedXML", "ObjectLockEnabled must be Enabled");
@@ -57,7 +65,10 @@ export async function putBucketLock(options: S3Options, exchange: S3Exchange): P
   sendEmpty(exchange, 200);
 }
 
-/** Undefined: new objects are not locked by themselves. @throws {S3Error} `MalformedXML`, `InvalidRetentionPeriod` */
+/**
+ * Returns undefined if the document sets no default retention.
+ * @throws {S3Error} `MalformedXML`, `InvalidRetentionPeriod`
+ */
 function parseDefaultRetention({ Rule }: Parsed<typeof lockDocument>): DefaultRetention | undefined {
   if (Rule?.DefaultRetention === undefined) return undefined;
   const { Mode, Days: days, Years: years } = Rule.DefaultRetention;
@@ -65,10 +76,10 @@ function parseDefaultRetention({ Rule }: Parsed<typeof lockDocument>): DefaultRe
   if (mode === undefined || (days === undefined) === (years === undefined))
     throw new S3Error(
       "MalformedXML",
-      "DefaultRetention needs Mode, GOVERNANCE or COMPLIANCE, and either Days or Years",
+      "DefaultRetention needs a Mode (GOVERNANCE or COMPLIANCE) and either Days or Years",
     );
   const count = Number(days ?? years);
-  if (!Number.isInteger(count)) throw new S3Error("MalformedXML", "Days and Years are whole numbers");
+  if (!Number.isInteger(count)) throw new S3Error("MalformedXML", "Days and Years must be integers");
   const forMs = count * (days === undefined ? yearMs : dayMs);
   if (count < 1 || forMs > maxYears * yearMs)
     throw new S3Error("InvalidRetentionPeriod", `Default retention period must be from 1 day to ${maxYears} years`);

@@ -1,3 +1,8 @@
+/**
+ * The S3 operations that get, put and delete a bucket policy. A policy can only grant anonymous read and list access,
+ * and is stored as part of the bucket's publication.
+ */
+
 import { maxAttributeLength } from "../../../../catalog/model/limits.ts";
 import type { PublicationSettings } from "../../../../catalog/tables/publications.ts";
 import { send } from "../../../response.ts";
@@ -38,7 +43,7 @@ export async function deleteBucketPolicy(options: S3Options, exchange: S3Exchang
   sendEmpty(exchange, 204);
 }
 
-/** GetBucketPolicyStatus: whether anyone else than the client may do anything. */
+/** GetBucketPolicyStatus. Reports whether the bucket's policy or ACL grants public access. */
 export async function getPolicyStatus(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const publication = publicationOf(options, exchange);

@@ -1,10 +1,13 @@
-/** The settings in a bucket's row, for the operations that read and change them. */
+/**
+ * Reads and changes the settings in a bucket's catalog row, such as tags, CORS rules, ownership and public access
+ * blocks. The S3 bucket operations share these helpers.
+ */
 import type { BucketChange, BucketSettings } from "../../../../catalog/folders/folder.ts";
 import { S3Error } from "../../errors.ts";
 import { allFilesBucket, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 
-/** Those that apply to a request, whichever key has signed it. The bucket need not exist. */
+/** Returns the settings to enforce on a request, regardless of which key signed it. The bucket need not exist. */
 export function bucketSettingsOf(
   { service }: S3Options,
   { grant, bucket }: Pick<S3Exchange, "grant" | "bucket">,
@@ -12,7 +15,11 @@ export function bucketSettingsOf(
   return bucket === allFilesBucket ? {} : service.buckets.settings(grant, prefixOf(bucket));
 }
 
-/** For a client to read. A key for a folder in the bucket sees only those that limit what it may do. @throws {S3Error} `NoSuchBucket` */
+/**
+ * Returns the settings to show to the requester. A key that is limited to a folder inside the bucket sees only the
+ * settings that restrict it, not the tags or CORS rules.
+ * @throws {S3Error} `NoSuchBucket`
+ */
 export async function readSettings(options: S3Options, exchange: S3Exchange): Promise<BucketSettings> {
   await requireBucket(options, exchange);
   const settings = bucketSettingsOf(options, exchange);
@@ -32,7 +39,7 @@ export async function changeSettings(options: S3Options, exchange: S3Exchange, c
   );
 }
 
-/** Removing a setting that was never made changes nothing, and needs no right. @throws likewise */
+/** Removes a setting. If it is not set, nothing changes and no permission is needed. @throws as `changeSettings` */
 export async function removeSetting(
   options: S3Options,
   exchange: S3Exchange,
@@ -42,7 +49,7 @@ export async function removeSetting(
     await changeSettings(options, exchange, { [name]: null });
 }
 
-/** @throws {S3Error} `NoSuchBucket`; `InvalidRequest`: it is the bucket of all files */
+/** @throws {S3Error} `NoSuchBucket`; `InvalidRequest` for the all-files bucket */
 export async function requireRealBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
   if (exchange.bucket === allFilesBucket)
     throw new S3Error("InvalidRequest", `${allFilesBucket} has no settings of its own`);

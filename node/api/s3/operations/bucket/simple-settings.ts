@@ -1,3 +1,8 @@
+/**
+ * The S3 operations for small bucket settings: the public access block and ownership controls. Also has stubs for
+ * unsupported features, such as logging and notifications, which always appear switched off.
+ */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { type Ownership, ownerships, publicBlocks } from "../../../../catalog/folders/folder.ts";
 import { requireChangeBucket } from "../../auth/rights.ts";
@@ -15,7 +20,7 @@ const blocksDocument = documentShape(
   Object.fromEntries(publicBlocks.map((block) => [block, flag])),
 );
 
-/** `catalog/folders/public-access.ts` applies the blocks to readers. */
+/** Get, put and delete the public access block. `catalog/folders/public-access.ts` enforces it on readers. */
 export const publicAccessBlock: Readonly<Record<string, Operation>> = {
   "GET publicAccessBlock": async (options, exchange) => {
     const { blocks } = await readSettings(options, exchange);
@@ -39,7 +44,10 @@ export const publicAccessBlock: Readonly<Record<string, Operation>> = {
 
 const ownershipDocument = documentShape("OwnershipControls", { Rule: group({ ObjectOwnership: text() }) });
 
-/** The client owns all its objects in any case; `BucketOwnerEnforced` turns their ACLs off. */
+/**
+ * Get, put and delete the ownership controls. A client always owns all its objects, so the only effect is that
+ * `BucketOwnerEnforced` disables ACLs.
+ */
 export const ownershipControls: Readonly<Record<string, Operation>> = {
   "GET ownershipControls": async (options, exchange) => {
     const { ownership } = await readSettings(options, exchange);
@@ -63,14 +71,14 @@ export const ownershipControls: Readonly<Record<string, Operation>> = {
   },
 };
 
-/** That of a new bucket. @throws {S3Error} `InvalidArgument` */
+/** Returns the ownership that a CreateBucket request specifies, if any. @throws {S3Error} `InvalidArgument` */
 export function parseOwnershipHeader({ "x-amz-object-ownership": header }: IncomingHttpHeaders): Ownership | undefined {
   const ownership = ownerships.find((candidate) => candidate === header);
   if (header === undefined || ownership !== undefined) return ownership;
   throw new S3Error("InvalidArgument", `x-amz-object-ownership must be one of ${ownerships.join(", ")}`);
 }
 
-/** A setting that can only be what it is: `shape` refuses every other value. */
+/** Builds the PUT operation for a setting that cannot be changed. `shape` rejects every value except the default. */
 function fixedSetting(name: string, shape: DocumentShape): Readonly<Record<string, Operation>> {
   return {
     [`PUT ${name}`]: async (options, exchange) => {
@@ -82,11 +90,11 @@ function fixedSetting(name: string, shape: DocumentShape): Readonly<Record<strin
   };
 }
 
-// These switch their feature on even when they are empty.
-const notification = unsupported("nodes do not announce what becomes of objects", []);
-const logging = unsupported("use the audit log of the nodes", []);
+// In S3, these elements enable their feature even when they are empty, so no value is accepted.
+const notification = unsupported("nodes do not send event notifications", []);
+const logging = unsupported("use the nodes' audit log", []);
 
-/** Switching off what is not there. */
+/** PUT operations that accept a request to disable an unsupported feature, and reject a request to enable it. */
 export const fixedSettings: Readonly<Record<string, Operation>> = {
   ...fixedSetting(
     "accelerate",
@@ -110,9 +118,10 @@ export const fixedSettings: Readonly<Record<string, Operation>> = {
   ),
 };
 
-// What deposito does not have answers as S3 does where it was never set, so that clients go on.
+// For unsupported features, the operations below respond as S3 does when the feature was never configured, so that S3
+// clients carry on.
 
-/** A setting of a bucket that was not made. */
+/** Builds a GET operation that returns S3's default document for a setting. */
 export function getDefaultSetting(root: string, fields: XmlFields = {}): Operation {
   return async (options, exchange) => {
     await requireBucket(options, exchange);
@@ -120,7 +129,7 @@ export function getDefaultSetting(root: string, fields: XmlFields = {}): Operati
   };
 }
 
-/** A configuration that a bucket lacks, in S3's own words. */
+/** Builds a GET operation that fails with S3's own error for a missing configuration. */
 export function getMissingSetting(code: S3Code, message: string): Operation {
   return async (options, exchange) => {
     await requireBucket(options, exchange);
@@ -128,7 +137,7 @@ export function getMissingSetting(code: S3Code, message: string): Operation {
   };
 }
 
-/** Taking away what was never there. */
+/** Handles DELETE for a configuration that cannot exist. Succeeds if the bucket exists. */
 export async function deleteMissingSetting(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   sendEmpty(exchange, 204);

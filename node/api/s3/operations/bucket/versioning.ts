@@ -1,3 +1,8 @@
+/**
+ * The S3 operations GetBucketVersioning and PutBucketVersioning. The versioning state is stored as a rule on the
+ * bucket's folder.
+ */
+
 import type { VersioningChange } from "../../../../service/folders/options.ts";
 import { requireChangeBucket } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
@@ -14,7 +19,7 @@ const wholeBucketAdvice =
 const versioningDocument = documentShape("VersioningConfiguration", {
   Status: text(),
   MfaDelete: mfaDelete,
-  // The rest is MinIO's: some of its libraries use this spelling.
+  // The remaining elements are MinIO extensions. Some MinIO libraries use this spelling of `MfaDelete`.
   MFADelete: mfaDelete,
   ExcludedPrefixes: unsupported(wholeBucketAdvice),
   ExcludeFolders: unsupported(wholeBucketAdvice, ["", "false"]),
@@ -34,7 +39,7 @@ function versioningOf({ service }: S3Options, { grant, bucket }: Pick<S3Exchange
   return bucket === allFilesBucket ? undefined : service.versions.s3.versioning(grant, prefixOf(bucket));
 }
 
-/** PutBucketVersioning: a rule of the bucket's folder. */
+/** PutBucketVersioning */
 export async function putVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { Status: status } = await readDocument(options, exchange, versioningDocument, requireChangeBucket);
   if (status !== "Enabled" && status !== "Suspended")
@@ -50,7 +55,10 @@ export async function putVersioning(options: S3Options, exchange: S3Exchange): P
   sendEmpty(exchange, 200);
 }
 
-/** False: refused, since object lock needs versioning to be enabled. */
+/**
+ * Changes the bucket's versioning or Object Lock rules. Returns false if the change is refused because Object Lock
+ * requires versioning to be enabled.
+ */
 export async function changeVersioning(
   options: S3Options,
   exchange: S3Exchange,

@@ -1,3 +1,8 @@
+/**
+ * The S3 operations that get, put and delete a bucket's static website configuration. Index and error pages are
+ * supported, redirects are not.
+ */
+
 import { requirePublish } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
 import { requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
@@ -7,7 +12,7 @@ import { readDocument } from "../../xml/read-document.ts";
 import { documentShape, group, text, unsupported } from "../../xml/shape.ts";
 
 const maxKeyLength = 1024;
-const redirect = unsupported("let the proxy in front of the nodes redirect");
+const redirect = unsupported("configure redirects in a reverse proxy in front of the nodes");
 const websiteDocument = documentShape("WebsiteConfiguration", {
   IndexDocument: group({ Suffix: text(maxKeyLength) }),
   ErrorDocument: group({ Key: text(maxKeyLength) }),
@@ -29,7 +34,7 @@ export async function getWebsite(options: S3Options, exchange: S3Exchange): Prom
   });
 }
 
-/** PutBucketWebsite. Everyone sees the pages once they may read them. */
+/** PutBucketWebsite. This grants no access: the pages are served only if they are also publicly readable. */
 export async function putWebsite(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
   const { IndexDocument, ErrorDocument } = await readDocument(options, exchange, websiteDocument, requirePublish);

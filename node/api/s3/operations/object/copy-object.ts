@@ -1,3 +1,5 @@
+/** The S3 operation CopyObject. Also exports `openSource`, which UploadPartCopy uses to open its source object. */
+
 import type { IncomingHttpHeaders } from "node:http";
 import type { BlobId } from "../../../../base/ids.ts";
 import { freeTransient } from "../../../../base/transient-buffers.ts";
@@ -27,7 +29,10 @@ import { sendXmlWithKeepAlive } from "../../response/send.ts";
 import type { XmlFields } from "../../xml/writer.ts";
 import { lastModified } from "./list-objects.ts";
 
-/** CopyObject. Onto itself it changes what is said of the object, or its count: one entry of the log, and no bytes. */
+/**
+ * CopyObject. Copying an object onto itself changes its metadata or replica count, which normally takes one log entry
+ * and copies no data.
+ */
 export async function copyObject(options: S3Options, exchange: S3Exchange): Promise<void> {
   await sendXmlWithKeepAlive(exchange, "CopyObjectResult", copy(options, exchange));
 }
@@ -36,7 +41,7 @@ async function copy(options: S3Options, exchange: S3Exchange): Promise<XmlFields
   const { headers } = exchange.request;
   const name = fileNameOf(exchange);
   const context = idempotentContext(exchange, { name, operation: "deposit" });
-  // Its source may have changed since, or be gone.
+  // Check for a retry first: the source may have been changed or deleted since the first attempt.
   const previous = (await options.service.storedDeposit({ name, ...context }))?.record;
   if (previous !== undefined) {
     setVersionIdHeader(options, exchange, previous);
@@ -48,7 +53,8 @@ async function copy(options: S3Options, exchange: S3Exchange): Promise<XmlFields
   const isRetagged = isReplaceDirective(headers, "x-amz-tagging-directive");
   const { replicas, contentType, attributes } = parseObjectMetadata(headers, options.settings);
   const { tags = {}, isPublic = false, retention, isHeld, ...others } = attributes ?? {};
-  // A source that is named by its id is restored, and never edited: also the current version.
+  // A source with a version id is restored as a new version and never edited in place, even if it is the current
+  // version.
   const isSelfCopy = source.record.name === name && !hasSourceVersionId(headers);
   const metadata: FileMetadata = {
     replicas,
@@ -63,7 +69,7 @@ async function copy(options: S3Options, exchange: S3Exchange): Promise<XmlFields
     },
   };
   if (isSelfCopy) requireChange(headers, metadata);
-  // For a checksum of another kind the bytes are read.
+  // Computing a different checksum requires reading the data, so that case takes the full copy path.
   const isInPlace = isSelfCopy && headers["x-amz-checksum-algorithm"] === undefined;
   if (isInPlace && !keepsOldVersion(options, exchange, source.record)) {
     const record = await changeInPlace(options, exchange, source.record, metadata);
@@ -75,7 +81,7 @@ async function copy(options: S3Options, exchange: S3Exchange): Promise<XmlFields
   );
 }
 
-/** Whether the object is kept beside what the copy makes of it. */
+/** Whether bucket versioning keeps the existing version when the copy replaces it. */
 function keepsOldVersion({ service }: S3Options, { grant }: S3Exchange, { name, s3Version }: FileRecord): boolean {
   const setting = service.versions.s3.versioning(grant, name);
   return setting === "enabled" || (setting === "suspended" && s3Version === "own");
@@ -96,18 +102,18 @@ function isReplaceDirective(headers: IncomingHttpHeaders, field: string): boolea
   return directive === "REPLACE";
 }
 
-/** The object that `x-amz-copy-source` names, where its own conditions hold. */
+/** Opens the object that `x-amz-copy-source` names, and checks the `x-amz-copy-source-if-*` conditions. */
 export async function openSource(options: S3Options, exchange: S3Exchange): Promise<Retrieval> {
   const { headers } = exchange.request;
   const { versionId, ...source } = await resolveCopySource(options, exchange);
   const sourceExchange = { ...exchange, ...source };
   await requireBucket(options, sourceExchange);
   const name = lookupNameOf(sourceExchange);
-  // A program that moves an object deletes the source next, and would delete its copy.
+  // Both paths name the same file. A tool that moves an object deletes the source next, and would lose the only copy.
   if (sourceExchange.bucket !== exchange.bucket && name === fileNameOf(exchange))
     throw new S3Error(
       "InvalidRequest",
-      `${sourceExchange.bucket}/${sourceExchange.key} and ${exchange.bucket}/${exchange.key} are one object: ${allFilesBucket} shows the objects of all buckets`,
+      `${sourceExchange.bucket}/${sourceExchange.key} and ${exchange.bucket}/${exchange.key} are the same object, because ${allFilesBucket} contains the objects of all buckets`,
     );
   const retrieval = await retrieveSource(options, exchange, name, versionId);
   const { record } = retrieval;
@@ -115,7 +121,7 @@ export async function openSource(options: S3Options, exchange: S3Exchange): Prom
     checkReadConditions(sourceConditions(headers), record, modifiedAtOf(record), options.clock.wallMs());
   } catch (error) {
     if (!(error instanceof S3Error)) throw error;
-    // A copy has no reader that could go on with what it has, so `NotModified` is a failed condition too.
+    // A copy has no cached response to fall back on, so `NotModified` is also a failed precondition.
     const unchanged = "x-amz-copy-source-if-none-match" in headers ? "If-None-Match" : "If-Modified-Since";
     throw preconditionFailed(`x-amz-copy-source-${error.details["Condition"] ?? unchanged}`);
   }
@@ -145,7 +151,7 @@ function sourceConditions(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   return Object.fromEntries(names.map((name) => [name, headers[`x-amz-copy-source-${name}`]]));
 }
 
-/** @throws {S3Error} `InvalidRequest` */
+/** @throws {S3Error} `InvalidRequest` if a copy onto the same object would change nothing */
 function requireChange(headers: IncomingHttpHeaders, { attributes = {}, replicas }: FileMetadata): void {
   const hasStorageClass = headers["x-amz-storage-class"] !== undefined || replicas !== undefined;
   if (Object.keys(attributes).length === 0 && !hasStorageClass && headers["x-amz-checksum-algorithm"] === undefined)
@@ -164,7 +170,7 @@ async function changeInPlace(
   return options.service.edit({
     name: record.name,
     metadata,
-    // Programs renew the time of an object by what is said of it already.
+    // Tools refresh an object's modification time by replacing its metadata with the same values.
     isNewVersion: metadata.contentType === undefined ? undefined : true,
     preconditions: editConditions(exchange.request.headers, record, options.clock.wallMs()),
     ...idempotentContext(exchange, { name: record.name, operation: "edit" }),
@@ -183,7 +189,7 @@ async function copyBytes(
   const { headers } = exchange.request;
   const { attributes: sourceAttributes, contentType } = source.record;
   const name = fileNameOf(exchange);
-  // The parts do not come with the copy, and nothing could be held against a checksum of theirs.
+  // The copy has no parts, so a composite checksum could not be verified. Compute a full-object checksum instead.
   const compositeAlgorithm =
     sourceAttributes?.checksum?.of === "parts" ? sourceAttributes.checksum.algorithm : undefined;
   const wanted = headers["x-amz-checksum-algorithm"] ?? compositeAlgorithm;

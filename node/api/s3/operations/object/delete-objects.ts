@@ -1,3 +1,8 @@
+/**
+ * The S3 operations DeleteObject and DeleteObjects (up to 1,000 keys per request). Both support conditional deletes and
+ * the permanent deletion of a version by its id.
+ */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { hasCode } from "../../../../base/errors.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
@@ -36,10 +41,10 @@ import { documentShape, flag, group, list, type Parsed, text } from "../../xml/s
 import { escapeXml, type XmlFields } from "../../xml/writer.ts";
 
 const maxKeys = 1000;
-/** The elements around the key and the id of the version, and why it could not be deleted. */
+/** Upper bound for one entry of the response, without its key and version id: the XML tags and the error text. */
 const maxErrorEntryBytes = 512;
 
-/** Several times the longest real value. Conditions go into the log, so those of all objects together must stay small. */
+/** Several times the longest valid value. Conditions are written to the log, so their total size must stay small. */
 const shortText = text(256);
 const objectShape = group({
   Key: text(),
@@ -51,13 +56,13 @@ const objectShape = group({
 const deleteDocument = documentShape("Delete", { Object: list(objectShape, maxKeys), Quiet: flag });
 type ObjectElement = Parsed<typeof objectShape>;
 
-/** What must be so of an object for its deletion, besides the usual conditions; undefined: anything. */
+/** S3's size and modification time conditions, which apply in addition to `If-Match`. Undefined matches any value. */
 interface DeleteConditions {
   readonly sizeBytes: string | undefined;
   readonly modifiedAt: string | undefined;
 }
 
-/** DeleteObject. What is not there is deleted already. */
+/** DeleteObject. Succeeds even if the object does not exist. */
 export async function deleteObject(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { headers } = exchange.request;
   const expected = {
@@ -67,7 +72,7 @@ export async function deleteObject(options: S3Options, exchange: S3Exchange): Pr
   const versionId = requestedVersionId(options, exchange);
   if (versionId !== undefined) return await deleteVersion(options, exchange, versionId, expected);
   const removed = await remove(options, exchange, headers, expected);
-  // A bucket may end with its last object, whose deletion may be asked for again.
+  // Check the bucket only afterwards: it can disappear with its last object, and a retry must still succeed.
   if (removed === undefined) await requireBucket(options, exchange);
   const marker = await resultingMarkerId(options, exchange, removed);
   sendEmpty(exchange, 204, marker === undefined ? {} : deleteMarkerHeaders(marker));
@@ -81,7 +86,7 @@ async function resultingMarkerId(
   return removed?.marker === undefined ? await findDeleteMarker(options, exchange) : markerIdOf(removed.marker);
 }
 
-/** Ends a version for good, or takes a delete marker away. */
+/** Permanently deletes a version or a delete marker. */
 async function deleteVersion(
   options: S3Options,
   exchange: S3Exchange,
@@ -104,8 +109,10 @@ async function deleteVersion(
 }
 
 /**
- * What a version is does not change, but for what is said of it: so its conditions can be looked at before. Returns an id that names no
- * other one later. @throws {S3Error} `PreconditionFailed`
+ * Looks up the version to delete and checks the request's conditions. They can be checked before the deletion is
+ * proposed, because only a version's metadata can change. The returned id is pinned to this version, so it cannot match
+ * a later one.
+ * @throws {S3Error} `PreconditionFailed`
  */
 async function resolveVersion(
   { service, clock }: S3Options,
@@ -123,7 +130,10 @@ async function resolveVersion(
   return { id: id.type === "null" ? { ...id, seen } : id, isMarker: (entry ?? id).type === "marker" };
 }
 
-/** Undefined: there was nothing, and no earlier attempt of this request has removed it. */
+/**
+ * Deletes the current version. Returns undefined if the object does not exist and no earlier attempt of this request
+ * deleted it.
+ */
 async function remove(
   options: S3Options,
   exchange: S3Exchange,
@@ -152,13 +162,14 @@ async function prepareRemoval(
   const preconditions = await writeConditions(options, exchange, conditions);
   let { ifMatch } = preconditions;
   const isConditional = ifMatch?.type === "tags" || sizeBytes !== undefined || modifiedAt !== undefined;
-  // A first attempt has left no delete marker itself; and nothing that is said of an object holds of one.
+  // No condition can match a delete marker. A retry is exempt, because its first attempt may have created the marker.
   if (isConditional && !isSdkRetry(exchange) && (await findDeleteMarker(options, exchange)) !== undefined)
     throw preconditionFailed("If-Match");
   if (sizeBytes !== undefined || modifiedAt !== undefined) {
     const record = await options.service.record(exchange.grant, name);
     checkDeleteConditions(record, { sizeBytes, modifiedAt });
-    // The log knows tags only: what was looked at here must still stand there.
+    // Log commands support only tag conditions. Require the tag of the content that was just checked, in case the
+    // object is replaced before the command is applied.
     if (ifMatch?.type !== "tags") ifMatch = { type: "tags", tags: [fileTag(record.blob.sha256)] };
   }
   const needsNoFile = options.service.versions.s3.versioning(exchange.grant, name) === undefined ? undefined : true;
@@ -173,11 +184,11 @@ function checkDeleteConditions(record: FileRecord, { sizeBytes, modifiedAt }: De
   if (sizeDiffers || timeDiffers) throw preconditionFailed(sizeDiffers ? "Size" : "LastModifiedTime");
 }
 
-/** DeleteObjects: up to 1,000 keys of a bucket, of which the answer says each that could not be deleted. */
+/** DeleteObjects. Deletes up to 1,000 keys of a bucket, and reports an error for each key that could not be deleted. */
 export async function deleteObjects(options: S3Options, exchange: S3Exchange): Promise<void> {
   const document = await readDocument(options, exchange, deleteDocument, requireAnyWrite);
   const { Object: objects = [], Quiet: isQuiet = false } = document;
-  if (objects.length === 0) throw new S3Error("MalformedXML", `a request deletes 1 to ${maxKeys} objects`);
+  if (objects.length === 0) throw new S3Error("MalformedXML", `the request must list 1 to ${maxKeys} objects`);
   const echoed = objects.map(({ Key = "", VersionId = "" }) => Key + VersionId);
   const echoedBytes = echoed.reduce((sum, echo) => sum + escapeXml(echo).length * 3, 0);
   const maxResponseBytes = echoedBytes + objects.length * maxErrorEntryBytes;
@@ -229,7 +240,7 @@ async function deleteEach(
   return { Deleted: isQuiet ? [] : deleted, Error: errors };
 }
 
-/** What a request asks for one of its objects, or why it does not happen. */
+/** The planned deletion of one object of a DeleteObjects request, or the reason why it is refused. */
 type Deletion =
   | Extract<FileChange, { type: "remove" }>
   | { readonly type: "version"; readonly name: FileName; readonly id: VersionId; readonly isMarker: boolean }
@@ -251,7 +262,7 @@ async function prepareDeletion(options: S3Options, exchange: S3Exchange, object:
   }
 }
 
-/** Returns what came of each, or why it was refused, in the order of the wishes. */
+/** Returns the result or the refusal of each deletion, in the order of `deletions`. */
 async function executeDeletions(
   { service }: S3Options,
   exchange: S3Exchange,
@@ -264,7 +275,7 @@ async function executeDeletions(
   const batchCommands = idempotentBatchContext(exchange, [fingerprint, "versions"]).idempotency;
   const byId = deletions.flatMap((deletion) => {
     if (deletion.type !== "version") return [];
-    // Another object may be `null` when the request is repeated.
+    // While versioning is suspended, the id `null` may refer to a newer version by the time the request is retried.
     const needsIdempotency =
       deletion.id.type === "null" && s3.versioning(exchange.grant, deletion.name) === "suspended";
     return {

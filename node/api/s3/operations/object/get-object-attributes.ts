@@ -1,3 +1,8 @@
+/**
+ * The S3 operation GetObjectAttributes, which returns an object's ETag, checksum, parts, storage class and size without
+ * its data.
+ */
+
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileAttributes } from "../../../../catalog/model/types.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
@@ -38,14 +43,17 @@ function describeParts({ request }: S3Exchange, attributes: FileAttributes, size
 
 const attributeNames = ["ETag", "Checksum", "ObjectParts", "StorageClass", "ObjectSize"];
 
-/** GetObjectAttributes: those that the request names. */
+/** GetObjectAttributes. Returns only the attributes that `x-amz-object-attributes` lists. */
 export async function getObjectAttributes(options: S3Options, exchange: S3Exchange): Promise<void> {
   const field = exchange.request.headers["x-amz-object-attributes"];
   const requested = String(field ?? "")
     .split(",")
     .map((name) => name.trim());
   if (requested.some((name) => !attributeNames.includes(name)))
-    throw new S3Error("InvalidArgument", `x-amz-object-attributes must name some of ${attributeNames.join(", ")}`);
+    throw new S3Error(
+      "InvalidArgument",
+      `x-amz-object-attributes must list one or more of ${attributeNames.join(", ")}`,
+    );
   await requireBucket(options, exchange);
   const record = await requestedRecord(options, exchange);
   const { attributes = {} } = record;

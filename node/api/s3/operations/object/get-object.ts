@@ -1,3 +1,8 @@
+/**
+ * The S3 operations GetObject and HeadObject: conditional requests, selection of a range or a part, and the response
+ * headers. The handler for public files reuses some of these helpers.
+ */
+
 import type { OutgoingHttpHeader, OutgoingHttpHeaders } from "node:http";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { Checksum, FileRecord } from "../../../../catalog/model/types.ts";
@@ -19,12 +24,12 @@ import { checkReadConditions, etagsOf } from "../../request/conditions.ts";
 import { requestIdHeader, sendEmpty } from "../../response/send.ts";
 import { expirationHeaders } from "../bucket/lifecycle.ts";
 
-/** Header fields that a link may set for whoever follows it. */
+/** The `response-*` query parameters, each with the response header that it overrides. Presigned URLs use them. */
 const responseOverrides = ["Content-Type", ...Object.values(storedHeaders)].map(
   (field) => [`response-${field.toLowerCase()}`, field] as const,
 );
 
-/** Whether a parameter of the query sets such a field. */
+/** Whether the query parameter `name` overrides a response header. */
 export function isResponseOverride(name: string): boolean {
   return responseOverrides.some(([parameter]) => parameter === name);
 }
@@ -47,20 +52,23 @@ export async function getObject(options: S3Options, exchange: S3Exchange): Promi
   await sendFile(options, options.httpMetrics, exchange, { retrieval, bytes, headers, startMs });
 }
 
-/** Answers a reader that has these very bytes. @throws {S3Error} `PreconditionFailed` */
+/**
+ * Checks the request's conditions. Sends 304 and returns true if the requester's cached copy is current.
+ * @throws {S3Error} `PreconditionFailed`
+ */
 export function sendIfNotModified(options: S3Options, exchange: Exchange, record: FileRecord): boolean {
   try {
     checkReadConditions(exchange.request.headers, record, modifiedAtOf(record), options.clock.wallMs());
     return false;
   } catch (error) {
-    // What a cache has to go on with (RFC 9110 §15.4.5).
+    // A 304 must carry the headers that a cache needs to refresh its entry (RFC 9110 §15.4.5).
     if (!(error instanceof S3Error && error.code === "NotModified")) throw error;
     sendEmpty(exchange, 304, { ...validatorHeaders(record), ...cacheHeadersOf(record) });
     return true;
   }
 }
 
-/** What tells these bytes from others under the same name. */
+/** Returns the cache validators, which distinguish this content from other versions of the object. */
 export function validatorHeaders(record: FileRecord): { readonly ETag: string; readonly "Last-Modified": string } {
   const modifiedAt = new Date(floorToSecondMs(modifiedAtOf(record)));
   return { ETag: `"${etagOf(record)}"`, "Last-Modified": modifiedAt.toUTCString() };
@@ -71,7 +79,7 @@ async function retrieve(options: S3Options, exchange: S3Exchange): Promise<Retri
   try {
     return await retrieveVersion(options, exchange, lookupNameOf(exchange), versionId);
   } catch (error) {
-    // Which of both is missing matters to those who make buckets by themselves.
+    // Distinguish `NoSuchBucket` from `NoSuchKey`: some tools create a missing bucket automatically.
     if (exchange.request.method === "GET") await requireBucket(options, exchange);
     const isMarker = error instanceof S3Error && error.code === "MethodNotAllowed";
     const marker = isMarker
@@ -85,7 +93,7 @@ async function retrieve(options: S3Options, exchange: S3Exchange): Promise<Retri
   }
 }
 
-/** What describes an object. */
+/** Returns the response headers that describe the object. */
 function objectHeaders(
   options: S3Options,
   { request, query }: S3Exchange,
@@ -98,7 +106,7 @@ function objectHeaders(
     ...fileHeadersOf(record),
     ...validatorHeaders(record),
     ...expirationHeaders(options, record),
-    // What lets a reader in is the link itself, which may stand in any page.
+    // A presigned URL is its own authorization, and any page may embed it.
     "Cross-Origin-Resource-Policy": "cross-origin",
   };
   if (storageClass !== "STANDARD") headers["x-amz-storage-class"] = storageClass;
@@ -115,13 +123,16 @@ function objectHeaders(
 }
 
 interface ObjectBytes extends SelectedRange {
-  /** Of these very bytes; undefined: none is kept. */
+  /** The checksum of exactly the selected bytes, or undefined if none is stored. */
   readonly checksum: Checksum | undefined;
-  /** Where one of several was asked for. */
+  /** The object's number of parts. Set only if the request selects a part of a multipart object. */
   readonly partsCount?: number;
 }
 
-/** A part by its number, a range, or all. @throws {S3Error} `InvalidRange`, `InvalidPart`, `InvalidRequest` */
+/**
+ * Selects the bytes to send: a numbered part, a range, or the whole object.
+ * @throws {S3Error} `InvalidRange`, `InvalidPart`, `InvalidRequest`
+ */
 export function selectBytes({ request, query }: S3Exchange, { record }: Retrieval): ObjectBytes {
   const { sizeBytes } = record.blob;
   const partNumber = query.get("partNumber");
@@ -151,7 +162,7 @@ function selectPart({ blob, attributes }: FileRecord, text: string): ObjectBytes
   return { ...bytes, checksum, partsCount: sizes.length };
 }
 
-/** Names and values in turn, as `startResponse` wants them. */
+/** Converts headers to the flat `[name, value, name, value, …]` array that `startResponse` expects. */
 export function flattenHeaders(headers: OutgoingHttpHeaders): OutgoingHttpHeader[] {
   const list: OutgoingHttpHeader[] = [];
   for (const name in headers) if (headers[name] !== undefined) list.push(name, headers[name]);

@@ -1,3 +1,8 @@
+/**
+ * The S3 operations ListObjects and ListObjectsV2, and the parameter parsing and response fields that they share with
+ * ListObjectVersions.
+ */
+
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { ListPage } from "../../../../service/read/list-types.ts";
@@ -18,12 +23,12 @@ import type { XmlFields } from "../../xml/writer.ts";
 
 const maxKeysPerPage = 1000;
 
-/** What all lists have in common. */
+/** The query parameters that all object listings share. */
 export interface ListParams extends NameEncoding {
   readonly prefix: string;
   readonly delimiter: string | undefined;
   readonly maxKeys: number;
-  /** Whether the header fields of each object are told, too. */
+  /** Whether the listing includes each object's metadata headers. */
   readonly withMetadata: boolean;
 }
 
@@ -50,12 +55,13 @@ export async function listObjectsV2(options: S3Options, exchange: S3Exchange): P
   );
 }
 
-/** ListObjects, as older clients ask for it. */
+/** ListObjects, the original version of the operation, which older S3 clients use. */
 export async function listObjects(options: S3Options, exchange: S3Exchange): Promise<void> {
   const params = parseListParams(exchange.query);
   const marker = exchange.query.get("marker") ?? "";
   const page = await listPage(options, exchange, params, marker === "" ? undefined : marker);
-  // Without a delimiter the last key stands for it; some clients look for this element all the same.
+  // S3 omits `NextMarker` when there is no delimiter, since the last key serves as the marker. Some clients expect it
+  // anyway.
   const next = page.next === undefined ? undefined : params.encode(keyOf(exchange, page.next));
   const fields = { Marker: params.encode(marker), NextMarker: next };
   sendList(options, exchange, page, params, { withOwner: true }, fields);
@@ -87,7 +93,8 @@ async function listPage(
           grant,
           prefix: bucketPrefix + prefix,
           delimiter,
-          // The empty file that marks the bucket has this very name, and is no object of it.
+          // Always start after the bucket's own prefix: a file with that exact name is the bucket's empty marker, not
+          // an object.
           after:
             bucketPrefix === "" && after === undefined
               ? undefined
@@ -99,7 +106,10 @@ async function listPage(
   return page;
 }
 
-/** A group of keys is listed before each of them, so who goes on from one has seen it. */
+/**
+ * If `after` falls under a common prefix, returns that prefix. A common prefix sorts before its keys, so a listing that
+ * resumes from one of those keys must skip it.
+ */
 function truncateToCommonPrefix(after: string, { prefix, delimiter }: ListParams): string {
   const index = delimiter === undefined || !after.startsWith(prefix) ? -1 : after.indexOf(delimiter, prefix.length);
   return index === -1 ? after : after.slice(0, index + (delimiter ?? "").length);
@@ -130,7 +140,7 @@ function sendList(
   sendXmlBytes(exchange, body);
 }
 
-/** What each list repeats of its request. */
+/** Returns the response fields that all object listings share, most of which echo the request. */
 export function commonListFields({ grant, bucket }: S3Exchange, params: ListParams, IsTruncated: boolean): XmlFields {
   const { prefix, delimiter, maxKeys, encode, encodingType } = params;
   return {

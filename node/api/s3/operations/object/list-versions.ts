@@ -1,3 +1,5 @@
+/** The S3 operation ListObjectVersions, and the encoding of its pagination cursor in `version-id-marker`. */
+
 import { version } from "../../../../base/ids.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
 import { entryTypes } from "../../../../catalog/versions/history-entries.ts";
@@ -14,7 +16,7 @@ import { sendXmlBytes } from "../../response/send.ts";
 import type { XmlFields } from "../../xml/writer.ts";
 import { commonListFields, commonPrefixFields, keyOf, parseListParams } from "./list-objects.ts";
 
-/** ListObjectVersions: versions and delete markers, the newest of each object first. */
+/** ListObjectVersions. Lists versions and delete markers, newest first for each key. */
 export async function listVersions(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { query, bucket, grant, response } = exchange;
   const params = parseListParams(query);
@@ -29,7 +31,8 @@ export async function listVersions(options: S3Options, exchange: S3Exchange): Pr
     grant,
     prefix: bucketPrefix + prefix,
     delimiter,
-    // The empty file that marks the bucket has this very name, and is no object of it.
+    // Always start after the bucket's own prefix: a file with that exact name is the bucket's empty marker, not an
+    // object.
     after: name === "" ? undefined : await resolveCursor(options, exchange, name, idMarker),
     limit: maxKeys,
     isAborted: () => response.destroyed,
@@ -74,7 +77,9 @@ function toListEntry(
   return { element: "DeleteMarker", name: entry.name, extraFields };
 }
 
-/** Where a list goes on. A position tells that also when its entry was deleted since. */
+/**
+ * The format of a cursor. It holds log positions, so the listing can resume even if the entry has since been deleted.
+ */
 const cursorPattern = /^(\d{1,15})-(\d{1,15})(-gone|-moved)?$/;
 const suffixes = { version: "", marker: "-gone", moved: "-moved" } as const;
 
@@ -82,7 +87,10 @@ function encodeCursor({ entry, current = 0 }: S3VersionsCursor): string | undefi
   return entry && `${entry.position}-${current}${suffixes[entry.type]}`;
 }
 
-/** The marker may also be the id of a version. @throws {S3Error} `InvalidArgument` */
+/**
+ * Parses `version-id-marker`, which is either a cursor from `encodeCursor` or a version id.
+ * @throws {S3Error} `InvalidArgument`
+ */
 async function resolveCursor(
   options: S3Options,
   { grant }: S3Exchange,

@@ -1,3 +1,8 @@
+/**
+ * The S3 operation PutObject. Parses the request's metadata and conditions, streams the body to `service.deposit`,
+ * which stores and replicates it, and responds with the ETag.
+ */
+
 import { fileBody } from "../../../transfer/file-body.ts";
 import { checksumHeader } from "../../body/checksums.ts";
 import { extraDigests, ObjectBody } from "../../body/object-body.ts";
@@ -10,14 +15,14 @@ import { idempotentContext } from "../../request/idempotency.ts";
 import { sendEmpty } from "../../response/send.ts";
 import { expirationHeaders } from "../bucket/lifecycle.ts";
 
-/** PutObject. */
+/** PutObject */
 export async function putObject(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { request, payload, signing } = exchange;
   const { headers } = request;
   const name = fileNameOf(exchange);
   const context = idempotentContext(exchange, { name, operation: "deposit", isIdentifiedByBytes: true });
   await requireBucket(options, exchange).catch(async (missing: unknown) => {
-    // What an earlier attempt has deposited may have been taken away since, and its bucket with it.
+    // A retry must succeed even if the object from the first attempt has since been deleted, and its bucket with it.
     if ((await options.service.storedDeposit({ name, ...context })) === undefined) throw missing;
   });
   const startMs = options.clock.monotonicMs();
@@ -39,7 +44,7 @@ export async function putObject(options: S3Options, exchange: S3Exchange): Promi
       requestBody: () => requestBody.sendContinue(),
     });
     options.tally.recordDeposit(options.clock.monotonicMs() - startMs - requestBody.clientWaitMs);
-    const checksum = record.attributes?.checksum; // of a repeated request the body is not read
+    const checksum = record.attributes?.checksum; // from the record, since a retry does not read the body
     sendEmpty(exchange, 200, {
       ETag: `"${etagOf(record)}"`,
       ...expirationHeaders(options, record),

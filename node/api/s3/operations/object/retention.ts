@@ -1,3 +1,8 @@
+/**
+ * The S3 Object Lock operations on one object version: get and put its retention and its legal hold.
+ * `../bucket/lock.ts` handles the bucket's configuration.
+ */
+
 import type { Retention } from "../../../../catalog/model/types.ts";
 import { versionIdOf } from "../../../../service/versions/s3-version-id.ts";
 import { requireChangeObject } from "../../auth/rights.ts";
@@ -46,7 +51,7 @@ async function lockOf(options: S3Options, exchange: S3Exchange): Promise<Lock> {
   return (await requestedRecord(options, exchange)).attributes ?? {};
 }
 
-/** PutObjectRetention. Without a mode and a time it takes the retention away. */
+/** PutObjectRetention. A document without a mode and a date removes the retention. */
 export async function putRetention(options: S3Options, exchange: S3Exchange): Promise<void> {
   const retention = parseRetention(await readDocument(options, exchange, retentionDocument, requireChangeObject));
   await requireBucket(options, exchange);
@@ -59,7 +64,10 @@ function parseRetention({ Mode, RetainUntilDate }: Parsed<typeof retentionDocume
   if (!Mode && !RetainUntilDate) return undefined;
   const [mode, until] = [parseLockMode(Mode), parseIsoTime(RetainUntilDate)];
   if (mode === undefined || until === undefined)
-    throw new S3Error("MalformedXML", "Mode must be GOVERNANCE or COMPLIANCE, and RetainUntilDate a time in ISO 8601");
+    throw new S3Error(
+      "MalformedXML",
+      "Mode must be GOVERNANCE or COMPLIANCE, and RetainUntilDate must be an ISO 8601 time",
+    );
   return { mode, until };
 }
 
@@ -72,7 +80,10 @@ export async function putLegalHold(options: S3Options, exchange: S3Exchange): Pr
   await changeLock(options, exchange, { isHeld: status === "ON" });
 }
 
-/** Of the very version that was asked for or is there now: the next one may have come since. */
+/**
+ * Changes the lock of the requested version, or else of the current one. Addresses it by id, because a concurrent write
+ * may add a newer version.
+ */
 async function changeLock(options: S3Options, exchange: S3Exchange, attributes: Lock): Promise<void> {
   const id = requireVersionId(versionIdOf(await requestedRecord(options, exchange)));
   if (id.type === "marker") throw noSuchVersion();
