@@ -1,3 +1,8 @@
+/**
+ * Service operations on access keys: additional credentials of a client (an account) that can be limited to a folder, a
+ * permission or a lifetime. Lists, creates and removes keys, and reports the account as a key sees it.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import { type ClientId, newClientId, parseClientId } from "../../base/ids.ts";
@@ -18,18 +23,19 @@ import { type ClientOperations, clientOperations } from "./client-operations.ts"
 import { KeyUseRecorder } from "./key-use-recorder.ts";
 import type { Signers } from "./signers.ts";
 
-/** So many can be listed in one piece. */
+/** The most keys a client can have; small enough to list without paging. */
 const maxKeys = 1000;
 
 const keyFields = ["label", "can", "folder", "endsAt"] as const;
 export type NewKey = Pick<AccessKey, (typeof keyFields)[number]>;
 
-/** The further keys of a client. One that may not do all that the client may neither makes nor removes any. */
+/** Manages a client's access keys. Only a key with full access can create or remove keys. */
 export interface KeyOperations extends ClientOperations {
-  /** By the time that they were made. A key that manages none sees itself. */
+  /** Lists the client's keys, oldest first. A limited key sees only itself. */
   keys(grant: Grant): Promise<readonly AccessKey[]>;
   /**
-   * Only the caller gets the secret. `credentials`: what the same request makes each time.
+   * Creates a key. Its secret is returned only to the caller. Pass `credentials` derived from the request to make
+   * retries create the same key.
    * @throws {DepositoError} `forbidden`, `invalid-header`
    */
   addKey(
@@ -37,11 +43,14 @@ export interface KeyOperations extends ClientOperations {
     key: NewKey,
     context?: Partial<Pick<RequestContext, "isAborted">> & { readonly credentials?: Credentials | undefined },
   ): Promise<{ readonly key: AccessKey; readonly secret: string }>;
-  /** What it has under way ends. @throws {DepositoError} `forbidden`, `key-not-found` */
+  /** Removes a key and aborts its in-flight requests. @throws {DepositoError} `forbidden`, `key-not-found` */
   removeKey(grant: Grant, keyId: KeyId, context?: SettingContext): Promise<void>;
-  /** Notes that a request was let in, for `usedAt`. */
+  /** Records that a request was admitted, to update `usedAt`. */
   recordUse(grant: Grant): void;
-  /** The client, with the number and size of the files that are open to the grant. @throws `upload-aborted` once it has left */
+  /**
+   * Returns the client, with the number and size of the files that the grant covers.
+   * @throws `upload-aborted` if the client disconnects
+   */
   account(grant: Grant, context?: Partial<Pick<RequestContext, "isAborted">>): Promise<ClientRecord>;
 }
 
@@ -78,7 +87,7 @@ async function addKey(
 ): ReturnType<KeyOperations["addKey"]> {
   requireFullAccess(grant, "manage keys");
   if ((await listKeys(replication.catalog, grant)).length >= maxKeys)
-    throw new DepositoError("limit-reached", `the client has ${maxKeys} keys: remove some`);
+    throw new DepositoError("limit-reached", `the client has reached the limit of ${maxKeys} keys: remove some first`);
   const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(random);
   const { clientId } = grant;
   const secret = credentials?.secret ?? newSecret(random);
@@ -91,11 +100,17 @@ async function addKey(
   });
   if (outcome.type === "refused") {
     if (credentials === undefined || !isClientIdTaken(replication.catalog, keyId)) throw refusalError(outcome);
-    throw new DepositoError("invalid-header", "Idempotency-Key: the key that it made was removed; send a new one");
+    throw new DepositoError(
+      "invalid-header",
+      "Idempotency-Key: the access key created with this value was removed; send a new value",
+    );
   }
   const created = readAccessKey(replication.catalog, keyId) ?? { ...fields, createdAt: clock.wallMs() };
   if (keyFields.every((name) => created[name] === key[name])) return { key: created, secret };
-  throw new DepositoError("invalid-header", "Idempotency-Key: another key was made with it; send a new one for this");
+  throw new DepositoError(
+    "invalid-header",
+    "Idempotency-Key: this value was already used to create a different access key; send a new value",
+  );
 }
 
 async function removeKey(

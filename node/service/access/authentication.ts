@@ -1,3 +1,8 @@
+/**
+ * Registers clients (accounts), authenticates requests by id and secret, and rotates secrets. Successful authentication
+ * yields the `Grant` that service operations require.
+ */
+
 import { encodeSecret } from "../../base/encode-secret.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type ClientId, type CommandId, newClientId, parseClientId } from "../../base/ids.ts";
@@ -18,23 +23,22 @@ export interface RegisterClientContext extends Pick<RequestContext, "isAborted">
   readonly credentials?: Credentials | undefined;
 }
 
-/** What is needed to check credentials. */
 type AuthOptions = Pick<ServiceOptions, "replication" | "clock"> & {
   readonly barrier: SharedBarrier;
   readonly signers: Signers;
 };
 
-/** 256 bits cannot be guessed, so a fast hash is enough. */
+/** A random 256-bit secret cannot be guessed, so a fast hash is enough to store it. */
 const secretBytes = 32;
 
-/** Makes a new client; only the caller gets the secret. */
+/** Registers a new client. Its secret is returned only to the caller. */
 export async function registerClient(
   { replication, clock, random, signers, keepFormerMs = 0 }: ServiceOptions & { readonly signers: Signers },
   label: string | undefined,
   { credentials, isAborted }: RegisterClientContext = {},
 ): Promise<{ readonly client: ClientRecord; readonly secret: string }> {
   const clientId = parseClientId(credentials?.clientId ?? newClientId(random));
-  invariant(clientId !== undefined, () => "a client was to be registered without an id");
+  invariant(clientId !== undefined, () => "cannot register a client without a valid id");
   const secret = credentials?.secret ?? newSecret(random);
   const secretHash = hashSecret(secret);
   const at = clock.wallMs();
@@ -49,7 +53,7 @@ export async function registerClient(
     requester: { isAborted },
   });
   const client = readClient(replication.catalog, clientId);
-  // The id is taken where the same request was carried out before.
+  // On a retry the id is already taken, so compare the secret instead of checking the outcome.
   if (client?.secretHash === secretHash) {
     const rules = { type: "set-rules", clientId, folder: "", keepFormerMs } as const;
     const isSupported = levelOfCommand(rules) <= readLevel(replication.catalog);
@@ -60,14 +64,14 @@ export async function registerClient(
   }
   throw new DepositoError(
     "invalid-header",
-    "Idempotency-Key: a client was registered with it, and has another secret now; make a new key",
+    "Idempotency-Key: this value already registered a client, whose secret has changed since; send a new value",
   );
 }
 
 /**
- * Authenticates a request by the newest committed secret: passes the read barrier of the whole request, so a secret that was
- * rotated away is refused by every node at once.
- * @throws {DepositoError} `unauthenticated`: the same for an unknown client and a wrong secret.
+ * Authenticates a request against the latest committed secret. This passes the read barrier for the whole request, so
+ * every node rejects a replaced secret immediately.
+ * @throws {DepositoError} `unauthenticated`, with the same message for an unknown client and a wrong secret
  */
 export async function authenticate(options: AuthOptions, credentials: Credentials): Promise<Grant> {
   await options.barrier.pass();
@@ -77,36 +81,39 @@ export async function authenticate(options: AuthOptions, credentials: Credential
   return grant;
 }
 
-/** The same for requests that can begin before the barrier is passed, or need none. */
+/**
+ * Authenticates against the local catalog, for requests that can start before the read barrier or need none. The
+ * returned `confirm` runs the full check.
+ */
 export async function authenticateOptimistically(
   options: AuthOptions,
   credentials: Credentials,
 ): Promise<OptimisticGrant> {
   const grant = Grant.of(options.replication.catalog, credentials, options.clock.wallMs());
-  // A client that registered a moment ago, elsewhere, is not known here yet.
+  // A client that just registered through another node may not be in the local catalog yet.
   if (grant === undefined) return { grant: await authenticate(options, credentials), confirm: async () => undefined };
   options.signers.sealIfMissing(grant, credentials.secret);
   return { grant, confirm: async () => void (await authenticate(options, credentials)) };
 }
 
-/** Whether the secret that proved the grant still opens anything, as far as this node has applied. */
+/** Whether the secret behind the grant is still valid according to the local catalog. */
 export function isValid({ replication, clock }: Pick<ServiceOptions, "replication" | "clock">, grant: Grant): boolean {
   try {
     return grant.isValid(replication.catalog, clock.wallMs());
   } catch (error) {
-    if (hasCode(error, "no-quorum")) return true; // the catalog is closed: this node is ending, and all answers with it
+    if (hasCode(error, "no-quorum")) return true; // the catalog is closed: the node is stopping, which aborts all responses anyway
     throw error;
   }
 }
 
-/** Gives the client a new secret; the old one ends with the answer. `grant`: left out for operators. */
+/** Gives the client a new secret. The old one is invalid once this returns. `grant` is omitted for operators. */
 export async function replaceSecret(
   { replication, clock, random, signers }: ServiceOptions & { readonly signers: Signers },
   { clientId, grant }: { readonly clientId: ClientId; readonly grant?: Grant },
   { secret: given, isAborted }: SetSecretOptions = {},
 ): Promise<{ readonly secret: string }> {
   const { catalog } = replication;
-  // An operator's request has passed no barrier yet, and may be answered without a command.
+  // An operator's request has not passed a read barrier yet, and a retry may return without proposing a command.
   if (given !== undefined && grant === undefined) await replication.barrier();
   const secret = given ?? newSecret(random);
   const secretHash = hashSecret(secret);
@@ -115,7 +122,10 @@ export async function replaceSecret(
   if (isCurrentSecret()) return { secret };
   const id = given === undefined ? undefined : (uuidFrom(Buffer.from(secretHash, "hex")) as CommandId);
   if (id !== undefined && isRecentCommand(catalog, id) && readClient(catalog, clientId) !== undefined)
-    throw new DepositoError("invalid-header", "Idempotency-Key: its secret was replaced since; send a new one");
+    throw new DepositoError(
+      "invalid-header",
+      "Idempotency-Key: the secret set with this value has been replaced since; send a new value",
+    );
   const outcome = await replication.propose({
     type: "rotate-secret",
     clientId,
@@ -125,7 +135,7 @@ export async function replaceSecret(
     ...sealed,
     requester: { isAborted, id },
   });
-  // It is refused where the same request was carried out meanwhile.
+  // The command is also refused if a concurrent attempt of the same request has already set this secret.
   if (outcome.type !== "done" && !isCurrentSecret()) throw unauthenticated();
   return { secret };
 }

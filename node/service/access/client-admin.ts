@@ -1,3 +1,5 @@
+/** Operator actions on clients (accounts): lists them, changes their label or quota, and disables or enables them. */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
@@ -22,7 +24,7 @@ export type ClientEdit = Pick<CommandOf<"edit-client">, "label" | "quotaBytes" |
 
 type Options = Pick<ServiceOptions, "replication">;
 
-/** Every client that is registered, by id, as the newest change left them. @throws {DepositoError} `no-quorum` */
+/** Returns a page of registered clients in id order, after a read barrier. @throws {DepositoError} `no-quorum` */
 export async function listClients({ replication }: Options, { after, limit }: ClientPageRequest): Promise<ClientPage> {
   await replication.barrier();
   const { catalog } = replication;
@@ -39,7 +41,7 @@ export async function editClient(
   edit: ClientEdit,
   requester: Requester = {},
 ): Promise<ClientRecord> {
-  // When the request comes again, another operator may have changed the client since.
+  // A retry must not apply the edit again, because another operator may have changed the client in the meantime.
   if (requester.id !== undefined) await replication.barrier();
   const isDone = requester.id !== undefined && isRecentCommand(replication.catalog, requester.id);
   if (!isDone) await replication.propose({ type: "edit-client", clientId, ...edit, requester });

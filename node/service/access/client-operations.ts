@@ -1,3 +1,7 @@
+/**
+ * The service operations that let an operator look up or remove one client (account). `KeyOperations` includes them.
+ */
+
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { ClientId } from "../../base/ids.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
@@ -6,11 +10,10 @@ import type { ServiceOptions } from "../options.ts";
 import { clientNotFound } from "./client-admin.ts";
 import { type RemoveClientContext, removeClient } from "./remove-client.ts";
 
-/** What operators do with clients. */
 export interface ClientOperations {
   /** @throws {DepositoError} `client-not-found` */
   client(clientId: ClientId): Promise<ClientRecord>;
-  /** As `removeClient` of `remove-client.ts`. */
+  /** See `removeClient` in `remove-client.ts`. */
   removeClient(clientId: ClientId, context?: RemoveClientContext): Promise<ClientRecord | undefined>;
 }
 

@@ -1,12 +1,18 @@
+/**
+ * Derives new ids and secrets from a request's `Idempotency-Key`, so that a retry on any node gets the same credentials
+ * even if the first response was lost.
+ *
+ * The HMAC inputs in this file determine those credentials and must never change.
+ */
+
 import { createHmac } from "node:crypto";
 import { encodeSecret } from "../../base/encode-secret.ts";
 import { uuidFrom } from "../../catalog/codec/uuid-bytes.ts";
 import type { Credentials } from "../request/grant.ts";
 
 /**
- * Credentials that a request makes, the same however often it is sent, and to any node, because the response may be
- * lost. They are derived from its `Idempotency-Key`, which must be random so that it cannot be guessed; with other keys
- * each request makes new ones.
+ * Only a random UUID is accepted, because it cannot be guessed. With any other key, each attempt gets new random
+ * credentials.
  */
 const randomUuidPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/i;
 
@@ -15,12 +21,12 @@ export function isRandomKey(key: string | undefined): key is string {
   return key !== undefined && randomUuidPattern.test(key);
 }
 
-/** The credentials that a registration with this key makes. */
+/** Derives the credentials of a new client from the idempotency key. */
 export function deriveClientCredentials(key: string | undefined): Credentials | undefined {
   return deriveCredentials(key, ["client", "secret"]);
 }
 
-/** The credentials of the further key that a client's request with this key makes. */
+/** Derives the credentials of a client's new access key from the idempotency key. */
 export function deriveKeyCredentials(key: string | undefined, clientId: string): Credentials | undefined {
   return deriveCredentials(key, [`key of ${clientId}`, `secret of a key of ${clientId}`]);
 }
@@ -35,7 +41,7 @@ function deriveCredentials(
   return { clientId: uuidFrom(id), secret: encodeSecret(secret) };
 }
 
-/** The credentials after the secret is replaced by a request with this key. */
+/** Derives the credentials that replace the given ones when a client rotates its secret. */
 export function deriveRotatedCredentials(
   key: string | undefined,
   { clientId, secret }: Credentials,
@@ -44,7 +50,7 @@ export function deriveRotatedCredentials(
   return { clientId, secret: encodeSecret(createHmac("sha256", secret).update(`${clientId} ${key}`).digest()) };
 }
 
-/** The secret that an operator's request with this key gives a client. */
+/** Derives the secret that a client gets when an operator resets it. */
 export function deriveResetSecret(key: string | undefined, clientId: string): string | undefined {
   if (!isRandomKey(key)) return undefined;
   return encodeSecret(createHmac("sha256", key).update(`new secret of ${clientId}`).digest());

@@ -1,3 +1,8 @@
+/**
+ * Records when each client and access key was last used. The catalog stores that time to the hour, so each node
+ * collects the uses that the catalog lacks and proposes them in at most one command per minute.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
@@ -12,7 +17,7 @@ export interface KeyUseRecorderOptions {
   readonly replication: Pick<Replication, "catalog" | "propose">;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Aborts when nothing is to be noted any more. */
+  /** Aborts when recording must stop. */
   readonly closing: AbortSignal;
 }
 
@@ -20,10 +25,6 @@ const hourMs = 3_600_000;
 const flushIntervalMs = 60_000;
 const maxUsesPerCommand = 1000;
 
-/**
- * When clients and keys were last used. The catalog has the hour; so a door gathers what it does not have yet, and notes
- * that in the log by one command a minute at most.
- */
 export class KeyUseRecorder {
   readonly #options: KeyUseRecorderOptions;
   readonly #pending = new Map<KeyId, WallMs>();
@@ -34,7 +35,7 @@ export class KeyUseRecorder {
     options.closing.addEventListener("abort", () => this.#cancel?.(), { once: true });
   }
 
-  /** Called for each request. A use of a key is one of its client, too. */
+  /** Called for each request. A use of a key also counts as a use of its client. */
   add({ client, key }: Pick<Grant, "client" | "key">): void {
     const nowMs = this.#options.clock.wallMs();
     const at = nowMs - (nowMs % hourMs);
@@ -49,18 +50,18 @@ export class KeyUseRecorder {
     if (!closing.aborted) this.#cancel ??= clock.after(flushIntervalMs, () => void this.#flush());
   }
 
-  /** What fails or is too much for one command comes with the next. */
+  /** Uses that fail to commit or do not fit into one command stay pending for the next flush. */
   async #flush(): Promise<void> {
     this.#cancel = undefined;
     await this.#propose().catch((error: unknown) => {
-      this.#options.logger.debug({ err: error }, "uses of keys are noted later");
+      this.#options.logger.debug({ err: error }, "could not record key uses; they stay pending");
     });
   }
 
   async #propose(): Promise<void> {
     const { replication } = this.#options;
     const { catalog } = replication;
-    // Other doors may have noted them meanwhile.
+    // Other nodes may have recorded these uses in the meantime.
     for (const [keyId, at] of this.#pending) if (lastUseOf(catalog, keyId) >= at) this.#pending.delete(keyId);
     const uses = [...this.#pending].slice(0, maxUsesPerCommand).map(([keyId, at]) => ({ keyId, at }));
     const command: Command = { type: "note-uses", uses };

@@ -1,3 +1,9 @@
+/**
+ * Removes a client (an account) and everything it owns, at an operator's request. The client is disabled first, so that
+ * nothing new arrives. Then its files, version histories, folder settings and keys are deleted, and finally the client
+ * itself.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { isClientIdTaken } from "../../catalog/apply/decide-client.ts";
@@ -24,16 +30,15 @@ export interface RemoveClientContext extends Pick<RequestContext, "isAborted"> {
   readonly onChange?: ChangeListener | undefined;
 }
 
-/** A request goes on for so long before it answers how much is left. */
+/** How long one call works before it returns what is left. */
 const timeBudgetMs = 2000;
-/** While some are left the log refuses to remove the client, and the removal goes round again. */
+/** If more buckets remain, the catalog refuses to remove the client, and another pass follows. */
 const bucketsPerPass = 1000;
 
 /**
- * Removes a client: it is disabled, so that nothing comes any more, then its files and settings go, then its keys, and itself. A call
- * removes as much as it can in a short time, so one that is broken off is repeated, and goes on where it ended.
- * @returns what is left; undefined once the client is removed, also by a former call
- * @throws {DepositoError} `client-not-found`, `no-quorum`; `forbidden`: only files are left that are locked (`locks.ts`)
+ * Removes as much of a client as the time budget allows. Call it again to resume an unfinished or interrupted removal.
+ * @returns the client with what remains of its data; undefined once it is removed, also if an earlier call removed it
+ * @throws {DepositoError} `client-not-found`, `no-quorum`; `forbidden` if only locked files remain (see `locks.ts`)
  */
 export async function removeClient(
   options: Pick<ServiceOptions, "replication" | "clock"> & ThrottledCatalog,
@@ -47,7 +52,10 @@ export async function removeClient(
   const deadlineMs = clock.monotonicMs() + timeBudgetMs;
   await replication.barrier();
   if (levelOfCommand(removal) > readLevel(catalog))
-    throw new DepositoError("no-quorum", "the group is being upgraded, and removes no clients yet: ask again later");
+    throw new DepositoError(
+      "no-quorum",
+      "the cluster is being upgraded and cannot remove clients yet; retry the request later",
+    );
   if (!isClientIdTaken(catalog, clientId)) throw clientNotFound(clientId);
   const client = readClient(catalog, clientId);
   if (client !== undefined && client.isDisabled !== true) await editClient(options, clientId, { isDisabled: true });
@@ -59,7 +67,10 @@ export async function removeClient(
   return readClient(catalog, clientId);
 }
 
-/** Removes the client's files, histories and folders, then its keys, then the client. @throws {DepositoError} `forbidden`: some of the files are locked */
+/**
+ * Yields the commands that remove the client's files, histories, folders and keys, and then the client.
+ * @throws {DepositoError} `forbidden` if some files are locked
+ */
 async function* removalCommands(
   options: Pick<ServiceOptions, "replication"> & ThrottledCatalog,
   removal: Extract<Command, { type: "remove-client" }>,
@@ -80,7 +91,7 @@ async function* removalCommands(
       read: remove,
     }))
       yield { type: "batch", commands };
-  const refusal = locked.refusal("the client stays too, disabled, and can be removed then");
+  const refusal = locked.refusal("the client stays disabled and can be removed once the locks have ended");
   if (refusal !== undefined) throw refusal;
   for await (const events of throttledScan(options, { signal, range: eventRange(clientId, ""), read: eventOfRow }))
     yield* splitIntoBatches(
@@ -99,7 +110,7 @@ async function* removalCommands(
   yield removal;
 }
 
-/** A batch changes each name once, so a name's further entries go into the batches that follow. */
+/** A batch can change each name only once, so further commands for the same name go into later batches. */
 function* splitIntoBatches(all: readonly FileCommand[]): Generator<Command> {
   const batches: FileCommand[][] = [];
   for (const ofName of Map.groupBy(all, ({ name }) => name).values())
@@ -110,14 +121,14 @@ function* splitIntoBatches(all: readonly FileCommand[]): Generator<Command> {
   for (const commands of batches) yield { type: "batch", commands };
 }
 
-/** Nothing arrives for a disabled client, so its buckets need no second scan. */
+/** A disabled client cannot add files, so its buckets need no second scan to confirm that they are empty. */
 async function* folderRemovals(
   { replication }: Pick<ServiceOptions, "replication">,
   { clientId, at }: Extract<Command, { type: "remove-client" }>,
 ): AsyncGenerator<Command> {
   const { catalog } = replication;
   const buckets = await configuredBuckets(catalog, clientId, { prefix: "", after: undefined, limit: bucketsPerPass });
-  // The empty bucket stands for the folders that lie in none.
+  // The bucket "" represents the folders that are not inside any bucket.
   for (const folder of readPrefixes(catalog, clientId, "").length > 0 ? ["", ...buckets] : buckets) {
     yield { type: "delete-bucket", clientId, folder, at };
     yield { type: "delete-bucket", clientId, folder, at, emptyAt: replication.applied };

@@ -1,3 +1,8 @@
+/**
+ * A background task for rotating the cluster secret. It re-encrypts (reseals) the stored secrets of all clients and
+ * access keys under the new cluster secret, so that the operator can remove the old one.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { sleep, unlessAborted } from "../../base/flow/abort.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
@@ -9,10 +14,7 @@ import type { SealedRow } from "./sealed-secrets.ts";
 
 type Options = Pick<ServiceOptions, "replication" | "sealedSecrets" | "clock" | "logger" | "onFatal">;
 
-/**
- * While the cluster's secret is being changed, seals the clients' secrets under the new one, so that the old one can be
- * removed. Ends when all are sealed, or `signal` aborts.
- */
+/** Does nothing unless a rotation is in progress. Resolves when all secrets are resealed or `signal` aborts. */
 export async function resealSecrets(options: Options, signal: AbortSignal): Promise<void> {
   const { sealedSecrets, replication, clock, logger, onFatal } = options;
   if (sealedSecrets?.isRotating !== true) return;
@@ -25,7 +27,7 @@ export async function resealSecrets(options: Options, signal: AbortSignal): Prom
     } catch (error) {
       if (signal.aborted) return;
       if (!(error instanceof DepositoError)) return onFatal(error);
-      logger.debug({ err: error }, "clients' secrets are sealed anew later");
+      logger.debug({ err: error }, "could not reseal client secrets; will retry");
       await sleep(clock, retryMs, signal);
     }
   }

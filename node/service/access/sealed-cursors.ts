@@ -1,3 +1,9 @@
+/**
+ * Encrypts (seals) the pagination cursors of file lists for operators. A cursor contains a file name, which operators
+ * must not see and which would otherwise reach logs as part of a URL. Any node can decrypt a cursor from any other
+ * node.
+ */
+
 import { hkdfSync } from "node:crypto";
 import { DepositoError } from "../../base/errors.ts";
 import { parseClientId } from "../../base/ids.ts";
@@ -7,22 +13,18 @@ import type { FileCursor } from "../types.ts";
 import { type ClusterSecrets, deriveKeys, seal, unseal } from "./sealing.ts";
 
 export interface SealedCursorsOptions extends ClusterSecrets {
-  /** Random, and shown to no client: without it, not even the right secret opens a place. */
+  /** Random and never shown to clients. Without it, even the correct secret cannot decrypt a cursor. */
   readonly clusterId: string;
   readonly adminToken: string;
-  /** The level of the group. */
+  /** Returns the cluster's current level. */
   readonly level: () => number;
   readonly random: Pick<RandomSource, "secret">;
 }
 
-/** The level of groups without nodes that seal with a fast hash of the operators' token. */
+/** From this level on, the cluster has no old nodes that seal with a fast hash of the admin token. */
 const derivedKeyLevel = 3;
 const clientIdLength = 36;
 
-/**
- * Encrypts the `next` of lists for operators, who do not see the names of files, and because addresses end up in logs.
- * Every node opens what another has sealed.
- */
 export class SealedCursors {
   readonly #options: SealedCursorsOptions;
   #keys: Promise<readonly Buffer[]> | undefined;
@@ -44,15 +46,19 @@ export class SealedCursors {
       const clientId = parseClientId(text.slice(0, clientIdLength));
       if (clientId !== undefined) return { clientId, name: parseStoredName(text.slice(clientIdLength)) };
     }
-    throw new DepositoError("invalid-query", "'after' is not the `next` of a page: begin anew without it");
+    throw new DepositoError("invalid-query", "'after' is not the `next` value of a page: restart the list without it");
   }
 
   #currentKeys(): Promise<readonly Buffer[]> {
     const { clusterId } = this.#options;
+    // This text is an input to key derivation and must never change.
     return (this.#keys ??= deriveKeys(this.#options, `deposito: places in lists of files of ${clusterId}`));
   }
 
-  /** A list may have begun at an older node; once there are none, this would only show whether a guess is the token. */
+  /**
+   * The key of older nodes, on which a list may have started. Once no such node is left, accepting this key would only
+   * let an attacker test guesses of the admin token. The HKDF info text must never change.
+   */
   #legacyKeys(): readonly Uint8Array[] {
     const { adminToken, level } = this.#options;
     if (level() >= derivedKeyLevel) return [];
@@ -60,7 +66,7 @@ export class SealedCursors {
   }
 }
 
-/** With a key that no other node has. */
+/** Returns an instance with a random key that no other node has. */
 export function localSealedCursors(): SealedCursors {
   const [secret = "", clusterId = ""] = [1, 2].map(() => systemRandom.secret(32).toString("base64url"));
   return new SealedCursors({ secret, clusterId, adminToken: "", level: () => derivedKeyLevel, random: systemRandom });

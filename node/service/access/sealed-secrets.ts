@@ -1,3 +1,8 @@
+/**
+ * Encrypts (seals) and decrypts the client secrets that the catalog stores for verifying S3 signatures. The key is
+ * derived from the cluster secret, so a catalog or a backup alone reveals no secret.
+ */
+
 import { hash } from "node:crypto";
 import type { Sha256 } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
@@ -8,27 +13,24 @@ export interface SealedSecretsOptions extends ClusterSecrets {
   readonly random: Pick<RandomSource, "secret">;
 }
 
-/** Of a client, or of a further key under its own id. */
+/** The secret fields of a client, or of an access key with the key's id as `clientId`. */
 export type SealedRow = Pick<ClientRecord, "clientId" | "secretHash" | "sealedSecret">;
 
 const maxCachedSecrets = 1000;
+/** An input to key derivation; it must never change. */
 const purpose = "deposito: clients' secrets";
 
-/**
- * Clients' secrets as the catalog keeps them, so that signatures can be checked: sealed under a key made of the cluster's
- * secret. A catalog or a backup alone opens nothing.
- */
 export class SealedSecrets {
   readonly #options: SealedSecretsOptions;
   #keys: Promise<readonly Buffer[]> | undefined;
-  /** Recently opened secrets by their hashes, because each signed request needs one. */
+  /** Recently decrypted secrets by hash, because every signed request needs one. */
   readonly #cache = new Map<Sha256, string>();
 
   constructor(options: SealedSecretsOptions) {
     this.#options = options;
   }
 
-  /** The cluster's secret is being changed. */
+  /** Whether the cluster secret is being rotated. */
   get isRotating(): boolean {
     return this.#options.otherSecret !== undefined;
   }
@@ -38,7 +40,10 @@ export class SealedSecrets {
     return seal(key, secret, this.#options.random, clientId);
   }
 
-  /** Undefined if it was never sealed, or under a former secret of the cluster: then the client must send it once more. */
+  /**
+   * Decrypts a secret. Returns undefined if it was never sealed or was sealed under a previous cluster secret; the
+   * client must then send it once more.
+   */
   async open(client: SealedRow): Promise<string | undefined> {
     const cached = client.sealedSecret && this.#cache.get(client.secretHash);
     if (cached !== undefined) return cached;
@@ -48,7 +53,10 @@ export class SealedSecrets {
     return secret;
   }
 
-  /** The client's secret, sealed under the present secret; undefined if it already is, or cannot be opened. */
+  /**
+   * Seals the client's secret under the current cluster secret. Returns undefined if that is already done, or if the
+   * secret cannot be decrypted.
+   */
   async reseal(client: SealedRow): Promise<Uint8Array | undefined> {
     const opened = await this.#unseal(client);
     return opened === undefined || opened.isCurrentKey ? undefined : await this.seal(client, opened.secret);
@@ -63,7 +71,7 @@ export class SealedSecrets {
     return undefined;
   }
 
-  /** Derived at first use: that takes a tenth of a second, and not every node needs the keys. */
+  /** Derives the keys on first use, because that takes about 100 ms and not every node needs them. */
   #allKeys(): Promise<readonly Buffer[]> {
     return (this.#keys ??= deriveKeys(this.#options, purpose));
   }

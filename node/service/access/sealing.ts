@@ -1,3 +1,8 @@
+/**
+ * Authenticated encryption ("sealing") with AES-256-GCM, under keys derived from the cluster secret with scrypt. Used
+ * for stored client secrets and for pagination cursors.
+ */
+
 import { createCipheriv, createDecipheriv, scrypt } from "node:crypto";
 import { promisify } from "node:util";
 import type { RandomSource } from "../../base/random-source.ts";
@@ -6,23 +11,23 @@ const algorithm = "aes-256-gcm";
 const keyBytes = 32;
 const nonceBytes = 12;
 const tagBytes = 16;
-/** The cost of guessing the cluster's secret if it is a phrase and not random. */
+/** The scrypt parameters. They slow down guessing if the cluster secret is a passphrase rather than random. */
 const cost = { N: 2 ** 15, r: 8, p: 1, maxmem: 64 * 1024 * 1024 };
 
-/** The secret that only nodes have, and the second one that is valid while it is being changed. */
+/** The secret that only nodes know, and the second secret that is also valid during a rotation. */
 export interface ClusterSecrets {
   readonly secret: string;
   readonly otherSecret?: string | undefined;
 }
 
-/** A key for one purpose from each secret of the cluster, the present one first. Each takes a tenth of a second. */
+/** Derives one key for `purpose` from each cluster secret, the current secret first. Each takes about 100 ms. */
 export function deriveKeys({ secret, otherSecret }: ClusterSecrets, purpose: string): Promise<readonly Buffer[]> {
   const derive = promisify<string, string, number, typeof cost, Buffer>(scrypt);
   const secrets = otherSecret === undefined ? [secret] : [secret, otherSecret];
   return Promise.all(secrets.map((each) => derive(each, purpose, keyBytes, cost)));
 }
 
-/** `nonce tag ciphertext`; only the same `associatedData` opens it. */
+/** Encrypts `text` into the layout `nonce tag ciphertext`. Decryption requires the same `associatedData`. */
 export function seal(key: Uint8Array, text: string, random: Pick<RandomSource, "secret">, associatedData = ""): Buffer {
   const nonce = random.secret(nonceBytes);
   const cipher = createCipheriv(algorithm, key, nonce).setAAD(Buffer.from(associatedData));
@@ -30,7 +35,7 @@ export function seal(key: Uint8Array, text: string, random: Pick<RandomSource, "
   return Buffer.concat([nonce, cipher.getAuthTag(), sealed]);
 }
 
-/** Undefined where another key sealed it, or none. */
+/** Decrypts the result of `seal`. Returns undefined if the bytes were not sealed with this key. */
 export function unseal(key: Uint8Array, sealed: Uint8Array, associatedData = ""): string | undefined {
   const bytes = Buffer.from(sealed);
   const tag = bytes.subarray(nonceBytes, nonceBytes + tagBytes);

@@ -1,3 +1,9 @@
+/**
+ * Supplies the secrets needed to verify S3 request signatures. A signing client never sends its secret, so the catalog
+ * stores an encrypted (sealed) copy. This file seals new secrets, backfills missing copies, and looks secrets up by
+ * access key id.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId, Sha256 } from "../../base/ids.ts";
@@ -13,18 +19,17 @@ export interface SignersOptions {
   readonly replication: Pick<Replication, "catalog" | "propose">;
   readonly barrier: SharedBarrier;
   readonly clock: Clock;
-  /** Undefined where no node of the configuration speaks S3: no secret is kept then. */
+  /** Undefined if no configured node serves S3. No sealed secrets are stored in that case. */
   readonly sealedSecrets: SealedSecrets | undefined;
   readonly logger: Logger;
 }
 
-/** The level of a group from which on the catalog takes sealed secrets. */
+/** The first cluster level at which the catalog accepts sealed secrets. */
 const sealingLevel = 2;
 
-/** The secrets of clients that sign their requests instead of sending the secret. */
 export class Signers {
   readonly #options: SignersOptions;
-  /** Clients and keys whose secret could not be opened, because it was sealed under a former secret of the cluster. */
+  /** Clients and keys whose secret could not be decrypted because it was sealed under a previous cluster secret. */
   readonly #unopened = new Set<ClientId>();
   readonly #sealing = new Set<ClientId>();
 
@@ -32,21 +37,23 @@ export class Signers {
     this.#options = options;
   }
 
-  /** The sealed form of a new secret, for the command that sets it. */
+  /** Returns the `sealedSecret` field for the command that sets a new secret. */
   async seal(clientId: ClientId, secret: string): Promise<{ readonly sealedSecret?: Uint8Array }> {
     const { sealedSecrets, replication } = this.#options;
     if (sealedSecrets === undefined || readLevel(replication.catalog) < sealingLevel) return {};
     return { sealedSecret: await sealedSecrets.seal({ clientId }, secret) };
   }
 
-  /** Seals and keeps the secret that a client has just proved, if the catalog lacks it. */
+  /** Seals and stores the secret that a client has just authenticated with, if the catalog has no usable copy. */
   sealIfMissing({ client, key, keyId: clientId }: Grant, secret: string): void {
     const { secretHash, sealedSecret } = key ?? client;
     if (this.#options.sealedSecrets === undefined || this.#sealing.has(clientId)) return;
     if (sealedSecret !== undefined && !this.#unopened.has(clientId)) return;
     this.#sealing.add(clientId);
     this.#storeSealed(clientId, secretHash, secret)
-      .catch((error: unknown) => this.#options.logger.debug({ err: error }, "a secret is sealed another time"))
+      .catch((error: unknown) =>
+        this.#options.logger.debug({ err: error }, "could not seal a secret; will retry on its next use"),
+      )
       .finally(() => this.#sealing.delete(clientId));
   }
 
@@ -57,7 +64,7 @@ export class Signers {
     this.#unopened.delete(clientId);
   }
 
-  /** As `Service.signer`. */
+  /** Implements `Service.signer`. */
   async signer(accessKey: string): Promise<Signer | undefined> {
     const { barrier, replication, sealedSecrets, clock } = this.#options;
     await barrier.pass();
@@ -72,7 +79,7 @@ export class Signers {
     this.#unopened.add(clientId);
     throw new DepositoError(
       "unauthenticated",
-      "this client's secret is not known to S3 yet: use it once with the HTTP API, say `deposito ls`, and ask again",
+      "this client's secret is not known to S3 yet: use it once with the HTTP API, for example with `deposito ls`, then retry the request",
     );
   }
 }

@@ -1,3 +1,8 @@
+/**
+ * Produces the stream of cluster events: changes of leader, node state, membership and repair progress, as this node
+ * sees them. Events are found by comparing each cluster status with the previous one.
+ */
+
 import { type Clock, repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { Listeners } from "../../base/listeners.ts";
@@ -7,14 +12,13 @@ import type { ClusterEvent, ClusterStatus } from "../types.ts";
 export interface ClusterEventsOptions {
   readonly replication: Pick<Replication, "onClusterChange">;
   readonly clock: Clock;
-  /** @throws {DepositoError} while this node has no catalog to look into. */
+  /** @throws {DepositoError} while this node has no open catalog. */
   readonly status: () => ClusterStatus;
 }
 
-/** Nodes that fall silent cause no event, so the state is polled. */
+/** Nothing signals that a node has stopped responding, so the status is polled. */
 const pollIntervalMs = 500;
 
-/** Reports changes in the group, as this node sees it, by comparing its state with the last one. */
 export class ClusterEvents {
   readonly #options: ClusterEventsOptions;
   readonly #listeners = new Listeners<ClusterEvent>();
@@ -26,7 +30,7 @@ export class ClusterEvents {
     this.#options = options;
   }
 
-  /** Calls `listener` with the present state, and then with each change; the result ends it, and may be called twice. */
+  /** Calls `listener` with the current state and then with each change. Returns an idempotent unsubscribe function. */
   listen(listener: (event: ClusterEvent) => void): () => void {
     if (this.#listenerCount === 0) this.#start();
     this.#poll();
@@ -68,7 +72,7 @@ export class ClusterEvents {
     try {
       return eventsOf(this.#options.status());
     } catch (error) {
-      if (error instanceof DepositoError) return undefined; // the catalog is closed already
+      if (error instanceof DepositoError) return undefined; // the catalog is already closed
       throw error;
     }
   }

@@ -1,3 +1,8 @@
+/**
+ * Builds the cluster status behind `GET /v1/cluster`: the leader, each node's condition, replica totals and files at
+ * risk.
+ */
+
 import type { NodeId } from "../../base/ids.ts";
 import type { CatalogTotals, MemberRecord } from "../../catalog/model/types.ts";
 import { isStaying, seatOf } from "../../catalog/placement/members.ts";
@@ -14,7 +19,7 @@ import { currentNodes } from "../health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { ClusterStatus, FollowerProgress, Membership, NodeCondition, NodeState, ReplicaTotals } from "../types.ts";
 
-/** The state of the cluster as this node knows it, without asking others: so it answers in a minority too. */
+/** Uses only local state and contacts no other node, so it also works without a majority. */
 export function clusterStatus(options: ServiceOptions, survey: Pick<RiskCounter, "read">): ClusterStatus {
   const { self, replication, gossip, limits } = options;
   const { leader, term, commitIndex } = replication.raft();
@@ -78,7 +83,7 @@ function replicaTotals(totals: CatalogTotals, nodes: ClusterView): ReplicaTotals
   return { wanted, present: present - away, missing, damaged, away, unplaced };
 }
 
-/** A member's present part in the group. */
+/** Returns the member's current role: voter, learner or leaving. */
 export function membershipOf(member: MemberRecord, configuration: Configuration): Membership {
   if (!isStaying(member)) return "leaving";
   return seatOf(member.id, configuration) === "voter" ? "voter" : "learner";

@@ -1,3 +1,5 @@
+/** Transfers Raft leadership to the node that an operator has chosen. */
+
 import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import type { NodeId } from "../../base/ids.ts";
@@ -5,23 +7,24 @@ import type { ServiceOptions } from "../options.ts";
 
 const timeoutMs = 5000;
 /**
- * The request may be lost, or come while members change, so it is repeated; but seldom, since nothing can be proposed
- * meanwhile.
+ * A transfer request can be lost or arrive during a membership change, so it is retried. Retries are infrequent because
+ * nothing can be proposed during a transfer.
  */
 const retryIntervalMs = 2500;
 
 /**
- * Hands leadership to `to`; resolves once this node sees it lead.
- * @throws {DepositoError} `node-not-found`; `node-mismatch`: it does not vote; `node-unreachable`: not within some seconds.
+ * Resolves once this node sees `to` as the leader.
+ * @throws {DepositoError} `node-not-found`; `node-mismatch` if `to` is not a voter; `node-unreachable` if it is down or
+ * does not take over within a few seconds
  */
 export async function moveLeadership(options: ServiceOptions, to: NodeId): Promise<{ readonly term: number }> {
   const { self, replication, gossip, clock } = options;
   if (!replication.members().some(({ id }) => id === to))
-    throw new DepositoError("node-not-found", `there is no node ${to} in the group`);
+    throw new DepositoError("node-not-found", `there is no node ${to} in the cluster`);
   if (!replication.configuration().voters.includes(to))
     throw new DepositoError("node-mismatch", `node ${to} does not vote, so it cannot lead`);
   if (to !== self && gossip.of(to)?.alive !== true)
-    throw new DepositoError("node-unreachable", `node ${to} cannot be reached now: see that it runs`);
+    throw new DepositoError("node-unreachable", `node ${to} is unreachable: check that it is running`);
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   while (clock.monotonicMs() < deadlineMs) {
     if (replication.raft().leader === to) return { term: replication.raft().term };
@@ -33,5 +36,5 @@ export async function moveLeadership(options: ServiceOptions, to: NodeId): Promi
     await sleep(clock, retryIntervalMs, moved.signal);
     stop();
   }
-  throw new DepositoError("node-unreachable", `node ${to} did not take over within ${timeoutMs} ms: try again`);
+  throw new DepositoError("node-unreachable", `node ${to} did not take over within ${timeoutMs} ms; retry the request`);
 }

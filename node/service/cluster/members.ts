@@ -1,6 +1,6 @@
 /**
- * Changes of the group by an operator. Each verb returns when the log has decided the change; the leader then
- * carries it out, and `clusterStatus` shows the progress.
+ * Operator actions that change the cluster: add, remove or drain a node, and raise the cluster level. Each returns once
+ * the change is committed to the log. The leader then carries it out, and `clusterStatus` shows the progress.
  */
 import { formatAddress, isWildcardAddress } from "../../base/addresses.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
@@ -28,9 +28,10 @@ import { membershipOf } from "./cluster-status.ts";
 const clientsPerRead = 256;
 
 /**
- * Adds the blank node that answers at `peer`. The operator names its id, so that a wrong address adds no other node.
- * @throws {DepositoError} `node-unreachable`; `node-mismatch`: it is another node, of another cluster, or not blank;
- *   `already-a-member`, `node-busy`, `no-quorum`.
+ * Adds the blank node that listens at `peer`. The operator also gives its id, so that a wrong address cannot add the
+ * wrong node.
+ * @throws {DepositoError} `node-unreachable`; `node-mismatch` if the node has another id, belongs to another cluster or
+ * is not blank; `already-a-member`, `node-busy`, `no-quorum`
  */
 export function addMember(
   options: ServiceOptions,
@@ -47,30 +48,31 @@ async function buildAddCommand(options: ServiceOptions, id: NodeId, peer: Addres
   if (isWildcardAddress(peer.host))
     throw new DepositoError(
       "node-mismatch",
-      `${peer.host} leads each node to itself: name an address at which the others reach ${id}`,
+      `${peer.host} is a wildcard address: give an address at which the other nodes can reach ${id}`,
     );
   const { self, roster, level = firstLevel } = await hello(options, peer);
   if (self.id !== id)
-    throw new DepositoError("node-mismatch", `at ${formatAddress(peer)} answers node ${self.id}, not ${id}`);
+    throw new DepositoError("node-mismatch", `the node at ${formatAddress(peer)} is ${self.id}, not ${id}`);
   const existing = options.replication.members().find((member) => member.id === id);
-  // For a present member the log itself refuses.
+  // A current member passes this check; the catalog refuses the command instead.
   if (roster !== undefined && existing?.incarnation !== self.incarnation)
     throw new DepositoError(
       "node-mismatch",
-      `node ${id} has the data directory of a former membership: stop it, empty the directory, and start it again`,
+      `node ${id} has the data directory of a previous membership: stop it, empty the directory, and start it again`,
     );
   if (roster === undefined && level < readLevel(options.replication.catalog))
     throw new DepositoError(
       "node-mismatch",
-      `node ${id} is of an older deposito than the group can do with: install the release of the others there, and start it again`,
+      `node ${id} runs a release that is too old for this cluster: install the release that the other nodes run, and restart it`,
     );
   return { type: "add-member", member: { ...self, peer } };
 }
 
 /**
- * Takes a node out. It stays until other nodes have its replicas; with `acceptLoss`, what only it holds is given up.
- * @throws {DepositoError} `node-not-found`, `last-voter`; `node-busy`, also where locked files would be given up although the node
- *   is up; `node-unreachable`: too few voters would be left that can be reached; `no-quorum`.
+ * Removes a node. It stays a member until its replicas are copied to other nodes. With `acceptLoss`, data that only
+ * this node holds is given up.
+ * @throws {DepositoError} `node-not-found`, `last-voter`; `node-busy`, also if locked files could be lost although the
+ * node is up; `node-unreachable` if too few reachable voters would remain; `no-quorum`
  */
 export function removeMember(
   options: ServiceOptions,
@@ -87,12 +89,12 @@ async function buildRemoveCommand(options: ServiceOptions, id: NodeId, acceptLos
   if (acceptLoss && options.gossip.of(id)?.alive === true && (await hasLocks(options.replication.catalog)))
     throw new DepositoError(
       "node-busy",
-      `node ${id} answers, and may have the only replicas of locked files: remove it without accept-data-loss, or stop it for good first`,
+      `node ${id} is up and may hold the only replicas of locked files: remove it without accept-data-loss, or stop it permanently first`,
     );
   return { type: "remove-member", node: id, acceptLoss };
 }
 
-/** Whether a client may have locked files. */
+/** Whether any client may have locked files. */
 async function hasLocks(catalog: CatalogReader): Promise<boolean> {
   const clients = clientRange(undefined);
   for (let { from } = clients; ; ) {
@@ -106,8 +108,10 @@ async function hasLocks(catalog: CatalogReader): Promise<boolean> {
 }
 
 /**
- * Has a node's replicas made on others while it goes on voting, or cancels that. `clusterStatus` shows what it still has.
- * @throws {DepositoError} `node-not-found`; `node-busy`: it is being removed, or no other node takes replicas; `no-quorum`.
+ * Starts or cancels draining a node: its replicas are copied to other nodes while it keeps voting. `clusterStatus`
+ * shows what it still holds.
+ * @throws {DepositoError} `node-not-found`; `node-busy` if the node is being removed or no other node accepts replicas;
+ * `no-quorum`
  */
 export function drainMember(
   options: ServiceOptions,
@@ -116,14 +120,15 @@ export function drainMember(
 ): Promise<NodeMembership> {
   return changeMembership(options, id, { ...context, fingerprint: ["drain", cancel] }, async () => {
     const member = options.replication.members().find((each) => each.id === id);
-    if (member === undefined) throw new DepositoError("node-not-found", `there is no node ${id} in the group`);
+    if (member === undefined) throw new DepositoError("node-not-found", `there is no node ${id} in the cluster`);
     return { type: "drain-member", node: id, life: member.life, cancel };
   });
 }
 
 /**
- * Raises the group to the highest level that every node can follow, without waiting until all have been well for a while.
- * @throws {DepositoError} `node-mismatch`: a node is too old, or has not said what it can follow; `no-quorum`.
+ * Raises the cluster to the highest level that every node supports, without the usual wait for all nodes to be healthy
+ * for a while.
+ * @throws {DepositoError} `node-mismatch` if a node is too old or has not reported its level; `no-quorum`
  */
 export async function raiseLevel({ replication, gossip }: ServiceOptions): Promise<{ readonly level: number }> {
   const members = replication.members();
@@ -135,14 +140,18 @@ export async function raiseLevel({ replication, gossip }: ServiceOptions): Promi
     const older = members.filter(({ id, state }) => state !== "lost" && maxLevelOf(id) <= level).map(({ id }) => id);
     throw new DepositoError(
       "node-mismatch",
-      `the group stays at level ${level}, because ${older.join(", ")} can follow no other, or did not say so yet: install this ` +
-        "release there and start it, or remove what never comes back with `accept-data-loss`",
+      `the cluster stays at level ${level}, because ${older.join(", ")} reported no support for a higher one: install this ` +
+        "release there and start it, or remove permanently lost nodes with `accept-data-loss`",
     );
   }
   return { level: readLevel(replication.catalog) };
 }
 
-/** Orders what `prepare` makes, unless the request was carried out before: another operator may have changed the group since. */
+/**
+ * Proposes the command that `prepare` builds. A retry of a completed request proposes nothing, because another operator
+ * may have changed the cluster in the meantime. The `fingerprint` values ("add", "remove", "drain") are hashed to
+ * recognize retries and must never change.
+ */
 async function changeMembership(
   { replication }: ServiceOptions,
   node: NodeId,
@@ -157,7 +166,7 @@ async function changeMembership(
     invariant(outcome.type === "done", () => `${fingerprint.join(" ")} of ${node}: ${outcome.type}`);
   }
   const member = replication.members().find(({ id }) => id === node);
-  // The membership has ended already, or another request has cancelled the change.
+  // The node has already left, or another request has canceled the change.
   if (member === undefined) return { node, membership: "removed" };
   return { node, membership: membershipOf(member, replication.configuration()) };
 }
@@ -168,12 +177,12 @@ async function hello({ peers }: ServiceOptions, peer: Address): Promise<Hello> {
   } catch (error) {
     if (hasCode(error, "not-a-member")) throw new DepositoError("node-mismatch", error.message, { cause: error });
     if (!hasCode(error, "peer-unreachable") && !hasCode(error, "peer-refused")) throw error;
-    const detail = `no node can be spoken to at ${formatAddress(peer)}: start it first (${error.message})`;
+    const detail = `no node is reachable at ${formatAddress(peer)}: start it first (${error.message})`;
     throw new DepositoError("node-unreachable", detail, { cause: error });
   }
 }
 
-/** Refuses a removal after which no majority of voters could be reached, because the group would stop. */
+/** Refuses a removal that would leave no reachable majority of voters, because the cluster would become unavailable. */
 function requireVotersWithout({ self, replication, gossip }: ServiceOptions, id: NodeId): void {
   const voters = stayingMembers(replication.members()).filter((member) => member.role === "voter" && member.id !== id);
   const silent = voters.filter((voter) => voter.id !== self && gossip.of(voter.id)?.alive !== true);
@@ -181,6 +190,6 @@ function requireVotersWithout({ self, replication, gossip }: ServiceOptions, id:
   const names = silent.map((voter) => voter.id).join(", ");
   throw new DepositoError(
     "node-unreachable",
-    `without ${id} no majority of voters could be reached: bring ${names} back, or remove what is gone for good first`,
+    `without ${id} no majority of voters could be reached: bring ${names} back, or remove permanently lost nodes first`,
   );
 }

@@ -1,8 +1,9 @@
+/** Determines the address at which clients reach a node's API, and whether that API uses TLS. */
+
 import type { NodeId } from "../../base/ids.ts";
 import type { Address, MemberInfo } from "../../catalog/model/types.ts";
 import type { Gossip } from "../../consensus/types.ts";
 
-/** Where clients reach a node. */
 export interface NodeEndpoint {
   readonly id: NodeId;
   readonly api: Address;
@@ -10,8 +11,8 @@ export interface NodeEndpoint {
 }
 
 /**
- * By the node's own last word: it may have moved since the group took it in. Of a node that has said nothing yet, the
- * address is that of its addition, and it is taken to speak TLS if this one does.
+ * Prefers what the node last reported, because its address may have changed since it joined. If it has not reported
+ * yet, this uses the address it was added with, and assumes TLS if the local node uses TLS.
  */
 export function endpointOf(
   { id, api }: Pick<MemberInfo, "id" | "api">,

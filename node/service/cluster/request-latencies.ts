@@ -1,12 +1,16 @@
+/**
+ * Latency histograms of the deposits and retrievals that this node has served. Each node publishes them in its status,
+ * and `TrafficHistory` combines them into cluster-wide rates and percentiles.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import type { TrafficReport } from "../../peers/streams/node-status.ts";
 
-/** Two places for each doubling of the delay, from a quarter of a millisecond to beyond a minute. */
+/** Two buckets per doubling of the latency, from 0.25 ms to over a minute. */
 const bucketsPerDoubling = 2;
 const minMs = 0.25;
 const bucketCount = 36;
 
-/** Counts the requests that this door has answered, by their delay. */
 export class RequestLatencies {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #deposits = emptyHistogram();
@@ -16,12 +20,12 @@ export class RequestLatencies {
     this.#clock = clock;
   }
 
-  /** A deposit was acknowledged; `ms` is without the time in which its bytes were awaited from the client. */
+  /** Records an acknowledged deposit. `ms` excludes the time spent waiting for the client's bytes. */
   recordDeposit(ms: number): void {
     observe(this.#deposits, ms);
   }
 
-  /** The first bytes of a file were ready for the client. */
+  /** Records a retrieval. `ms` is the time until the first bytes were ready to send. */
   recordRetrieval(ms: number): void {
     observe(this.#retrievals, ms);
   }
@@ -41,7 +45,7 @@ function observe(histogram: number[], ms: number): void {
   histogram[last] = (histogram[last] ?? 0) + 1;
 }
 
-/** The delay in milliseconds that `quantile` of all requests stayed below, precise to a fifth; undefined without requests. */
+/** Returns the latency in milliseconds at `quantile`, accurate to about 20 %; undefined for an empty histogram. */
 export function latencyAt(histogram: readonly number[], quantile: number): number | undefined {
   const total = histogram.reduce((sum, count) => sum + count, 0);
   if (total === 0) return undefined;
@@ -50,6 +54,6 @@ export function latencyAt(histogram: readonly number[], quantile: number): numbe
     remaining -= count;
     return remaining <= 0;
   });
-  const within = 1 + remaining / (histogram[bucket] ?? 1); // how far into its place, from 0 to 1
+  const within = 1 + remaining / (histogram[bucket] ?? 1); // the position within the bucket, from 0 to 1
   return minMs * 2 ** ((bucket + within) / bucketsPerDoubling);
 }

@@ -1,50 +1,60 @@
+/** Exports the file, replica and node figures of `GET /v1/cluster` as gauges at `/metrics`. */
+
 import { DepositoError } from "../../base/errors.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import { currentFileTotals } from "../../catalog/tables/totals.ts";
 import type { ClusterStatus } from "../types.ts";
 
-/** Shows the files, replicas and nodes of `GET /v1/cluster` at `/metrics`. */
 export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: () => ClusterStatus): void {
   const { labeledGauge } = meterOf(metrics);
   const status = () => unlessClosed(readStatus);
   labeledGauge("deposito_cluster_replicas", "Replicas over all files, as GET /v1/cluster counts them", ["state"], () =>
     Object.entries(status()?.replicas ?? {}).map(([state, count]) => [{ state }, count]),
   );
-  labeledGauge("deposito_cluster_files", "Files in all, and those that lack replicas", ["state"], () => {
-    const { totals, risk } = status() ?? {};
-    if (totals === undefined || risk === undefined) return [];
-    return [
-      [{ state: "total" }, currentFileTotals(totals).files],
-      [{ state: "former" }, totals.noncurrent?.files ?? 0],
-      [{ state: "short" }, risk.short],
-      [{ state: "at-risk" }, risk.atRisk],
-      [{ state: "unreadable" }, risk.unreadable],
-      [{ state: "lost" }, risk.lost],
-    ];
-  });
+  labeledGauge(
+    "deposito_cluster_files",
+    "Total files, noncurrent versions, and files that lack replicas",
+    ["state"],
+    () => {
+      const { totals, risk } = status() ?? {};
+      if (totals === undefined || risk === undefined) return [];
+      return [
+        [{ state: "total" }, currentFileTotals(totals).files],
+        [{ state: "former" }, totals.noncurrent?.files ?? 0],
+        [{ state: "short" }, risk.short],
+        [{ state: "at-risk" }, risk.atRisk],
+        [{ state: "unreadable" }, risk.unreadable],
+        [{ state: "lost" }, risk.lost],
+      ];
+    },
+  );
   const nodes = () => status()?.nodes ?? [];
-  labeledGauge("deposito_node_replicas", "What each node has, shall get and shall delete", ["node", "state"], () =>
-    nodes().flatMap(({ member, replicas }) =>
-      (["present", "missing", "doomed"] as const).map(
-        (state) => [{ node: member.id, state }, replicas[state]] as const,
+  labeledGauge(
+    "deposito_node_replicas",
+    "Replicas on each node: present, missing, or pending deletion",
+    ["node", "state"],
+    () =>
+      nodes().flatMap(({ member, replicas }) =>
+        (["present", "missing", "doomed"] as const).map(
+          (state) => [{ node: member.id, state }, replicas[state]] as const,
+        ),
       ),
-    ),
   );
   labeledGauge(
     "deposito_node_takes_bytes",
-    "1 while the node takes new bytes, 0 while it does not; nothing if never heard of",
+    "1 if the node accepts new data, 0 if not; absent if the node has never reported",
     ["node"],
     () =>
       nodes().flatMap(({ member, status: reported }) =>
         reported ? [[{ node: member.id }, Number(reported.takesBytes)]] : [],
       ),
   );
-  labeledGauge("deposito_node_condition", "1 for the condition that each node is in", ["node", "condition"], () =>
+  labeledGauge("deposito_node_condition", "1 for each node's current condition", ["node", "condition"], () =>
     nodes().map(({ member, condition }) => [{ node: member.id, condition }, 1]),
   );
 }
 
-/** Undefined where this node's catalog is closed already. */
+/** Returns undefined if this node's catalog is already closed. */
 function unlessClosed(status: () => ClusterStatus): ClusterStatus | undefined {
   try {
     return status();

@@ -1,3 +1,8 @@
+/**
+ * Keeps the last 15 minutes of cluster-wide request rates and latencies in memory, sampled from the status that every
+ * node reports.
+ */
+
 import { type Clock, repeatEvery } from "../../base/clock.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { WallMs } from "../../catalog/model/types.ts";
@@ -6,10 +11,10 @@ import type { TrafficReport } from "../../peers/streams/node-status.ts";
 import { emptyHistogram, latencyAt } from "./request-latencies.ts";
 
 export const sampleEveryMs = 2000;
-/** A quarter of an hour. */
+/** 15 minutes of samples. */
 const maxSamples = 450;
 
-/** The rate and delay of answers over all doors; the delays are undefined without requests. */
+/** Request rate and latency across all nodes. The latencies are undefined if there were no requests. */
 export interface RequestRate {
   readonly perSecond: number;
   readonly medianMs: number | undefined;
@@ -29,8 +34,8 @@ interface TrafficHistoryOptions {
 }
 
 /**
- * The group's recent traffic, from the status of every node. Nodes count since their start, by their own clocks: a rate
- * is the difference between two reports of a node, divided by the time between them on its clock.
+ * Each node reports cumulative counts since its start, timed by its own clock. A rate is therefore the difference
+ * between two reports of one node, divided by the time between them on that node's clock.
  */
 export class TrafficHistory {
   readonly #options: TrafficHistoryOptions;
@@ -41,12 +46,12 @@ export class TrafficHistory {
     this.#options = options;
   }
 
-  /** Takes a sample at intervals; the result ends that. */
+  /** Starts periodic sampling and returns a function that stops it. */
   start(): () => void {
     return repeatEvery(this.#options.clock, sampleEveryMs, () => this.#sample());
   }
 
-  /** The samples made after `at`, all there are if left out; the oldest first. */
+  /** Returns the samples taken after `at`, or all samples if it is undefined, oldest first. */
   after(at: WallMs | undefined): readonly TrafficSample[] {
     return at === undefined ? [...this.#samples] : this.#samples.filter((sample) => sample.at > at);
   }
@@ -58,7 +63,7 @@ export class TrafficHistory {
     const retrievals = new RateSum();
     for (const [node, report] of now) {
       const before = this.#previous.get(node);
-      // The first report of the node since its start: there is nothing to compare it with.
+      // A node's first report since it started has no baseline to compare with.
       if (before === undefined || !isLater(report, before)) continue;
       const seconds = (report.atMs - before.atMs) / 1000;
       deposits.add(before.deposits, report.deposits, seconds);
@@ -80,7 +85,10 @@ export class TrafficHistory {
   }
 }
 
-/** Whether both are of one start of the node. It may have run for longer by now than it had before its last start. */
+/**
+ * Whether `report` follows `before` without a restart in between. The time alone cannot show that, because a restarted
+ * node may already have been up longer than in its previous run.
+ */
 function isLater(report: TrafficReport, before: TrafficReport): boolean {
   const hasAll = (now: readonly number[], then: readonly number[]) =>
     then.every((count, at) => (now[at] ?? 0) >= count);
@@ -88,7 +96,7 @@ function isLater(report: TrafficReport, before: TrafficReport): boolean {
   return isSame && report.atMs > before.atMs;
 }
 
-/** Adds up one kind of answers over the nodes. */
+/** Sums the requests of one kind over all nodes. */
 class RateSum {
   readonly #histogram = emptyHistogram();
   #perSecond = 0;

@@ -1,3 +1,8 @@
+/**
+ * Service operations behind S3's bucket calls: create and delete a bucket, and read or change its settings and
+ * versioning. A bucket is a client's top-level folder.
+ */
+
 import { hasCode } from "../../base/errors.ts";
 import type { BucketChange, BucketSettings, Folder } from "../../catalog/folders/folder.ts";
 import { foldersIn, isConfigured, readFolder } from "../../catalog/folders/read-folders.ts";
@@ -18,23 +23,29 @@ import type {
 import { mapNameTakenError } from "./publications.ts";
 import { setRules } from "./rules.ts";
 
-/** A bucket is a top-level folder, and is named with its `/`. Reads go by what this node has applied. */
+/** Bucket names include the trailing `/`. Reads use the local catalog. */
 export interface BucketOperations {
-  /** The bucket's own row. The caller decides what the key may learn of it. */
+  /** Returns the bucket's folder row. The caller decides how much of it the key may see. */
   row(grant: Grant, bucket: string): Folder | undefined;
-  /** Empty where none were made. Likewise. */
+  /** Returns the bucket's settings, empty if it has none. The caller decides how much of them the key may see. */
   settings(grant: Grant, bucket: string): BucketSettings;
-  /** Whether the bucket exists even without files, as far as the key can see. */
+  /** Whether the key covers the bucket, and the bucket exists even without files. */
   isConfigured(grant: Grant, bucket: string): boolean;
   /** Whether an earlier attempt of the request has created a bucket. */
   wasCreated(context: SettingContext): boolean;
-  /** Changes nothing if the bucket has settings already. @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached` */
+  /**
+   * Does nothing if the bucket already has settings.
+   * @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached`
+   */
   create(grant: Grant, bucket: string, wanted: NewBucket, context?: CreateBucketContext): Promise<void>;
   /** @throws {DepositoError} `forbidden` */
   set(grant: Grant, bucket: string, change: BucketChange, context?: SettingContext): Promise<void>;
-  /** False: refused, since object lock needs versioning to be enabled. @throws as `RuleOperations.set` */
+  /**
+   * Returns false if the change is refused because object lock requires versioning to be enabled.
+   * @throws the same errors as `RuleOperations.set`
+   */
   setVersioning(grant: Grant, bucket: string, change: VersioningChange, context?: SettingContext): Promise<boolean>;
-  /** False: it is not empty. @throws {DepositoError} `forbidden` */
+  /** Deletes the bucket. Returns false if it is not empty. @throws {DepositoError} `forbidden` */
   remove(grant: Grant, bucket: string, context?: DeleteBucketContext): Promise<boolean>;
 }
 
@@ -49,7 +60,7 @@ export function bucketOperations(options: FolderOptions): BucketOperations {
     set: (grant, bucket, change, context = {}) => setBucket(options, grant, bucket, change, context),
     setVersioning: (grant, bucket, change, context = {}) => setVersioning(options, grant, bucket, change, context),
     async remove(grant, bucket, context = {}) {
-      // It may not see all that is in the bucket.
+      // The key must cover the whole bucket; otherwise it could not see everything in it.
       if (!grant.covers(bucket) || !grant.may("write"))
         throw forbidden(`only ${grant.key?.can} files in ${grant.folder || "buckets"}`);
       return await deleteBucket(options, grant, bucket, context);

@@ -1,3 +1,8 @@
+/**
+ * Deletes an empty bucket. This takes two `delete-bucket` commands with an emptiness scan between them; the second is
+ * refused if the bucket changed during the scan. See `catalog/apply/decide-folders.ts` for the commands.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { foldersIn } from "../../catalog/folders/read-folders.ts";
@@ -9,10 +14,10 @@ import { listS3Versions, type S3VersionsCursor, type S3VersionsPage } from "../v
 import { deleteMarkedBucket, isLegacyLevel, tryLegacyWrite } from "./legacy-buckets.ts";
 import type { DeleteBucketContext, FolderOptions } from "./options.ts";
 
-/** Each further one needs a file or a setting that came during the one before, and left the bucket empty. */
+/** A retry is needed only if a file or setting arrived during the previous attempt and the bucket is still empty. */
 const maxAttempts = 8;
 
-/** False: it is not empty. See `catalog/apply/decide-folders.ts` for the two commands. */
+/** Returns false if the bucket is not empty. */
 export async function deleteBucket(
   options: FolderOptions,
   grant: Grant,
@@ -27,10 +32,10 @@ export async function deleteBucket(
     if (!isLegacyLevel(options)) requireRights(options, grant, bucket);
     return true;
   };
-  // The bucket of this name is another one than an earlier attempt of the request has deleted.
+  // An earlier attempt of this request deleted the bucket, so any bucket with this name is a new one.
   if (context.idempotency?.storedResponse(catalog)?.type === "done") return true;
   if (!(await mayDelete())) return false;
-  // Where the level is raised during the request, the removal of the marker file may use up its id.
+  // If the level is raised during the request, removing the marker file may already have used the request's command id.
   const deleteContext = isLegacyLevel(options) ? { isAborted: context.isAborted } : context;
   if (await tryLegacyWrite(options, () => deleteMarkedBucket(options, grant, bucket, { ...context, whenEmpty })))
     return true;
@@ -44,10 +49,10 @@ export async function deleteBucket(
     if (outcome.type !== "refused") return true;
     if (outcome.code !== "precondition-failed") throw refusalError(outcome);
   }
-  throw new DepositoError("no-quorum", "other requests change this bucket all the time: ask again");
+  throw new DepositoError("no-quorum", "concurrent requests keep changing this bucket; retry the request");
 }
 
-/** A limited key does not get around its limits by deleting a bucket and creating it again. */
+/** Stops a limited key from bypassing its limits by deleting a bucket and creating it again. */
 function requireRights({ replication }: FolderOptions, grant: Grant, bucket: string): void {
   const folders = foldersIn(replication.catalog, grant.clientId, bucket);
   if (folders.some(({ rules, publication }) => rules !== undefined || publication !== undefined))

@@ -1,6 +1,6 @@
 /**
- * How the settings of buckets are written while the cluster has level 3: into the metadata of an empty marker file, and into one
- * row with all rules of the client. `catalog/folders/legacy-folders.ts` reads them.
+ * Writes bucket settings in the old format while an upgraded cluster is still at level 3. Settings go into the metadata
+ * of an empty marker file, and all rules of a client go into one row. `catalog/folders/legacy-folders.ts` reads them.
  */
 import { isDeepStrictEqual } from "node:util";
 import { hasCode } from "../../base/errors.ts";
@@ -35,7 +35,10 @@ export function isLegacyLevel({ replication }: Pick<ServiceOptions, "replication
   return !hasFolderAndVersionRows(readLevel(replication.catalog));
 }
 
-/** Writes if the cluster has level 3. False: it has level 4, or got it during the write, so the caller writes the new way. */
+/**
+ * Runs `write` if the cluster is at level 3. Returns false if it is at level 4 or reached it during the write; the
+ * caller must then write the new format.
+ */
 export async function tryLegacyWrite(options: FolderOptions, write: () => Promise<void>): Promise<boolean> {
   if (!isLegacyLevel(options)) return false;
   try {
@@ -46,7 +49,10 @@ export async function tryLegacyWrite(options: FolderOptions, write: () => Promis
   return isLegacyLevel(options);
 }
 
-/** The marker file decides between concurrent creations, so it comes first. A retry finishes the other steps. */
+/**
+ * Creates a bucket at level 3. The marker file is written first, because it decides between concurrent creations. A
+ * retry completes the remaining steps.
+ */
 export async function createMarkedBucket(
   options: FolderOptions,
   grant: Grant,
@@ -62,7 +68,7 @@ export async function createMarkedBucket(
   if (hasLocks !== undefined) await propose({ type: "set-rules", ...target, s3Versions: "enabled", hasLocks });
   if (listedAs !== undefined)
     await propose({ type: "set-publication", ...target, name: listedAs, isListedByAcl: true });
-  // The marker file may have come too late to be migrated.
+  // If the level was raised in the meantime, the migration may have missed the marker file.
   if (!isLegacyLevel(options)) await propose({ type: "set-bucket", ...target, change: settings, at: clock.wallMs() });
 }
 
@@ -80,21 +86,24 @@ export async function setInMarker(
   const name = parseFileName(bucket);
   const attributes = attributesWith(readFile(replication.catalog, clientId, name)?.attributes ?? {}, change);
   try {
-    // A file of this name may have bytes, which stay.
+    // Edit rather than replace: a file with this name may have content, which must be kept.
     await files.edit({ grant, name, metadata: { attributes }, preconditions: unconditional, ...contextOf(context) });
   } catch (error) {
     if (!hasCode(error, "file-not-found")) throw error;
     if (!(await depositMarker(options, grant, bucket, attributes, withoutId)))
       return await setInMarker(options, grant, bucket, change, withoutId);
   }
-  // The edit has used up the request's id, so the caller's command would pass for a repetition.
+  // The edit has used the request's command id, so the caller's level 4 command would be mistaken for a retry.
   if (!isLegacyLevel(options)) {
     const command = { type: "set-bucket", clientId, folder: bucket, change, at: clock.wallMs() } as const;
     await proposeSetting(replication, command, withoutId, grant);
   }
 }
 
-/** Publications keep a copy of their bucket's blocks: otherwise whoever may delete the marker file would lift them. */
+/**
+ * At level 3, each publication keeps a copy of its bucket's public access blocks. Otherwise anyone allowed to delete
+ * the marker file could lift them.
+ */
 export function withBlocks(options: FolderOptions, grant: Grant, folder: string): PublicationChange {
   if (!isLegacyLevel(options)) return {};
   const { blocks = [] } = readFolder(options.replication.catalog, grant.clientId, bucketOf(folder))?.settings ?? {};
@@ -114,7 +123,11 @@ async function copyBlocks(
     if (folder.startsWith(bucket)) await proposeSetting(replication, { ...command, folder }, context, grant);
 }
 
-/** The log of level 3 does not check that locks have versions. @throws {DepositoError} `precondition-failed` */
+/**
+ * Checks that object lock has versioning enabled, which the catalog does not enforce at level 3, and creates the marker
+ * file.
+ * @throws {DepositoError} `precondition-failed`
+ */
 export async function prepareVersioning(
   options: FolderOptions,
   grant: Grant,
@@ -127,13 +140,19 @@ export async function prepareVersioning(
   await ensureBucketMarker(options, grant, bucket);
 }
 
-/** Rules make no bucket at level 3, and one that has some shall outlast its objects. */
+/**
+ * At level 3, rules alone do not make a bucket exist. The marker file keeps a bucket with rules in existence after its
+ * last object is deleted.
+ */
 export async function ensureBucketMarker(options: FolderOptions, grant: Grant, bucket: string): Promise<void> {
   if (readFile(options.replication.catalog, grant.clientId, parseFileName(bucket)) === undefined)
     await depositMarker(options, grant, bucket, {}, {});
 }
 
-/** All rules of the client with these in place of the bucket's. @throws {DepositoError} `limit-reached`: no command could carry them */
+/**
+ * Builds the command that rewrites all rules of the client, replacing the bucket's rules with `rules`.
+ * @throws {DepositoError} `limit-reached` if they do not fit into one command
+ */
 export function withBucketRules(
   { replication: { catalog } }: FolderOptions,
   { clientId }: Grant,
@@ -141,7 +160,7 @@ export function withBucketRules(
   rules: readonly FolderRules[],
 ): CommandOf<"replace-rules"> {
   const before = readRules(catalog, readClient(catalog, clientId));
-  // Delete markers are not stored at this level, and go with their versions.
+  // Level 3 does not store delete markers; they disappear with their versions and need no expiry rule.
   const bucketRules = rules
     .map(({ expiresLoneMarkers: _, ...known }) => known)
     .filter((each) => Object.keys(each).length > 1);
@@ -152,7 +171,7 @@ export function withBucketRules(
   return { type: "replace-rules", clientId, seen: rulesDigest(before), rules: all };
 }
 
-/** Of a bucket that was found empty. */
+/** Deletes a bucket at level 3. The caller has checked that it is empty. */
 export async function deleteMarkedBucket(
   options: FolderOptions,
   grant: Grant,
@@ -176,7 +195,10 @@ export async function deleteMarkedBucket(
   }
 }
 
-/** What was in the bucket can be restored for as long as others than S3 have set. */
+/**
+ * Removes the bucket's rules, but keeps any undo history retention that was not set through S3, so that deleted files
+ * stay restorable for that long.
+ */
 async function removeBucketRules(options: FolderOptions, grant: Grant, bucket: string): Promise<void> {
   const { replication } = options;
   for (;;) {
@@ -198,7 +220,7 @@ async function removeBucketRules(options: FolderOptions, grant: Grant, bucket: s
   }
 }
 
-/** The attributes that an edit of the marker file names for this change. */
+/** Returns the attributes to set on the marker file to apply `change`. */
 function attributesWith({ metadata }: FileAttributes, change: BucketChange): FileAttributes {
   const { tags, cors, ownership, blocks, isSuspended } = change;
   const texts = {
@@ -215,7 +237,7 @@ function attributesWith({ metadata }: FileAttributes, change: BucketChange): Fil
   };
 }
 
-/** False: the bucket has a marker file already, which stays as it is. */
+/** Creates the marker file. Returns false, and changes nothing, if the bucket already has one. */
 async function depositMarker(
   { files }: FolderOptions,
   grant: Grant,

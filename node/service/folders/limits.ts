@@ -1,4 +1,7 @@
-/** The limits on the settings of folders. A client that is beyond one already may still shrink. */
+/**
+ * Enforces the limits on folder settings: how many folders can have rules or be public, and how large the rules can be.
+ * A client that already exceeds a limit may still reduce its usage.
+ */
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { allFolders } from "../../catalog/folders/read-folders.ts";
@@ -9,13 +12,16 @@ import { readClient } from "../../catalog/tables/read-rows.ts";
 import { encodeRules, type FolderRules } from "../../catalog/tables/rules.ts";
 
 const folderLimits = {
-  rules: { max: 1000, refusal: "folders can have rules: remove those of some" },
-  publication: { max: 100, refusal: "folders are public: unpublish some" },
+  rules: { max: 1000, refusal: "folders already have rules, which is the limit: remove the rules of some" },
+  publication: { max: 100, refusal: "folders are already public, which is the limit: unpublish some" },
 } as const;
-/** One command carries all rules of a bucket, besides the bucket's name and a few fields of its own. */
+/** One command must hold all rules of a bucket, plus the bucket's name and a few other fields. */
 const maxRulesBytes = maxProposalBytes - maxNameBytes - 256;
 
-/** Before `added` more folders of a client get rules, or are published. @throws {DepositoError} `limit-reached` */
+/**
+ * Checks that `added` more folders of a client may get rules or be published.
+ * @throws {DepositoError} `limit-reached`
+ */
 export async function checkFolderLimit(
   catalog: CatalogReader,
   clientId: ClientId,
@@ -30,7 +36,10 @@ export async function checkFolderLimit(
     throw new DepositoError("limit-reached", `${max} ${refusal}`);
 }
 
-/** For rules that one command may have to carry. @throws {DepositoError} `limit-reached` */
+/**
+ * Checks that the changed rules fit into one command, or at least have not grown.
+ * @throws {DepositoError} `limit-reached`
+ */
 export function checkRulesSize(after: readonly FolderRules[], before: readonly FolderRules[], scope: string): void {
   const sizeBytes = encodeRules(after).length;
   if (sizeBytes <= maxRulesBytes || sizeBytes <= encodeRules(before).length) return;

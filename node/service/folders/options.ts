@@ -1,3 +1,5 @@
+/** The dependencies and request types shared by the operations on folder rules, publications and buckets. */
+
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
@@ -9,11 +11,10 @@ import type { DepositRequest, EditRequest } from "../request/file-requests.ts";
 import type { SettingContext } from "../request/propose-once.ts";
 import type { DepositResult, RemoveRequest, RemoveResult } from "../types.ts";
 
-/** What the verbs for rules, publications and buckets work with. */
 export interface FolderOptions extends ServiceOptions {
   readonly throttle: Throttle;
   readonly ticks: TickLimiter;
-  /** For the marker files of level 3. */
+  /** File operations, used for the bucket marker files of level 3. */
   readonly files: {
     deposit(request: DepositRequest): Promise<DepositResult>;
     edit(request: EditRequest): Promise<FileRecord>;
@@ -23,12 +24,12 @@ export interface FolderOptions extends ServiceOptions {
 
 export type NewBucket = Pick<CommandOf<"create-bucket">, "settings" | "hasLocks" | "listedAs">;
 export interface CreateBucketContext extends SettingContext {
-  /** Level 3 needs several commands, and each is idempotent under an id of its own. */
+  /** Returns the context for one step. Level 3 needs several commands, and each needs its own idempotency id. */
   readonly step?: ((name: string) => SettingContext) | undefined;
 }
 export type VersioningChange = Pick<RulesChange, "s3Versions" | "hasLocks" | "retention">;
 
 export interface DeleteBucketContext extends SettingContext {
-  /** Removes what else goes with the bucket, once it was found empty. */
+  /** Called once the bucket is found empty, to remove anything else that belongs to it. */
   readonly whenEmpty?: (() => Promise<void>) | undefined;
 }

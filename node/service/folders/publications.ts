@@ -1,3 +1,8 @@
+/**
+ * Service operations on publications: folders that a client makes readable without credentials, under a public name.
+ * Publishes and unpublishes folders, and issues the grant for anonymous readers.
+ */
+
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { accessTo, aclEpochAt, hasPublicAcl, type PublicAccess } from "../../catalog/folders/public-access.ts";
@@ -14,22 +19,27 @@ import { isLegacyLevel, withBlocks } from "./legacy-buckets.ts";
 import { checkFolderLimit } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
 
-/** The folders that a client shows to everyone. A key that may not do all that the client may is refused. */
+/** Listing and changing publications requires a key with full access. */
 export interface PublicationOperations {
-  /** In the order of the folders. @throws {DepositoError} `forbidden` */
+  /** Lists the client's publications in folder order. @throws {DepositoError} `forbidden` */
   list(grant: Grant): Promise<readonly Publication[]>;
-  /** Undefined: the folder is not public any more. @throws likewise, `name-taken`, `limit-reached` */
+  /**
+   * Changes a publication and returns it; undefined if the folder is not public afterwards.
+   * @throws {DepositoError} `forbidden`, `name-taken`, `limit-reached`
+   */
   set(
     grant: Grant,
     folder: string,
     change: PublicationChange,
     context?: SettingContext,
   ): Promise<Publication | undefined>;
-  /** What a publication of the client comes to, after its bucket's blocks and ownership. */
+  /** Returns the effective access of a publication under its bucket's public access blocks and ownership setting. */
   access(grant: Grant, publication: Publication): PublicAccess | undefined;
   /** Whether a version's ACL is `public-read`, and was set since its bucket was last unpublished. */
   hasPublicAcl(version: FileRecord): boolean;
-  /** What may be done by those who have no credentials; undefined: no folder has this public name. Passes the read barrier. */
+  /**
+   * Passes the read barrier and returns the grant for anonymous requests; undefined if no folder has this public name.
+   */
   anonymousGrant(name: PublicName): Promise<Grant | undefined>;
 }
 
@@ -69,7 +79,11 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
 
 const namesPerPage = 1000;
 
-/** The log refuses to unpublish what a folder above shows, but cannot look for ACLs. @throws {DepositoError} `forbidden` */
+/**
+ * Refuses to unpublish a folder that contains a file with a public ACL. The catalog refuses if a parent folder is
+ * public, but it cannot scan for ACLs while applying a command.
+ * @throws {DepositoError} `forbidden`
+ */
 async function requireNoPublicAcl(
   options: FolderOptions,
   grant: Grant,
@@ -94,7 +108,7 @@ async function requireNoPublicAcl(
     if (file !== undefined)
       throw new DepositoError(
         "forbidden",
-        `${file.name} is public by its ACL: make that private, or unpublish ${bucket}`,
+        `${file.name} is public by its ACL: make the file private, or unpublish ${bucket}`,
       );
     after = page.next;
   }
@@ -104,7 +118,7 @@ function publicationOf(folder: Folder | undefined): Publication | undefined {
   return folder?.publication && { folder: folder.prefix, ...folder.publication };
 }
 
-/** The log refuses a public name that is taken as a failed precondition. */
+/** The catalog reports a taken public name as `precondition-failed`; this turns that error into `name-taken`. */
 export function mapNameTakenError(error: unknown): unknown {
   if (!hasCode(error, "precondition-failed") || !error.message.startsWith("the public name")) return error;
   return new DepositoError("name-taken", `${error.message}: choose another`, { cause: error });

@@ -1,4 +1,7 @@
-/** The dry run of a change of rules: what the leader's `LifecycleScanner` and `VersionExpiry` would do to a folder. */
+/**
+ * The dry run of a change to a folder's rules. It scans the folder and counts what the leader's `LifecycleScanner` and
+ * `VersionExpiry` would delete or re-replicate.
+ */
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { ClientId } from "../../base/ids.ts";
@@ -18,15 +21,18 @@ import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import type { ServiceOptions } from "../options.ts";
 import { versionRefOf } from "../versions/list-versions.ts";
 
-/** What a change of a folder's rules would bring about at once. */
+/** The immediate effects of changing a folder's rules. */
 export interface RulesPlan {
-  /** In the folder. */
+  /** The number of files in the folder. */
   readonly files: number;
   readonly removed: { readonly files: number; readonly bytes: number };
   readonly recounted: { readonly files: number; readonly bytesToCopy: number; readonly bytesToFree: number };
-  /** Files that keep another count, because it was asked for, or may have been, or because they are locked. */
+  /**
+   * Files that keep a different replica count, because it was or may have been set explicitly, or because they are
+   * locked.
+   */
   readonly kept: number;
-  /** Noncurrent versions that are deleted at once, their size, and how many others expire earlier than before. */
+  /** The number and size of the noncurrent versions deleted immediately, and how many others would expire earlier. */
   readonly versions: { readonly deleted: number; readonly bytes: number; readonly shortened: number };
   /** Unfinished multipart uploads that are aborted. */
   readonly uploads: number;
@@ -35,7 +41,7 @@ export interface RulesPlan {
 export interface PlanRequest {
   readonly clientId: ClientId;
   readonly folder: string;
-  /** All rules of the client, without the change and with it. */
+  /** All rules of the client, before and after the change. */
   readonly before: readonly FolderRules[];
   readonly after: readonly FolderRules[];
   readonly isAborted: (() => boolean) | undefined;
@@ -116,7 +122,7 @@ async function* recordsUnder(
     read: (row: Row) => listedFile(clientId, row),
   };
   for await (const page of throttledScan(options, scan)) {
-    if (isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    if (isAborted?.() === true) throw new DepositoError("upload-aborted", "the client disconnected");
     yield* page;
   }
 }

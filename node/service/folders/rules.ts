@@ -1,3 +1,8 @@
+/**
+ * Service operations on folder rules, which set the default replica count, lifecycle and version retention of the files
+ * in a folder. Lists, changes and previews rules, and resolves the rules that apply to a file.
+ */
+
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { allFolders, foldersIn, readFolder, rulesIn, rulesOf } from "../../catalog/folders/read-folders.ts";
@@ -15,24 +20,31 @@ import { planRules, type RulesPlan } from "./rules-plan.ts";
 
 type BucketRulesChange = (rules: readonly FolderRules[]) => readonly FolderRules[];
 
-/** The rules of a client's folders. A key that may not do all that the client may is refused. */
+/** Listing and changing rules requires a key with full access. */
 export interface RuleOperations {
-  /** In the order of the folders; with `bucket`, only those in it. @throws {DepositoError} `forbidden` */
+  /**
+   * Lists the client's rules in folder order; with `bucket`, only that bucket's.
+   * @throws {DepositoError} `forbidden`
+   */
   list(grant: Grant, bucket?: string): Promise<readonly FolderRules[]>;
-  /** @throws likewise, `replicas-out-of-range`, `limit-reached` */
+  /** @throws {DepositoError} `forbidden`, `replicas-out-of-range`, `limit-reached` */
   set(grant: Grant, folder: string, change: RulesChange, context?: SettingContext): Promise<FolderRules>;
-  /** @throws likewise, `upload-aborted` once the client has left */
+  /** A dry run of `set`. @throws the same errors as `set`; `upload-aborted` if the client disconnects */
   plan(
     grant: Grant,
     folder: string,
     change: RulesChange,
     context?: Pick<SettingContext, "isAborted">,
   ): Promise<RulesPlan>;
-  /** Changes all folders of a bucket at once. `change` is called again where they were changed meanwhile. @throws as `set`, and what `change` throws */
+  /**
+   * Replaces the rules of all folders in a bucket atomically. `change` is called again if the rules changed
+   * concurrently.
+   * @throws the same errors as `set`, and any error from `change`
+   */
   replace(grant: Grant, bucket: string, change: BucketRulesChange, context?: SettingContext): Promise<void>;
-  /** What holds for a file, by what this node has applied. */
+  /** Returns the rules that apply to a file, according to the local catalog. */
   of(file: Pick<FileRecord, "clientId" | "name">): Rules;
-  /** The replica count that those rules set, as far as there are nodes for it. */
+  /** Returns the replica count that the file's rules set, capped at the number of nodes that store replicas. */
   replicasOf(file: Pick<FileRecord, "clientId" | "name">): number | undefined;
 }
 
@@ -68,7 +80,7 @@ function bucketRules({ replication }: FolderOptions, grant: Grant, bucket: strin
   return rulesIn(foldersIn(replication.catalog, grant.clientId, bucket));
 }
 
-/** @throws as `RuleOperations.set` */
+/** @throws the same errors as `RuleOperations.set` */
 async function checkChange(options: FolderOptions, grant: Grant, folder: string, change: RulesChange): Promise<void> {
   const members = options.replication.members();
   parseCount(change.replicas ?? undefined, members);
@@ -76,7 +88,7 @@ async function checkChange(options: FolderOptions, grant: Grant, folder: string,
   await buildRulesCommand(options, grant, bucketOf(folder), (rules) => patchRules(rules, folder, change));
 }
 
-/** The command that changes the rules of a bucket, within the limits. */
+/** Builds the command that changes a bucket's rules, and checks the limits. */
 async function buildRulesCommand(options: FolderOptions, grant: Grant, bucket: string, change: BucketRulesChange) {
   const { clientId } = grant;
   const before = bucketRules(options, grant, bucket);
@@ -110,13 +122,13 @@ async function replaceRules(
     if (isForLevel3 && hasLifecycle) await ensureBucketMarker(options, grant, bucket);
     const outcome = await proposeOnce(options.replication, command, context, grant);
     if (outcome.type !== "refused") return;
-    // This node has applied by now what it had not seen: other rules, or a higher level.
+    // Retry after a concurrent change of the rules or the level; this node has applied that change by now.
     if (outcome.code !== "precondition-failed" && !(isForLevel3 && !isLegacyLevel(options)))
       throw refusalError(outcome);
   }
 }
 
-/** As `RuleOperations.set`. */
+/** Implements `RuleOperations.set`. */
 export async function setRules(
   options: FolderOptions,
   grant: Grant,

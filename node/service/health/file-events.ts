@@ -1,3 +1,5 @@
+/** Produces a client's stream of file events, which report when replicas of its files are created, lost or dropped. */
+
 import { isHidden } from "../../catalog/model/names.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
@@ -5,8 +7,8 @@ import type { FileEvent } from "../types.ts";
 import { healthOf } from "./file-health.ts";
 
 /**
- * Reports the progress of the replicas of a client's own files, as they are made, lost and dropped, until the result is
- * called. New files that have all replicas from the start are not reported.
+ * Subscribes `listener` and returns the unsubscribe function. New files that start with all their replicas are not
+ * reported.
  */
 export function fileEvents(
   options: Pick<ServiceOptions, "replication" | "gossip">,

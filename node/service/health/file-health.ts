@@ -1,3 +1,8 @@
+/**
+ * Computes a file's health: how safe the file is, what would make it safer, and the state of each replica. It combines
+ * the holders in the catalog with the node status from gossip, and reads no replica.
+ */
+
 import type { NodeId } from "../../base/ids.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import {
@@ -15,12 +20,12 @@ import type { FileHealth, HealthView, ReplicaHealth } from "./types.ts";
 
 type HealthOptions = Pick<ServiceOptions, "replication" | "gossip">;
 
-/** The nodes as this one knows them now. */
+/** Returns this node's current view of the cluster's nodes. */
 export function currentNodes({ replication, gossip }: HealthOptions): ClusterView {
   return {
     members: replication.members(),
     gossipOf: (node) => gossip.of(node),
-    // What a node has is not known either before its disk was compared with a restored catalog.
+    // After a catalog restore, a node's replicas are also unknown until its disk has been compared with the catalog.
     isSilent: (node) => gossip.isSilent(node) || gossip.of(node)?.status.isCompared === false,
   };
 }
@@ -32,12 +37,12 @@ export function currentFileState(options: HealthOptions, file: Pick<FileRecord, 
 
 type PlacedFile = Pick<FileRecord, "replicas" | "holders" | "blob" | "createdAt">;
 
-/** The state of a file, and of each of its holders in their order. */
+/** Returns the state of a file and of each replica, in holder order. */
 export function healthOf(options: HealthOptions, file: PlacedFile): FileHealth {
   return currentHealthView(options).of(file);
 }
 
-/** The same for many files, with the state of each node read once. */
+/** Returns a view for computing the health of many files, which reads each node's state only once. */
 export function currentHealthView(options: HealthOptions): HealthView {
   return healthViewOf(currentNodes(options));
 }
@@ -57,7 +62,7 @@ export function healthViewOf({ members, gossipOf, isSilent }: ClusterView): Heal
 }
 
 function computeHealth(nodes: ClusterView, reach: (node: NodeId) => Reachability, file: PlacedFile): FileHealth {
-  // Read once, because a file of a list decodes them at each access.
+  // Read these fields once, because a listed file decodes them on every access.
   const { replicas, holders, createdAt } = file;
   const { blobId } = file.blob;
   const state = fileStateOf({ replicas, holders }, reach);
@@ -66,7 +71,7 @@ function computeHealth(nodes: ClusterView, reach: (node: NodeId) => Reachability
     if (holder.state === "missing")
       return { node, state: holder.damaged ? "damaged" : "missing", verifiedAt: undefined };
     const since = verifiedAt(nodes.gossipOf(node)?.status.scrub, blobId);
-    // A round that began before the file existed did not verify it.
+    // A scrub pass that started before the file existed did not verify it.
     const isOlder = since !== undefined && since < createdAt;
     return { node, state: reach(node) === "here" ? "present" : "away", verifiedAt: isOlder ? undefined : since };
   });

@@ -1,11 +1,16 @@
+/**
+ * Groups files that have the same last-scrubbed times on all nodes, so that a listing can share one health result among
+ * files with the same group and holders.
+ */
+
 import { uuidSizeBytes, uuidToBytes } from "../../catalog/codec/uuid-bytes.ts";
 import type { WallMs } from "../../catalog/model/types.ts";
 import type { ScrubProgress } from "../../storage/types.ts";
 
 /**
- * Groups blobs that were verified at the same times on all nodes. `verifiedAt` compares only the id with the nodes'
- * cursors, and the file's age with the beginnings of their rounds, so two files between the same values have the same
- * result.
+ * `verifiedAt` depends only on how the blob id compares with each node's scrub cursor, and how the creation time
+ * compares with the start of each scrub pass. Files that fall between the same cursors and start times therefore get
+ * the same result.
  */
 export class ScrubGroups {
   readonly #cursors: readonly Buffer[];
@@ -18,7 +23,7 @@ export class ScrubGroups {
     );
   }
 
-  /** The number of the group; `blobIdAt`: where the id begins in `bytes`. */
+  /** Returns the file's group number. `blobIdAt` is the offset of the blob id in `bytes`. */
   groupOf(bytes: Uint8Array, blobIdAt: number, createdAt: WallMs): number {
     let passed = 0;
     for (const cursor of this.#cursors) if (isLess(cursor, bytes, blobIdAt)) passed += 1;

@@ -1,30 +1,35 @@
+/** The types that describe the health of a file and its replicas. `file-health.ts` computes them. */
+
 import type { NodeId } from "../../base/ids.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import type { FileState, Remedy } from "../../maintenance/health/file-state.ts";
 
-/** The present state of one holder: `damaged`: found damaged and not replaced yet; `away`: made, but out of reach. */
+/**
+ * The current state of one replica. `damaged`: found corrupt and not replaced yet. `away`: stored on an unreachable
+ * node.
+ */
 export interface ReplicaHealth {
   readonly node: NodeId;
   readonly state: "present" | "missing" | "damaged" | "away";
-  /** When its node began the scrub round that last verified this replica; undefined if none has, or if that is unknown. */
+  /** The start of the scrub pass that last verified this replica; undefined if none has, or if that is unknown. */
   readonly verifiedAt: WallMs | undefined;
 }
 
 /** How safe a file is now, what makes it safer, and where its replicas are. */
 export interface FileHealth {
   readonly state: FileState;
-  /** Undefined where nothing is needed. */
+  /** Undefined if no action is needed. */
   readonly remedy: Remedy | undefined;
-  /** The holders of the record, in their order. */
+  /** One entry per holder, in the record's order. */
   readonly placement: readonly ReplicaHealth[];
 }
 
-/** The standing of many files, by the state of the nodes at one moment. */
+/** Computes the health of many files from one snapshot of the nodes' state. */
 export interface HealthView {
   of(file: Pick<FileRecord, "replicas" | "holders" | "blob" | "createdAt">): FileHealth;
   /**
-   * The same number for files whose standing is the same if they have the same holders. It depends on the blob's id,
-   * which begins at `at` in `bytes`, and on when the file was created.
+   * Returns a group number: files with the same number and the same holders have the same health. It depends on the
+   * creation time and on the blob id, which starts at offset `at` in `bytes`.
    */
   scrubGroupOf(bytes: Uint8Array, at: number, createdAt: WallMs): number;
 }

@@ -1,6 +1,6 @@
 /**
- * Lists files that are not safe, and files that keep a node from being emptied. No record is read beyond those that there are by
- * the counts, and a limited number for each page, so a page may be short or empty and still have a next.
+ * Lists files that lack replicas, and files that prevent a node from being emptied. Each page scans a limited number of
+ * rows, so it may be short or empty and still have a `next` cursor.
  */
 import { DepositoError } from "../../base/errors.ts";
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
@@ -33,10 +33,13 @@ import { currentFileState, currentNodes, healthOf } from "./file-health.ts";
 export type UnsafeFilesOptions = Pick<ServiceOptions, "replication" | "gossip"> & { readonly throttle: Throttle };
 
 const rowsPerRead = 200;
-/** The rows that are read for one page: some hundredths of a second of work. */
+/** The most rows scanned for one page: a few tens of milliseconds of work. */
 const rowsPerPage = 20_000;
 
-/** @throws {DepositoError} `upload-aborted` once the client has left. */
+/**
+ * Lists the files that are not safe. If the risk counter is exact, the scan stops once it has found that many.
+ * @throws {DepositoError} `upload-aborted` if the client disconnects
+ */
 export async function unsafeFiles(
   options: UnsafeFilesOptions,
   survey: Pick<RiskCounter, "read">,
@@ -46,7 +49,7 @@ export async function unsafeFiles(
   const { isExact, ...risk } = survey.read();
   const total = isExact ? countInState(wanted, risk) : Number.POSITIVE_INFINITY;
   if (total === 0) return { files: [], next: undefined };
-  // Of one client, or behind the first page, there may be fewer.
+  // The total covers the whole cluster; a single client or a later page may have fewer matches.
   const maxFiles = grant === undefined && after === undefined ? total : Number.POSITIVE_INFINITY;
   const range =
     grant === undefined
@@ -76,12 +79,12 @@ function countInState(state: UnsafeFilesRequest["state"], { short, atRisk, unrea
   }
 }
 
-/** The files whose replica a node keeps until an operator acts, because no other node can take it. */
+/** Lists the files whose replica must stay on a node until an operator acts, because no other node can take it. */
 export async function heldFiles(options: UnsafeFilesOptions, request: HeldFilesRequest): Promise<UnsafePage<BlobId>> {
   const { node, after } = request;
   const { catalog } = options.replication;
   if (!options.replication.members().some(({ id }) => id === node))
-    throw new DepositoError("node-not-found", `there is no node ${node} in the group`);
+    throw new DepositoError("node-not-found", `there is no node ${node} in the cluster`);
   const inspect = (row: Row): UnsafeFile | undefined => {
     const { clientId, name, blob } = blobOfRow(row);
     const record = readFile(catalog, clientId, name);
@@ -116,7 +119,7 @@ async function collectPage<Cursor>(
     new AbortController().signal,
     scanRows(replication.catalog, range, inspect),
   )) {
-    if (isAborted()) throw new DepositoError("upload-aborted", "the client went away");
+    if (isAborted()) throw new DepositoError("upload-aborted", "the client disconnected");
     for (const { key, file } of chunk) {
       if (lastKey !== undefined && (files.length === limit || seen === rowsPerPage))
         return { files, next: cursorOf(lastKey) };

@@ -1,3 +1,8 @@
+/**
+ * Verifies one file on demand: every holder that is up reads its whole replica and checks it. Damaged replicas are
+ * reported and repaired, as after a scrub.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { FileRecord, Holder } from "../../catalog/model/types.ts";
@@ -12,9 +17,8 @@ import type { FileHealth } from "./types.ts";
 type VerifyOptions = Pick<ServiceOptions, "self" | "replication" | "gossip" | "peers" | "clock" | "logger">;
 
 /**
- * The standing of a file after every node that is up has read its replica to the end. Damaged replicas are reported and made
- * anew, as after a scrub; a node that does not answer counts as out of reach.
- * @throws {DepositoError} `file-not-found`: it was removed meanwhile; the signal's reason
+ * Returns the file's health after verification. A node that does not respond counts as unreachable.
+ * @throws {DepositoError} `file-not-found` if the file was removed in the meantime; the signal's reason
  */
 export async function verify(
   options: VerifyOptions,
@@ -30,7 +34,7 @@ export async function verify(
         ? await probeOtherNodes(options, localReplicas, record, holderHealth, signal)
         : holderHealth;
     if (damagedOn.length === 0) return { record, health };
-    // The file may have been replaced, or its replica moved: then it is right that the node has none.
+    // A missing replica is not damage if the file was replaced or the replica was moved in the meantime.
     await options.replication.barrier();
     const current = readFile(catalog, record.clientId, record.name);
     if (current === undefined) throw fileNotFound();
@@ -70,8 +74,9 @@ async function readReplicas(
 }
 
 /**
- * A file without a replica on any node that its record names. Others may have one, as after a restore; from there it is made anew. It is
- * lost where every member has said that it has none.
+ * Looks on the other nodes for a file that has no replica on its recorded holders. One may exist there, for example
+ * after a restore, and the file is then repaired from it. The file is lost only if every member confirms that it has no
+ * replica.
  */
 async function probeOtherNodes(
   options: VerifyOptions,
@@ -88,7 +93,10 @@ async function probeOtherNodes(
   return results.includes(null) ? { ...health, state: "unreachable", remedy: "return-node" } : health;
 }
 
-/** Whether all of a node's replica is there and right; null: it cannot tell now. @throws the signal's reason */
+/**
+ * Whether a node's replica is complete and correct; null if that cannot be determined now.
+ * @throws the signal's reason
+ */
 async function isIntactOn(
   { self, peers, logger }: VerifyOptions,
   localReplicas: Pick<ReplicaMaintenance, "prove">,

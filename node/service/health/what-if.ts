@@ -1,3 +1,8 @@
+/**
+ * Predicts the effect of switching off a set of nodes, from the current replica placement: whether a majority would
+ * remain, and which files would be at risk or unreadable.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { NodeId } from "../../base/ids.ts";
@@ -20,20 +25,20 @@ import type { Grant } from "../request/grant.ts";
 import { currentNodes } from "./file-health.ts";
 
 export interface WhatIfRequest {
-  /** Undefined: for operators, of all files. */
+  /** Undefined for an operator's request, which covers all files. */
   readonly grant: Grant | undefined;
   readonly nodes: readonly NodeId[];
   readonly isAborted: () => boolean;
 }
 
-/** What a group would be like if some of its nodes were switched off. */
+/** The predicted state of the cluster without the given nodes. */
 export interface WhatIf {
-  /** Whether enough voters would be left: without a majority nothing is deposited or retrieved. */
+  /** Whether enough voters would remain. Without a majority, nothing can be deposited or retrieved. */
   readonly hasMajority: boolean;
   readonly files: FilesAtRisk;
-  /** A client's folders, by what their names begin with up to the first `/`, that have such files; empty for operators. */
+  /** The affected files of a client by top-level folder (the name up to the first `/`). Empty for operators. */
   readonly folders: ReadonlyMap<string, FilesAtRisk>;
-  /** The first of a client's files that could not be read. */
+  /** The names of the first few files of a client that would be unreadable. */
   readonly names: readonly FileName[];
 }
 
@@ -41,10 +46,7 @@ type Options = Pick<ServiceOptions, "replication" | "gossip"> & { readonly throt
 
 const maxNames = 100;
 
-/**
- * Foresees it from where the replicas are now.
- * @throws {DepositoError} `node-not-found`, `no-quorum`; `upload-aborted` once the client has left
- */
+/** @throws {DepositoError} `node-not-found`, `no-quorum`; `upload-aborted` if the client disconnects */
 export async function whatIf(
   options: Options,
   survey: Pick<RiskCounter, "assumingDown">,
@@ -54,7 +56,7 @@ export async function whatIf(
   const off = new Set(nodes);
   const unknownNode = nodes.find((node) => !replication.members().some(({ id }) => id === node));
   if (unknownNode !== undefined)
-    throw new DepositoError("node-not-found", `there is no node ${unknownNode} in the group`);
+    throw new DepositoError("node-not-found", `there is no node ${unknownNode} in the cluster`);
   const hasMajority = isQuorum(replication.configuration(), (node) => !off.has(node) && !gossip.isSilent(node));
   if (grant === undefined) return { hasMajority, files: await survey.assumingDown(off), folders: new Map(), names: [] };
   return { hasMajority, ...(await clientFiles(options, off, grant, isAborted)) };
@@ -78,7 +80,7 @@ async function clientFiles(
     read: (row: Row) => listedFile(clientId, row),
   };
   for await (const page of throttledScan(options, scan)) {
-    if (isAborted()) throw new DepositoError("upload-aborted", "the client went away");
+    if (isAborted()) throw new DepositoError("upload-aborted", "the client disconnected");
     for (const { name, replicas, holders } of page) {
       const counted = riskByState[fileStateOf({ replicas, holders }, (node) => reach.get(node) ?? "gone")];
       if (counted.short === 0) continue;

@@ -1,3 +1,5 @@
+/** Lets a request wait, up to a timeout, until a file has all its replicas. */
+
 import { hasCode } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
@@ -5,12 +7,12 @@ import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { currentFileState } from "./file-health.ts";
 
-/** There is no event for a node that comes back, so the state is polled. */
+/** Nothing signals that a node is reachable again, so the state is polled. */
 const pollIntervalMs = 500;
 
 /**
- * Waits until a file has all replicas that `record` wants, or is changed again; at most `withinMs`, or until `signal`
- * aborts. Returns its present record, or the last one with these bytes if the file was replaced or removed.
+ * Waits until the file has all the replicas that `record` requests, the file changes again, `withinMs` passes or
+ * `signal` aborts. Returns the current record, or the last record with this blob if the file was replaced or removed.
  */
 export async function whenReplicated(
   options: Pick<ServiceOptions, "replication" | "gossip" | "clock">,
@@ -38,7 +40,7 @@ export async function whenReplicated(
   }
 }
 
-/** The present record; undefined also where this node's catalog is closed already. */
+/** Returns the file's current record; undefined if the file is gone or this node's catalog is already closed. */
 function currentRecord(
   replication: ServiceOptions["replication"],
   { clientId, name }: FileRecord,

@@ -1,4 +1,7 @@
-/** Reads the histories of many names. S3's versions, `history`, the trash, reverts and purges all read through here. */
+/**
+ * Iterates over version histories (versions, delete markers and moves) in name order. S3 version listings, `history`,
+ * the trash, reverts and purges all use this reader.
+ */
 
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { ClientId } from "../../base/ids.ts";
@@ -28,13 +31,16 @@ export interface HistorySource {
 
 export interface HistoryScope {
   readonly clientId: ClientId;
-  /** The names that begin with a prefix, or one name. */
+  /** Either all names with a prefix, or a single name. */
   readonly of: { readonly prefix: string } | { readonly name: FileName };
-  /** Without an entry it goes on with the next name. With one, that name's current version comes again first. */
+  /**
+   * Where to resume. Without `entry`, reading starts at the next name. With `entry`, the name's current version is
+   * returned again first, followed by the entries older than `entry`.
+   */
   readonly after?: { readonly name: string; readonly entry?: EntryRef | undefined } | undefined;
-  /** About so many entries are needed. */
+  /** Roughly how many entries the caller needs. */
   readonly sizeHint: number;
-  /** Only the current versions, or only the other entries; left out: all. */
+  /** Restricts reading to current versions or to all other entries. Default: both. */
   readonly tables?: "current" | "noncurrent" | undefined;
 }
 
@@ -42,13 +48,14 @@ export interface HistoryScope {
 interface Table {
   readonly rows: RowStream;
   readonly read: (row: Row) => HistoryEntry;
-  /** The rows of the names that begin with a text; with a NUL at its end, of that name. */
+  /** Returns the key range of the names with `prefix`. A trailing NUL selects exactly that name. */
   readonly rangeOf: (prefix: string) => KeyRange;
   head: { readonly entry: HistoryEntry; readonly name: Buffer } | undefined;
 }
 
 /**
- * Merges three tables into the order of the names; of each name the current version comes first, then the newest entry.
+ * Merges three tables in name order. For each name, the current version comes first, then the other entries, newest
+ * first.
  *
  *   a        b            d       current versions
  *   a a a         c c        e    noncurrent versions
@@ -58,9 +65,9 @@ export class HistoryReader {
   readonly #catalog: CatalogReader;
   readonly #after: HistoryScope["after"];
   readonly #tables: readonly Table[];
-  /** What is returned before the tables are read again. */
+  /** An entry to return before reading the tables again. */
   #pending: HistoryEntry | undefined;
-  /** The last name of which an entry was read that S3 lists. */
+  /** The last name for which an entry that S3 lists was read. */
   #listed: string | undefined;
   #current: HistoryEntry | undefined;
 
@@ -85,7 +92,7 @@ export class HistoryReader {
       table(noncurrent, version, entry && fileKey(clientId, noncurrentName(name, entry.position))),
       table((text) => eventRange(clientId, text), eventOfRow, entry && keyOfEvent(clientId, name, entry)),
     ];
-    // The current version of one name is a single read.
+    // For a single name, the current version needs only a point read.
     const hasCurrent = tables !== "noncurrent";
     const includesCurrent = hasCurrent && (after === undefined || entry !== undefined);
     const file = "name" in of && includesCurrent ? readFile(catalog, clientId, of.name) : undefined;
@@ -98,7 +105,7 @@ export class HistoryReader {
     if (entry !== undefined) this.#listed = name;
   }
 
-  /** Undefined: there are no more. @throws {DepositoError} `catalog-damaged` */
+  /** Returns the next entry, or undefined at the end. @throws {DepositoError} `catalog-damaged` */
   async next(): Promise<HistoryEntry | undefined> {
     for (;;) {
       const entry = await this.#read();
@@ -108,12 +115,12 @@ export class HistoryReader {
     }
   }
 
-  /** Passes over the rest of a name's entries. */
+  /** Skips the remaining entries of a name. */
   skipName(name: FileName): void {
     this.skipPrefix(`${name}\0`);
   }
 
-  /** Passes over the rest of the entries of the names that begin with `prefix`. */
+  /** Skips the remaining entries of all names that start with `prefix`. */
   skipPrefix(prefix: string): void {
     const isSkipped = ({ name }: HistoryEntry) => `${name}\0`.startsWith(prefix);
     if (this.#pending !== undefined && isSkipped(this.#pending)) this.#pending = undefined;
@@ -131,7 +138,7 @@ export class HistoryReader {
     const entry = await this.#nextMerged();
     if (entry === undefined) return undefined;
     if (isCurrent(entry)) this.#current = entry;
-    // The tables are read at different moments, between which the current version may have been replaced.
+    // The tables are read at different times, so a version replaced in between appears twice. Skip the duplicate.
     else if (entry.name === this.#current?.name && compareEntries(entry, this.#current) === 0)
       return await this.#read();
     if (entry.type !== "version") return entry;
@@ -163,7 +170,7 @@ export function isCurrent(entry: HistoryEntry): boolean {
   return entry.type === "version" && entry.record.ended === undefined;
 }
 
-/** Below 0 if `one` is the newer of two entries of a name. */
+/** Orders two entries of a name, newest first: negative if `one` is newer. */
 export function compareEntries(one: EntryRef, other: EntryRef): number {
   return other.position - one.position || entryTypes.indexOf(one.type) - entryTypes.indexOf(other.type);
 }

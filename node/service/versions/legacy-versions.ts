@@ -1,4 +1,7 @@
-/** How versions are changed while the cluster has level 3, whose log knows no history, and while its rows are migrated. */
+/**
+ * Restores and removes versions during an upgrade: while the cluster is still at level 3, which has no commands for
+ * version histories, and while its rows are being migrated to level 4.
+ */
 
 import type { CommandOf, FileCommand } from "../../catalog/commands/command-types.ts";
 import { hasLegacyRows } from "../../catalog/folders/legacy-folders.ts";
@@ -16,14 +19,14 @@ import type { VersionId } from "./s3-version-id.ts";
 
 const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 
-/** Migrates the versions of one name now, so that commands can name its delete markers. */
+/** Migrates the versions of one name immediately, so that commands can refer to its delete markers. */
 export async function migrateName({ replication }: VersionOptions, { clientId, name }: NamedFile): Promise<void> {
   const { catalog } = replication;
   if (!hasFolderAndVersionRows(readLevel(catalog)) || !hasLegacyRows(catalog)) return;
   await Array.fromAsync(migrateVersions(replication, clientId, `${name}\0`));
 }
 
-/** The command that makes a noncurrent version the file of its name again. */
+/** Builds the level 3 command that makes a noncurrent version current again. */
 export function legacyRestoreCommand({ clientId, name }: FileRecord, newName: FileName, at: WallMs): CommandOf<"edit"> {
   return {
     type: "edit",
@@ -38,7 +41,7 @@ export function legacyRestoreCommand({ clientId, name }: FileRecord, newName: Fi
   };
 }
 
-/** The command that removes the entry with this id; undefined if there is none. */
+/** Builds the level 3 command that removes the entry with this id; undefined if there is no such entry. */
 export async function legacyRemovalCommand(
   options: VersionOptions,
   {

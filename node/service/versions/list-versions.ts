@@ -1,4 +1,7 @@
-/** The history of a name, the noncurrent entries of a folder, and the trash, as the HTTP API shows them. */
+/**
+ * Lists and reads versions for the HTTP API: the version history of one name, the noncurrent versions in a folder, and
+ * the trash. `s3-list.ts` is the counterpart for S3.
+ */
 import { DepositoError } from "../../base/errors.ts";
 import { type Version, version } from "../../base/ids.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
@@ -11,12 +14,12 @@ import type { Grant } from "../request/grant.ts";
 import { fileNotFound } from "../request/read-record.ts";
 import { HistoryReader, type HistorySource, isCurrent } from "./history-reader.ts";
 
-/** Some hundredths of a second of work. */
+/** The most entries read for one page: a few tens of milliseconds of work. */
 const maxEntries = 20_000;
-/** The cursor behind a current version, whatever its position is. */
+/** The cursor position that follows a current version. It sorts before all noncurrent entries of the name. */
 const beforeAll = version(Number.MAX_SAFE_INTEGER);
 
-/** One of the contents that a name has had: the number is its position in the history. */
+/** Identifies one version of a name by its position in the version history. */
 export interface VersionRef {
   readonly name: FileName;
   readonly version: Version;
@@ -24,36 +27,36 @@ export interface VersionRef {
 
 export interface VersionsRequest {
   readonly grant: Grant;
-  /** What the names begin with; or the one name that is meant, then with its current version. */
+  /** Either a name prefix, or a single name. Only the list of a single name includes the current version. */
   readonly of: { readonly prefix: string } | { readonly name: FileName };
-  /** The trash: only the newest version of each name whose last entry is a deletion. */
+  /** Lists the trash: only the newest version of each name whose last entry is a deletion. */
   readonly onlyRemoved: boolean;
   readonly after: VersionRef | undefined;
   readonly limit: number;
-  /** Whether the client has left; left out: the list is always completed. */
+  /** Whether the client has disconnected. If omitted, the listing always runs to completion. */
   isAborted?(): boolean;
 }
 export interface ListedVersion {
   readonly record: FileRecord;
-  /** By the present rule of its folder; undefined for the current version. */
+  /** When the version expires under its folder's current rules; undefined for the current version. */
   readonly keptUntil: WallMs | undefined;
 }
 export interface VersionsPage {
   readonly versions: readonly ListedVersion[];
-  /** The deletions and moves between them; only of the history of one name. */
+  /** The deletions and moves between the versions. Filled only when a single name is listed. */
   readonly events: readonly HistoryEvent[];
   readonly next: VersionRef | undefined;
 }
 
-/** Where a version, current or not, is found in the history of its name. */
+/** Returns the name and history position of a current or noncurrent version. */
 export function versionRefOf(record: FileRecord): VersionRef {
   const { name, position } = entryOf(record);
   return { name, version: position };
 }
 
 /**
- * The version that a name has or had. One that was moved or restored since is found where it is now.
- * @throws {DepositoError} `file-not-found`: the same for one that is not kept, or not open to the key
+ * Reads a current or noncurrent version of a name, following any later moves and restores.
+ * @throws {DepositoError} `file-not-found`, both if the version is not retained and if the key does not cover it
  */
 export function readVersion(catalog: CatalogView, grant: Grant, { name, version }: VersionRef): FileRecord {
   if (!grant.covers(name)) throw fileNotFound();
@@ -61,12 +64,13 @@ export function readVersion(catalog: CatalogView, grant: Grant, { name, version 
   if (current?.version === version) return current;
   const found = followMoves(catalog, grant.clientId, { name, position: version }, (each) => grant.covers(each));
   if (found !== undefined) return found;
-  throw new DepositoError("file-not-found", `there is no version ${version} of this file any more`);
+  throw new DepositoError("file-not-found", `version ${version} of this file does not exist or is no longer kept`);
 }
 
 /**
- * In the order of the names, the newest of each first. A limited number of entries is read, so a page may be short or empty and
- * still have a next. @throws {DepositoError} `upload-aborted` once the client has left
+ * Lists versions in name order, newest first within each name. Each page reads a limited number of entries, so it may
+ * be short or empty and still have a `next` cursor.
+ * @throws {DepositoError} `upload-aborted` if the client disconnects
  */
 export async function listVersions(source: HistorySource, request: VersionsRequest): Promise<VersionsPage> {
   const { grant, onlyRemoved, after, limit } = request;
@@ -84,18 +88,18 @@ export async function listVersions(source: HistorySource, request: VersionsReque
   let deleted: FileName | undefined;
   for (let read = 0; ; read++) {
     if (read % 1000 === 0 && request.isAborted?.() === true)
-      throw new DepositoError("upload-aborted", "the client went away");
+      throw new DepositoError("upload-aborted", "the client disconnected");
     const entry = await reader.next();
     if (entry === undefined) return { versions, events, next: undefined };
     const { name } = entry;
     if (isCurrent(entry) && after !== undefined) continue;
-    // A cursor names a position, or in the trash a name, so a page does not end within one.
+    // A cursor holds a position (in the trash, only a name), so a page must not end between entries that share it.
     const mayEnd = name !== last?.name || (!onlyRemoved && entry.position !== last.version);
     if (mayEnd && (versions.length + events.length >= limit || read >= maxEntries))
       return { versions, events, next: last };
     last = { name, version: isCurrent(entry) ? beforeAll : entry.position };
     if (entry.type === "marker" && entry.movedTo === undefined) deleted = name;
-    // Its marker may have been deleted by id, which brings back only a version of S3.
+    // Check the version too: its marker may have been deleted by id, which makes only an S3 version current again.
     if (entry.type === "version" && entry.record.ended?.how === "removed") deleted = name;
     if (onlyRemoved && entry.type !== "marker") reader.skipName(name);
     const isInTrash = () => deleted === name && readFile(source.catalog, clientId, name) === undefined;

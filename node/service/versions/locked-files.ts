@@ -1,8 +1,12 @@
+/**
+ * Counts the locked versions that a bulk removal has to skip, and builds the error that reports them. Used when purging
+ * histories and when removing a client.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 
-/** What stays where everything was to be removed. */
 export class LockedFiles {
   readonly #at: WallMs;
   #count = 0;
@@ -17,7 +21,7 @@ export class LockedFiles {
     return this.#count;
   }
 
-  /** Whether the file is locked, and then counts. */
+  /** Counts the file and returns true if it is locked. */
   addIfLocked(file: Pick<FileRecord, "attributes">): boolean {
     if (!isLocked(file, this.#at)) return false;
     this.#count += 1;
@@ -26,7 +30,7 @@ export class LockedFiles {
     return true;
   }
 
-  /** Undefined where none stays. */
+  /** Returns the error that reports the locked versions; undefined if there are none. */
   refusal(advice: string): DepositoError | undefined {
     if (this.#count === 0) return undefined;
     const until = this.#untilMs > 0 ? `, the last until ${new Date(this.#untilMs).toISOString()}` : "";

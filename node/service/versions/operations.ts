@@ -1,3 +1,8 @@
+/**
+ * The service's entry point for version histories: list, retrieve, revert and purge the previous versions of files.
+ * Versions are kept for as long as their folder's rules specify.
+ */
+
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { retrievalOf } from "../read/retrieve.ts";
 import type { Grant } from "../request/grant.ts";
@@ -22,17 +27,16 @@ import { type RevertRequest, revert } from "./revert.ts";
 import { type RevertFolderRequest, type RevertFolderResult, revertFolder } from "./revert-folder.ts";
 import { type S3VersionOperations, s3VersionOperations } from "./s3-operations.ts";
 
-/** What names have held, for as long as a rule of their folder keeps it. */
 export interface VersionOperations {
   list(request: VersionsRequest): Promise<VersionsPage>;
-  /** The current version too. @throws {DepositoError} `file-not-found` */
+  /** Retrieves a version, current or noncurrent. @throws {DepositoError} `file-not-found` */
   retrieve(grant: Grant, ref: VersionRef): Promise<Retrieval>;
   revert(request: RevertRequest): Promise<FileRecord>;
   revertFolder(request: RevertFolderRequest): Promise<RevertFolderResult>;
-  /** Noncurrent entries, for good. */
+  /** Permanently removes noncurrent entries of one name. */
   remove(request: PurgeNameRequest): Promise<void>;
   purgeFolder(request: PurgeFolderRequest): Promise<PurgeFolderResult>;
-  /** The same entries, as S3 names them. */
+  /** Operations on the same entries, addressed by S3 version id. */
   readonly s3: S3VersionOperations;
 }
 

@@ -1,3 +1,5 @@
+/** The dependencies shared by the operations on version histories. */
+
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { HistorySource } from "./history-reader.ts";

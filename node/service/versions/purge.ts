@@ -1,4 +1,6 @@
-/** Removes the history of a name or of a folder for good. Current files stay, and so do locked versions. */
+/**
+ * Permanently deletes (purges) the version history of a name or a folder. Current files and locked versions are kept.
+ */
 import { DepositoError } from "../../base/errors.ts";
 import type { Version } from "../../base/ids.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
@@ -20,26 +22,28 @@ import { LockedFiles } from "./locked-files.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
 
 interface PurgeRequest extends Pick<RequestContext, "grant" | "isAborted"> {
-  /** Where the request may be repeated: then it removes nothing that came since. */
+  /**
+   * Set if the request may be retried. A retry then removes nothing that entered the history after the first attempt.
+   */
   readonly idempotency?: BatchIdempotency | undefined;
 }
 
 export interface PurgeNameRequest extends PurgeRequest {
   readonly name: FileName;
-  /** Left out: the whole history. */
+  /** The version to remove; undefined for the whole history. */
   readonly version: Version | undefined;
 }
 
 export interface PurgeFolderRequest extends PurgeRequest {
   readonly prefix: string;
-  /** The last name of the page before. */
+  /** The last name of the previous page. */
   readonly after: FileName | undefined;
 }
 
 export interface PurgeFolderResult {
   readonly versions: number;
   readonly bytes: number;
-  /** Versions that stay. */
+  /** The number of versions kept because they are locked. */
   readonly locked: number;
   readonly next: FileName | undefined;
 }
@@ -48,8 +52,9 @@ const commandsPerBatch = 256;
 const entriesPerPage = 4096;
 
 /**
- * @throws {DepositoError} `file-not-found`: there is nothing; `invalid-query`: the version is the current one; `forbidden`: some are
- *   locked, or the key may not; `no-quorum`
+ * Purges one version or the whole history of a name.
+ * @throws {DepositoError} `file-not-found` if there is nothing to purge; `invalid-query` if the version is current;
+ * `forbidden` if some versions are locked or the key lacks permission; `no-quorum`
  */
 export async function purgeName(options: VersionOptions, request: PurgeNameRequest): Promise<void> {
   const { grant, name, version } = request;
@@ -63,16 +68,18 @@ export async function purgeName(options: VersionOptions, request: PurgeNameReque
       readFile(catalog, grant.clientId, name)?.version === version ||
       (record !== undefined && record.ended === undefined)
     )
-      throw new DepositoError("invalid-query", `version ${version} is the file as it is now: delete the file`);
+      throw new DepositoError("invalid-query", `version ${version} is the current version: delete the file instead`);
     await migrateName(options, { clientId: grant.clientId, name });
     if (record !== undefined) await purger.remove({ type: "version", name, position: version, record });
   }
   if (purger.found === 0 && !purger.isRetry) throw fileNotFound();
-  const refusal = purger.locked.refusal(version === undefined ? "all others are removed" : "remove it then");
+  const refusal = purger.locked.refusal(
+    version === undefined ? "all other versions were removed" : "remove it once the lock has ended",
+  );
   if (refusal !== undefined) throw refusal;
 }
 
-/** A page of names. @throws {DepositoError} `forbidden`, `upload-aborted`, `no-quorum` */
+/** Purges the histories of one page of names. @throws {DepositoError} `forbidden`, `upload-aborted`, `no-quorum` */
 export async function purgeFolder(options: VersionOptions, request: PurgeFolderRequest): Promise<PurgeFolderResult> {
   const { grant, after } = request;
   if (!grant.may("write")) throw forbidden(grant.may("add") ? "only add new files" : "only read");
@@ -92,10 +99,10 @@ class Purger {
   readonly #options: VersionOptions;
   readonly #request: PurgeRequest;
   readonly #proposer: BatchProposer;
-  /** What has ended after this entry came since the first attempt. */
+  /** On a retry, the log index of the first attempt. Entries that became noncurrent after it are kept. */
   readonly #since: number | undefined;
   #pending: HistoryEntry[] = [];
-  /** Names of which a version stays. */
+  /** Names for which at least one version is kept. */
   readonly #kept = new Set<FileName>();
 
   constructor(options: VersionOptions, request: PurgeRequest) {
@@ -115,7 +122,7 @@ class Purger {
     await this.#flush();
   }
 
-  /** Ends with the first name beyond `maxEntries`, and returns it then. */
+  /** Purges whole names until `maxEntries` is reached. Returns the last name purged if more remain. */
   async run(scope: Pick<HistoryScope, "of" | "after">, maxEntries: number): Promise<FileName | undefined> {
     const { clientId } = this.#request.grant;
     const reader = new HistoryReader(historySourceOf(this.#options), {
@@ -124,7 +131,7 @@ class Purger {
       sizeHint: commandsPerBatch,
       tables: "noncurrent",
     });
-    // A delete marker of S3 hides the versions below it, so it goes only after all of them.
+    // An S3 delete marker hides the older versions, so it is removed only after all of them.
     const markers: HistoryEntry[] = [];
     let last: FileName | undefined;
     let newer = 0;
@@ -134,7 +141,7 @@ class Purger {
         await migrateName(this.#options, { clientId, name: entry.name });
         newer = readFile(this.#options.replication.catalog, clientId, entry.name)?.version ?? 0;
       }
-      // A version has ended with the entry that follows it.
+      // A version became noncurrent at the position of the next newer entry.
       const endedBy = Math.max(entry.position, entry.type === "marker" ? 0 : newer);
       [last, newer] = [entry.name, entry.position];
       if (endedBy > (this.#since ?? Number.POSITIVE_INFINITY)) this.#kept.add(entry.name);
@@ -179,7 +186,7 @@ class Purger {
   #commandFor(entry: HistoryEntry): FileCommand {
     const fields = { clientId: this.#request.grant.clientId, at: this.#options.clock.wallMs() };
     if (entry.type !== "version") return { type: "remove-entry", ...fields, name: entry.name, entry: refOf(entry) };
-    // By its hidden name, so that it stays if it has become current meanwhile.
+    // Address the version by its hidden name, so that it survives if it has become current in the meantime.
     return {
       type: "remove",
       ...fields,

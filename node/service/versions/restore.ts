@@ -1,6 +1,7 @@
 /**
- * The two ways in which a version becomes the current file of a name again. Most versions move, which copies no byte. A copy is
- * made of what must stay where it is: a version of S3, a locked file, and a file outside the folder that is reverted.
+ * Makes a previous version the current file of a name again, for both file and folder reverts. Most versions are moved,
+ * which copies no data. A version that must stay in place is copied instead: an S3 version, a locked file, or a file
+ * outside the folder being reverted.
  */
 import { DepositoError } from "../../base/errors.ts";
 import { parseReplicaCount } from "../../base/ids.ts";
@@ -27,8 +28,8 @@ export type RestoreOptions = VersionOptions &
   RetrieveOptions & { readonly deposit: (request: DepositRequest) => Promise<DepositResult> };
 
 /**
- * The command that moves the version to `name`; undefined: it has to be copied. `within`: it may be taken from other names that
- * begin with this.
+ * Builds the command that moves the version to `name`; undefined if it must be copied instead. The version may be moved
+ * from another name only if that name starts with `within`.
  */
 export function restoreCommand(
   options: RestoreOptions,
@@ -40,12 +41,12 @@ export function restoreCommand(
   const from = originalName(source.name) ?? source.name;
   const isInside = from === name || (within !== undefined && from.startsWith(within));
   if (!isInside || isS3Version(source) || isLocked(source, at)) return undefined;
-  // S3 lists it as `null`, and the same revert may delete its name first.
+  // With versioning, S3 lists this current file as version `null`, and the same revert may delete its name first.
   if (source.ended === undefined && rulesOf(options.replication.catalog, source).s3Versions !== undefined)
     return undefined;
   const { clientId, blob, holders } = source;
   const { blobId, sizeBytes } = blob;
-  // Only another folder can have another count.
+  // A ranking is needed only if the name changes, because only another folder can have a different replica count.
   const ranking =
     from === name
       ? []
@@ -57,11 +58,11 @@ export function restoreCommand(
           holders.map(({ node }) => node),
         ).ranking;
   const defaultReplicas = parseReplicaCount(options.defaultReplicas);
-  invariant(defaultReplicas !== undefined, () => `default replica count ${options.defaultReplicas}`);
+  invariant(defaultReplicas !== undefined, () => `invalid default replica count ${options.defaultReplicas}`);
   return { type: "restore", clientId, name, blobId, ranking, defaultReplicas, within, seen, at };
 }
 
-/** Deposits the bytes and the metadata of a version under `name`. @throws {DepositoError} as a deposit does */
+/** Deposits a version's content and metadata under `name`. @throws {DepositoError} the same errors as a deposit */
 export async function restoreByCopy(
   options: RestoreOptions,
   source: FileRecord,
@@ -91,14 +92,14 @@ export async function restoreByCopy(
   return record;
 }
 
-/** Read only where no holder can copy its own replica. */
+/** Streams a version's content as the body of a copy. It is read only if no holder can copy its local replica. */
 export async function* streamRecord(
   options: RetrieveOptions,
   source: FileRecord,
   { onAbort }: RequestContext,
 ): AsyncGenerator<Uint8Array> {
   const aborter = new AbortController();
-  const stopWatching = onAbort?.(() => aborter.abort(new DepositoError("upload-aborted", "the client went away")));
+  const stopWatching = onAbort?.(() => aborter.abort(new DepositoError("upload-aborted", "the client disconnected")));
   try {
     for await (const piece of retrievalOf(options, source).read(
       { start: 0, end: source.blob.sizeBytes },

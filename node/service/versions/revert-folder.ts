@@ -1,9 +1,9 @@
 /**
- * Makes a folder what it was at a time, a page of names for each request.
+ * Point-in-time restore: reverts a folder to its state at a given time, one page of names per request.
  *
- *   the history of each name ──► what it held then ──► follow its moves ──► move it back, copy it back, or delete what came later
+ *   each name's history ──► its version at that time ──► follow moves ──► move back, copy back, or delete a newer file
  *
- * Nothing is lost by it, and nothing outside the folder changes: so a revert can be reverted.
+ * A revert loses no data and changes nothing outside the folder, so it can itself be reverted.
  */
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { LogIndex } from "../../base/ids.ts";
@@ -34,29 +34,29 @@ import { type RestoreOptions, restoreByCopy, restoreCommand } from "./restore.ts
 import { checkRevertLoss } from "./revert.ts";
 
 export interface RevertFolderRequest extends Pick<RequestContext, "grant" | "isAborted" | "onAbort"> {
-  /** Where the request may be repeated: then each file goes back once, whatever has become of it since. */
+  /** Set if the request may be retried. Each file is then reverted only once, even if it has changed since. */
   readonly idempotency?: BatchIdempotency | undefined;
-  /** What the names begin with. */
+  /** The prefix of the names to revert. */
   readonly folder: string;
-  /** Only the file whose whole name is `folder`. */
+  /** Reverts only the file whose full name equals `folder`. */
   readonly isExact?: boolean | undefined;
   readonly to: WallMs;
-  /** Only says what would come of it. */
+  /** Reports the result without changing anything. */
   readonly isDryRun: boolean;
-  /** The last name of the page before. */
+  /** The last name of the previous page. */
   readonly after: FileName | undefined;
 }
 
-/** Of a part of the folder, so that each request ends soon, and an interrupted one goes on where it was. */
+/** The result for one page of names. Paging keeps each request short and lets an interrupted revert resume. */
 export interface RevertFolderResult {
-  /** Files that have their content of then again. */
+  /** Files restored to their content at the target time. */
   readonly reverted: readonly FileName[];
-  /** Files that came later, and are noncurrent versions now. */
+  /** Files created after the target time, which became noncurrent versions. */
   readonly removed: readonly FileName[];
   readonly unchanged: number;
-  /** Names whose content of then is not kept any more, or whose current one would not be: they stay as they are. */
+  /** Names left as they are, because their old content is gone or their current content would not be retained. */
   readonly lost: readonly FileName[];
-  /** Names that were changed meanwhile, and stay. */
+  /** Names left as they are, because another request changed them in the meantime. */
   readonly busy: readonly FileName[];
   /** Files that were deleted before this time may have left no trace in the history. */
   readonly completeSince: WallMs;
@@ -69,16 +69,18 @@ interface CopyStep {
   readonly source: FileRecord;
   readonly preconditions: Preconditions;
 }
-/** What is to be done for a name. `copy`: the alternative to a command that takes the current file of another name. */
+/**
+ * The planned action for one name. `copy` is the fallback for a command that would take another name's current file.
+ */
 type Step =
   | { readonly type: "nothing"; readonly result: Result }
   | { readonly type: "command"; readonly result: Result; readonly command: FileCommand; readonly copy?: CopyStep }
   | CopyStep;
 
-/** In one entry of the log. */
+/** Each batch is one log entry. */
 const commandsPerBatch = 256;
 const maxConcurrentCopies = 8;
-/** Names that are changed or reported. */
+/** The most names changed or reported in one page. */
 const resultsPerPage = 1024;
 const namesPerPage = 20_000;
 
@@ -101,7 +103,7 @@ export async function revertFolder(options: RestoreOptions, request: RevertFolde
   return await executor.finish(undefined);
 }
 
-/** All names behind `after` that have a file or a history, in their order. */
+/** Yields each name after `after` that has a file or a history, in name order, with its state at the target time. */
 async function* statesAtTime(
   options: RestoreOptions,
   { grant, folder, isExact, to, after }: RevertFolderRequest,
@@ -112,7 +114,7 @@ async function* statesAtTime(
   const reader = new HistoryReader(historySourceOf(options), scope);
   for (let entry = await reader.next(); entry !== undefined; ) {
     const { name } = entry;
-    // A name sorts before all others that begin with it.
+    // A name sorts before all longer names that start with it, so no exact match can follow.
     if (isExact === true && name !== folder) return;
     const finder = new PointInTimeFinder(to);
     for (; entry?.name === name; entry = await reader.next()) if (!finder.visit(entry)) reader.skipName(name);
@@ -129,7 +131,7 @@ function planStep(
   const { clientId } = grant;
   const nothing = (result: Result): Step => ({ type: "nothing", result });
   if (past === "lost") return nothing("lost");
-  // Earlier steps may have moved the versions that were read.
+  // Read again, because earlier steps may have moved the versions that the scan returned.
   const current = readFile(catalog, clientId, name);
   const source = past === "none" ? undefined : followMoves(catalog, clientId, past, (each) => grant.covers(each));
   if (past !== "none" && source === undefined) return nothing("lost");
@@ -160,7 +162,10 @@ function planStep(
   return { type: "command", result: "reverted", command, ...(source.ended === undefined && { copy }) };
 }
 
-/** A name that the revert leaves as it is, because it is unchanged or lost, keeps its file: other names get a copy. */
+/**
+ * Replaces a move with a copy if the source is the current file of a name that the revert leaves alone (unchanged or
+ * lost).
+ */
 async function copyIfSourceStays(
   options: RestoreOptions,
   request: RevertFolderRequest,
@@ -179,7 +184,7 @@ async function copyIfSourceStays(
   return planStep(options, request, { name, past: finder.result, seen }).type === "nothing" ? step.copy : step;
 }
 
-/** A copy that an earlier revert has made is as good as its source. */
+/** Compares content rather than blob ids, so that a copy made by an earlier revert equals its source. */
 function isSameContent(one: FileRecord | undefined, other: FileRecord | undefined): boolean {
   if (one === undefined || other === undefined) return one === other;
   return (
@@ -194,14 +199,20 @@ function ifUnchanged(current: FileRecord | undefined): Preconditions {
   return { ifMatch: { type: "tags", tags: [fileTag(current.blob.sha256)] }, ifNoneMatch: undefined };
 }
 
-/** How far back a name's history is complete. While versioning is suspended, replaced delete markers expire with the undo history. */
+/**
+ * How far back a name's history is complete. While versioning is suspended, replaced delete markers expire with the
+ * undo history.
+ */
 function historyMs(rules: FileRules): number {
   const undoMs = historyRetentionMs(rules, {});
   const isUndoOnly = rules.s3Versions === undefined || (rules.s3Versions === "suspended" && undoMs > 0);
   return isUndoOnly ? undoMs : historyRetentionMs(rules, { s3Version: "own" });
 }
 
-/** Where the same request was carried out before: what it did stays done, and what others have changed since stays as it is. */
+/**
+ * On a retry, returns a function that overrides planned steps: work done by the earlier attempt is not repeated, and
+ * files that others have changed since are left alone.
+ */
 function replayedSteps(
   { replication: { catalog } }: RestoreOptions,
   { grant, idempotency }: RevertFolderRequest,
@@ -219,7 +230,7 @@ function replayedSteps(
   };
 }
 
-/** Carries the steps out some at a time, and counts what came of them. */
+/** Executes the planned steps in batches and collects their results. */
 class RevertExecutor {
   readonly #options: RestoreOptions;
   readonly #request: RevertFolderRequest;
@@ -252,7 +263,9 @@ class RevertExecutor {
     };
   }
 
-  /** By the shortest history that the folder or any below it keeps. */
+  /**
+   * Returns the time since which the history is complete, given the shortest retention in the folder or any subfolder.
+   */
   async #completeSince(): Promise<WallMs> {
     const { replication, clock } = this.#options;
     const { grant, folder, isExact } = this.#request;
@@ -277,7 +290,7 @@ class RevertExecutor {
 
   async #flush(): Promise<void> {
     const { grant, isAborted } = this.#request;
-    if (isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    if (isAborted?.() === true) throw new DepositoError("upload-aborted", "the client disconnected");
     const [copies, steps] = [this.#copies, this.#commands];
     [this.#copies, this.#commands] = [[], []];
     await Promise.all(copies.map(async (copy) => this.#names[await this.#copy(copy)].push(copy.name)));
@@ -285,7 +298,7 @@ class RevertExecutor {
     const outcomes = proposals.length === 0 ? [] : await proposeAllAs(grant, this.#proposer, proposals);
     for (const [at, { name, result }] of steps.entries()) {
       const outcome = outcomes[at];
-      // A file that is to be deleted may have been moved back to its name of then.
+      // A file to be deleted may already be gone, because another step moved it back to its old name.
       const isDone = outcome?.type !== "refused" || (result === "removed" && outcome.code === "file-not-found");
       if (!isDone && outcome.code !== "precondition-failed" && outcome.code !== "file-not-found")
         throw redactQuotaError(grant, refusalError(outcome));

@@ -1,3 +1,8 @@
+/**
+ * Reverts one file to a previous version. The content that it replaces becomes a noncurrent version, so a revert loses
+ * no data.
+ */
+
 import { invariant } from "../../base/invariant.ts";
 import { refuseLossyRevert, writeTargetOf } from "../../catalog/apply/make-current.ts";
 import type { Preconditions } from "../../catalog/commands/command-types.ts";
@@ -18,9 +23,8 @@ export interface RevertRequest extends RequestContext, VersionRef {}
 const preconditions: Preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 
 /**
- * Gives a name a content again that it had before. What it has now becomes a noncurrent version.
- * @throws {DepositoError} `file-not-found`: that version is not kept any more; `precondition-failed`: the current one would not
- *   be kept; `forbidden`, `not-enough-space`, `no-quorum`
+ * @throws {DepositoError} `file-not-found` if the requested version is not retained; `precondition-failed` if the
+ * current version would not be retained; `forbidden`, `not-enough-space`, `no-quorum`
  */
 export async function revert(options: RestoreOptions, { confirm, ...request }: RevertRequest): Promise<FileRecord> {
   const { replication } = options;
@@ -45,13 +49,13 @@ export async function revert(options: RestoreOptions, { confirm, ...request }: R
   });
 }
 
-/** What the log would refuse a revert of this name with, because its current bytes would not be kept. */
+/** Returns the refusal that the catalog would give if reverting this name would lose its current content. */
 export function checkRevertLoss(
   { replication, clock }: RestoreOptions,
   grant: Grant,
   name: FileName,
 ): Outcome | undefined {
-  // Level 3 cannot keep a version `null` under an id of its own.
+  // Level 3 cannot preserve the `null` version under an id of its own.
   const isRevert = hasFolderAndVersionRows(readLevel(replication.catalog)) || undefined;
   const context = { index: replication.applied, actor: actorOf(grant) };
   const command = { clientId: grant.clientId, at: clock.wallMs(), isRevert } as const;

@@ -1,3 +1,8 @@
+/**
+ * A buffered, seekable iterator over a key range of the catalog. `HistoryReader` uses one for each table that it
+ * merges.
+ */
+
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
@@ -8,18 +13,18 @@ const minRows = 8;
 const initialRows = 64;
 const maxRows = 1024;
 
-/** The rows of a range, one after the other. They are read some at a time, and fewer after a leap. */
+/** Reads rows in batches, which grow during sequential reading and shrink after a seek beyond the buffer. */
 export class RowStream {
   readonly #catalog: CatalogReader;
   readonly #turns: TickLimiter;
   readonly #before: Uint8Array;
-  /** Where the next rows are read; undefined: there are none. */
+  /** The key at which the next batch starts; undefined if no rows remain. */
   #from: Uint8Array | undefined;
   #rows: readonly Row[] = [];
   #index = 0;
   #rowsPerRead: number;
 
-  /** `sizeHint`: so many may be needed. */
+  /** `sizeHint` is roughly how many rows the caller needs. */
   constructor(catalog: CatalogReader, ticks: TickLimiter, range: KeyRange, sizeHint: number) {
     this.#catalog = catalog;
     this.#turns = ticks;
@@ -28,7 +33,7 @@ export class RowStream {
     this.#rowsPerRead = Math.min(initialRows, sizeHint);
   }
 
-  /** Undefined: the range is at its end. */
+  /** Returns the next row without consuming it; undefined at the end of the range. */
   async peek(): Promise<Row | undefined> {
     while (this.#index === this.#rows.length) {
       if (this.#from === undefined || Buffer.compare(this.#from, this.#before) >= 0) return undefined;
@@ -47,7 +52,7 @@ export class RowStream {
     this.#index += 1;
   }
 
-  /** Passes all rows before `key`. */
+  /** Skips all rows before `key`. */
   seek(key: Uint8Array): void {
     while (this.#index < this.#rows.length && Buffer.compare((this.#rows[this.#index] as Row).key, key) < 0)
       this.#index += 1;

@@ -1,3 +1,5 @@
+/** Changes the attributes (such as tags, retention or legal hold) of one version, addressed by its S3 version id. */
+
 import { DepositoError } from "../../base/errors.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { FileName } from "../../catalog/model/names.ts";
@@ -13,19 +15,19 @@ import type { VersionId } from "./s3-version-id.ts";
 export interface VersionEdit extends Pick<RequestContext, "grant" | "isAborted" | "idempotency"> {
   readonly name: FileName;
   readonly id: VersionId;
-  /** What is left out stays. */
+  /** Omitted attributes are unchanged. */
   readonly attributes: FileAttributes;
-  /** Who asks may shorten a retention of the mode `governance`. */
+  /** The requester may shorten a retention in `governance` mode. */
   readonly bypassesGovernance?: true | undefined;
-  /** Throws where the version is not as it should be. */
+  /** Checks the version before the edit, and throws to reject it. */
   readonly expect?: ((record: FileRecord) => void) | undefined;
 }
 
-/** Other requests change the file meanwhile, each time. */
+/** Limits the retries when concurrent requests keep changing the file. */
 const maxAttempts = 32;
 
 /**
- * Changes the attributes of a version, current or not. Undefined: there is none of this id.
+ * Edits a current or noncurrent version. Returns undefined if no version has this id.
  * @throws {DepositoError} `forbidden`, `no-quorum`
  */
 export async function editVersion(
@@ -46,7 +48,7 @@ export async function editVersion(
     const outcome = await proposeAs(grant, replication, {
       type: "edit",
       clientId,
-      // A former version has a name of its own; the file may be another one by now.
+      // A noncurrent version has its own hidden name. The precondition detects a record that changed after the lookup.
       name: record.name,
       preconditions: { ifMatch: { type: "tags", tags: [recordTag(record.version)] }, ifNoneMatch: undefined },
       replicas: undefined,
@@ -62,5 +64,5 @@ export async function editVersion(
     if (refusal !== undefined && refusal.code !== "precondition-failed" && refusal.code !== "file-not-found")
       throw refusalError(refusal);
   }
-  throw new DepositoError("no-quorum", "other requests change this file all the time: ask again");
+  throw new DepositoError("no-quorum", "concurrent requests keep changing this file; retry the request");
 }

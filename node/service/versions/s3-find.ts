@@ -1,4 +1,7 @@
-/** Finds the entries that S3 lists of one name. */
+/**
+ * Looks up the S3 versions and delete markers of one name, by version id or newest first. The S3 operations that read,
+ * edit and delete versions build on it.
+ */
 import type { BlobId, ClientId } from "../../base/ids.ts";
 import { isMigrated } from "../../catalog/apply/migrate.ts";
 import type { FileName } from "../../catalog/model/names.ts";
@@ -18,7 +21,7 @@ import type { VersionId } from "./s3-version-id.ts";
 
 export type S3Entry = Exclude<HistoryEntry, MoveEvent>;
 
-/** A name of a client, which need not have a file. */
+/** A file name of a client. The name need not have a current file. */
 export interface NamedFile {
   readonly clientId: ClientId;
   readonly name: FileName;
@@ -31,13 +34,13 @@ export function isListedByS3(entry: HistoryEntry): entry is S3Entry {
   return isCurrent(entry) || isS3Version(entry.type === "version" ? entry.record : entry);
 }
 
-/** Whether the entry is from before versioning was enabled. So are all older ones of its name. */
+/** Whether the entry predates versioning. If it does, so do all older entries of its name. */
 export function predatesVersioning(entry: HistoryEntry): boolean {
   if (entry.type === "moved" || isCurrent(entry)) return false;
   return (entry.type === "version" ? entry.record : entry).s3Version === undefined;
 }
 
-/** The entries of a name, the latest first; with `after`, the noncurrent ones that are older than that. */
+/** Yields the entries of a name that S3 lists, newest first. With `after`, yields only older noncurrent entries. */
 export async function* s3EntriesOf(
   source: HistorySource,
   { clientId, name }: NamedFile,
@@ -62,7 +65,7 @@ export async function firstS3Entry(
   return (await s3EntriesOf(source, file, after).next()).value;
 }
 
-/** Undefined: the name has no entry with that id. */
+/** Returns the entry with this version id; undefined if the name has none. */
 export async function findS3Entry(source: HistorySource, file: NamedFile, id: VersionId): Promise<S3Entry | undefined> {
   const { catalog } = source;
   switch (id.type) {
@@ -82,7 +85,7 @@ export async function findS3Entry(source: HistorySource, file: NamedFile, id: Ve
   }
 }
 
-/** Tells an entry from any other that was or will be `null`. */
+/** Returns an id that distinguishes the entry from any other past or future entry with the version id `null`. */
 export function uniqueIdOf(entry: S3Entry): BlobId {
   return entry.type === "version" ? entry.record.blob.blobId : entry.id;
 }
@@ -97,7 +100,7 @@ function nullEntry(view: CatalogView, { clientId, name }: NamedFile): S3Entry | 
   return marker?.type === "marker" ? marker : undefined;
 }
 
-/** Until its version is migrated, a marker of level 3 has no row; only the reader shows it. */
+/** A level 3 delete marker has no row until its version is migrated, so only `HistoryReader` can produce it. */
 async function impliedMarkerAt(
   source: HistorySource,
   file: NamedFile,

@@ -1,3 +1,8 @@
+/**
+ * Implements the listing behind S3's ListObjectVersions: pages of versions, delete markers and common prefixes. Entries
+ * that belong only to the undo history are skipped.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
@@ -11,11 +16,14 @@ import type { ListRequest } from "../read/list-types.ts";
 import { compareEntries, HistoryReader, type HistorySource, isCurrent, refOf } from "./history-reader.ts";
 import { isListedByS3, predatesVersioning, type S3Entry } from "./s3-find.ts";
 
-/** What a list goes on behind: a group, all entries of a name, or one of them. */
+/** Where a listing resumes: after a common prefix, after all entries of a name, or after one entry. */
 export interface S3VersionsCursor {
   readonly name: string;
   readonly entry?: EntryRef | undefined;
-  /** The position of the name's current version at that time, 0 for none; undefined where a client has named the entry. */
+  /**
+   * The position of the name's current version when the cursor was made, or 0 if it had none. Undefined if the client
+   * specified the entry itself.
+   */
   readonly current?: number | undefined;
 }
 
@@ -23,7 +31,7 @@ export interface S3VersionsRequest extends Pick<ListRequest, "grant" | "prefix" 
   readonly after: S3VersionsCursor | undefined;
 }
 
-/** A line of the list: a version, a delete marker, or a group as in `ListPage`. */
+/** One item of the list: a version, a delete marker, or a common prefix (a group, as in `ListPage`). */
 export type S3ListItem =
   | { readonly type: "entry"; readonly entry: S3Entry; readonly isLatest: boolean }
   | { readonly type: "group"; readonly prefix: string };
@@ -33,12 +41,13 @@ export interface S3VersionsPage {
   readonly next: S3VersionsCursor | undefined;
 }
 
-/** Some hundredths of a second of work: what S3 does not list is passed over. */
+/** The most entries read for one page, including skipped ones: a few tens of milliseconds of work. */
 const maxEntries = 20_000;
 
 /**
- * What S3 lists of all names that begin with `prefix`, in their order, the latest of each first. A page may be short or empty
- * and still have a next. @throws {DepositoError} `upload-aborted` once the client has left
+ * Lists the entries under `prefix` in name order, newest first within each name. A page may be short or empty and still
+ * have a `next` cursor.
+ * @throws {DepositoError} `upload-aborted` if the client disconnects
  */
 export async function listS3Versions(source: HistorySource, request: S3VersionsRequest): Promise<S3VersionsPage> {
   const { grant, after, limit } = request;
@@ -48,14 +57,14 @@ export async function listS3Versions(source: HistorySource, request: S3VersionsR
   if (prefix === undefined || limit === 0) return { items, next: undefined };
   const tables = mayHaveVersions(source.catalog, clientId, prefix) ? undefined : "current";
   const reader = new HistoryReader(source, { clientId, of: { prefix }, after, sizeHint: limit + 1, tables });
-  // With an entry, the page before ended among those that S3 does not list, and has not listed their group.
+  // If the cursor has an entry, the previous page ended on a skipped entry and has not listed its group yet.
   const listedGroup = after === undefined || after.entry !== undefined ? undefined : groupOf(after.name, request);
   if (listedGroup !== undefined) reader.skipPrefix(listedGroup);
   let last = after;
   let listedName = after?.entry === undefined ? undefined : after.name;
   for (let remaining = maxEntries; remaining > 0; remaining -= 1) {
     if (remaining % 1000 === 0 && request.isAborted?.() === true)
-      throw new DepositoError("upload-aborted", "the client went away");
+      throw new DepositoError("upload-aborted", "the client disconnected");
     const entry = await reader.next();
     if (entry === undefined) return { items, next: undefined };
     const { name } = entry;
@@ -67,7 +76,7 @@ export async function listS3Versions(source: HistorySource, request: S3VersionsR
       last = cursor;
       continue;
     }
-    // One more than asked for tells that there is a next page.
+    // Finding one item beyond the limit proves that there is a next page.
     if (items.length === limit) return { items, next: last };
     const group = groupOf(name, request);
     if (group !== undefined) reader.skipPrefix(group);
@@ -80,7 +89,10 @@ export async function listS3Versions(source: HistorySource, request: S3VersionsR
   return { items, next: last };
 }
 
-/** An older version becomes current when those of the page before are deleted. Level 3 gave it a new position then. */
+/**
+ * Whether the current version of the cursor's name has not been listed yet. An older version becomes current when the
+ * versions on the previous page are deleted; at level 3 it also gets a new position.
+ */
 function isStillToList(current: HistoryEntry, { entry, current: before }: S3VersionsCursor): boolean {
   if (entry === undefined || current.type !== "version") return false;
   const wasRestored = current.record.earlier !== undefined && before !== undefined && current.position > before;
@@ -92,7 +104,7 @@ function isLatestMarker(view: CatalogView, entry: S3Entry): boolean {
   return readMarkerPositions(view, entry.clientId, entry.name).latest === entry.position;
 }
 
-/** Where versioning was never enabled, S3 lists only the current files. */
+/** If versioning was never enabled, S3 lists only the current files. */
 function mayHaveVersions(view: CatalogView, clientId: ClientId, prefix: string): boolean {
   return bucketOf(prefix) === "" || rulesOf(view, { clientId, name: prefix as FileName }).s3Versions !== undefined;
 }

@@ -1,3 +1,7 @@
+/**
+ * The service operations behind S3 versioning: find, list, edit and delete versions and delete markers by version id.
+ */
+
 import type { DepositoError } from "../../base/errors.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import type { FileName } from "../../catalog/model/names.ts";
@@ -15,21 +19,27 @@ import { listS3Versions, type S3VersionsPage, type S3VersionsRequest } from "./s
 import { type RemoveVersionsRequest, removeS3Versions, type VersionRemoval } from "./s3-remove.ts";
 import { markerIdOf, type VersionId } from "./s3-version-id.ts";
 
-/** The versions of files by their ids, as S3 knows them. What a key may do with them is what it may do with the file. */
+/** A key has the same permissions on a version as on the file. */
 export interface S3VersionOperations {
-  /** The versioning of files of this name, or that begin so; undefined: it was never enabled. */
+  /** Returns the versioning state for this name or prefix; undefined if versioning was never enabled. */
   versioning(grant: Grant, name: string): S3Versions | undefined;
-  /** Undefined: no entry has this id. @throws {DepositoError} `file-not-found`: the name is not open to the key */
+  /**
+   * Returns undefined if no entry has this id.
+   * @throws {DepositoError} `file-not-found` if the key does not cover the name
+   */
   find(grant: Grant, name: FileName, id: VersionId): Promise<S3Entry | undefined>;
-  /** Of a version that `find` returned. */
+  /** Retrieves a version that `find` returned. */
   retrieval(record: FileRecord): Retrieval;
-  /** The id of the delete marker that is the latest entry; with `newest`, also of one that versions have followed. */
+  /**
+   * Returns the id of the name's latest entry if that is a delete marker. With `newest`, returns the id of the newest
+   * delete marker even if versions follow it.
+   */
   marker(grant: Grant, name: FileName, which?: "latest" | "newest"): Promise<string | undefined>;
-  /** As `listS3Versions`. */
+  /** See `listS3Versions`. */
   list(request: S3VersionsRequest): Promise<S3VersionsPage>;
-  /** As `editVersion`. */
+  /** See `editVersion`. */
   edit(edit: VersionEdit): Promise<FileRecord | undefined>;
-  /** As `removeS3Versions`. */
+  /** See `removeS3Versions`. */
   remove(request: RemoveVersionsRequest): Promise<ReadonlyMap<VersionRemoval, DepositoError>>;
 }
 

@@ -1,4 +1,7 @@
-/** S3's deletion of versions and delete markers by their ids. */
+/**
+ * Permanently deletes versions and delete markers by S3 version id. If the latest entry of a name is deleted, the
+ * previous entry becomes the latest.
+ */
 import { DepositoError } from "../../base/errors.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
@@ -23,7 +26,7 @@ export interface VersionRemoval extends Pick<RequestContext, "idempotency"> {
 
 export interface RemoveVersionsRequest extends Pick<RequestContext, "grant" | "isAborted"> {
   readonly removals: readonly VersionRemoval[];
-  /** Who asks may delete a version in spite of a retention of the mode `governance`. */
+  /** The requester may delete a version despite a retention in `governance` mode. */
   readonly mayShorten?: true | undefined;
 }
 
@@ -32,13 +35,13 @@ interface Step {
   readonly entry: S3Entry;
 }
 
-/** Other requests change the history meanwhile, each time. */
+/** Limits the retries when concurrent requests keep changing the history. */
 const maxAttempts = 32;
 const commandsPerBatch = 256;
 
 /**
- * Removes entries for good. Where the latest goes, the one before it takes its place. What does not exist is removed already.
- * Returns what was refused. @throws {DepositoError} `no-quorum`, `upload-aborted`
+ * Removes the entries, and returns an error for each refused removal. An entry that does not exist counts as removed.
+ * @throws {DepositoError} `no-quorum`, `upload-aborted`
  */
 export async function removeS3Versions(
   options: VersionOptions,
@@ -48,7 +51,7 @@ export async function removeS3Versions(
   let remaining = request.removals.filter((removal) => needsRemoval(options, request, removal, refusals));
   for (let attempt = 1; remaining.length > 0; attempt++) {
     if (attempt > maxAttempts)
-      throw new DepositoError("no-quorum", "other requests change this file all the time: ask again");
+      throw new DepositoError("no-quorum", "concurrent requests keep changing this file; retry the request");
     const steps = await planSteps(options, request, remaining);
     const outcomes = await executeSteps(options, request, steps);
     remaining = [];
@@ -76,12 +79,15 @@ function needsRemoval(
     refusals.set(removal, error);
     return false;
   }
-  // When the request is repeated, another entry may be `null`.
+  // A retry must not remove again, because the id `null` may refer to another entry by now.
   const stored = removal.idempotency?.storedResponse(replication.catalog);
   return stored === undefined || stored.type === "refused";
 }
 
-/** The newest first: the entry that takes the place of each is still there then. */
+/**
+ * Finds the entries and sorts them newest first, so that the entry that replaces each one still exists when it is
+ * needed.
+ */
 async function planSteps(
   options: VersionOptions,
   { grant: { clientId } }: RemoveVersionsRequest,
@@ -96,7 +102,7 @@ async function planSteps(
   return steps.toSorted((one, other) => compareEntries(one.entry, other.entry));
 }
 
-/** An outcome for each step; undefined where nothing was to be done. */
+/** Returns one outcome per step; undefined for a step that had nothing to do. */
 async function executeSteps(
   options: VersionOptions,
   request: RemoveVersionsRequest,

@@ -1,22 +1,24 @@
+/** Parses and formats S3 version ids, which identify the versions and delete markers in a file's history. */
+
 import { type BlobId, parseBlobId, type Version, version } from "../../base/ids.ts";
 import type { DeleteMarker, FileRecord } from "../../catalog/model/types.ts";
 
 /**
- * How S3 names the entries of a history:
+ * The three forms of a version id:
  *
- *   3f0c…           the version with this blob
- *   null            the version or delete marker from a time when versioning was not enabled
- *   3f0c…-gone-1a   the delete marker with this id, at the position 1a
+ *   3f0c…           the version with this blob id
+ *   null            the version or delete marker created while versioning was not enabled
+ *   3f0c…-gone-1a   the delete marker with this id, at history position 1a (hexadecimal)
  */
 export type VersionId =
   | { readonly type: "version"; readonly blobId: BlobId }
-  /** `seen`: which entry that was when the request looked at it; no other that has taken its place is meant. */
+  /** `seen` pins the id to the entry that was `null` when the request read it, so that a replacement does not match. */
   | { readonly type: "null"; readonly seen?: BlobId | "none" }
   | { readonly type: "marker"; readonly id: BlobId; readonly position: Version };
 
 const markerPattern = /^(.+)-gone-([0-9a-f]{1,13})$/;
 
-/** Undefined: no version ever had such an id. */
+/** Returns undefined if the text is not a valid version id. */
 export function parseVersionId(text: string): VersionId | undefined {
   if (text === "null") return { type: "null" };
   const [, markerId, position] = markerPattern.exec(text) ?? [];
