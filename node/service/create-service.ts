@@ -1,3 +1,8 @@
+/**
+ * Builds the `Service` of one node: creates the shared state (caches, batcher, read barrier) and connects each
+ * operation to its implementation in a subfolder. Also sets up the maintenance of this node's own replicas.
+ */
+
 import { DepositoError } from "../base/errors.ts";
 import { TickLimiter } from "../base/flow/tick-limiter.ts";
 import type { FileName } from "../catalog/model/names.ts";
@@ -57,10 +62,9 @@ import { LocalUploads, type LocalUploadsOptions } from "./uploads/local-uploads.
 import { UploadRouter } from "./uploads/upload-router.ts";
 import { versionOperations } from "./versions/operations.ts";
 
-/** The depot of one node: its verbs, one file each, and the upkeep of this node's own replicas. */
 export function createService(node: ServiceOptions): RunningService {
   const { clients, replication, gossip } = node;
-  // What clients order has the time of the group: a node whose clock is years ahead would end what is locked.
+  // Client commands carry the cluster's time. Otherwise a node whose clock is years ahead would make locks expire.
   const clock = clusterClock({ cluster: replication, gossipOf: (id) => gossip.of(id), clock: node.clock });
   const options = { ...node, clock };
   const { urgentThrottle } = clients;
@@ -107,7 +111,7 @@ export function createService(node: ServiceOptions): RunningService {
     isValid: (grant) => isValid(options, grant),
     signer: (accessKey) => signers.signer(accessKey),
     rotateSecret: async (grant, context) => {
-      if (grant.key !== undefined) throw forbidden("not replace a secret: remove the key, and make another");
+      if (grant.key !== undefined) throw forbidden("not replace a secret: remove the key and create a new one");
       return await replaceSecret({ ...options, signers }, { clientId: grant.clientId, grant }, context);
     },
     resetSecret: (clientId, context) => replaceSecret({ ...options, signers }, { clientId }, context),
@@ -159,7 +163,7 @@ export function createService(node: ServiceOptions): RunningService {
   };
 }
 
-/** When an upload is complete, its first request may be long ago, so the barrier is passed again. */
+/** An upload may complete long after its first request, so `grantOf` passes the read barrier again. */
 function createLocalUploads(options: ServiceOptions, deposit: LocalUploadsOptions["deposit"]): LocalUploads {
   const { replication, holder, limits } = options;
   return new LocalUploads({
@@ -172,7 +176,7 @@ function createLocalUploads(options: ServiceOptions, deposit: LocalUploadsOption
       const refusal =
         grant && precheckQuota(options, grant, { name: info.name, sizeBytes: info.sizeBytes + otherUploadBytes });
       if (refusal?.type !== "refused") return;
-      const others = `unfinished uploads take ${otherUploadBytes} more: finish or delete some`;
+      const others = `unfinished uploads use another ${otherUploadBytes} bytes: finish or delete some`;
       throw new DepositoError("not-enough-space", `${refusal.detail}; ${others}`);
     },
     deposit,

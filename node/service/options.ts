@@ -1,21 +1,22 @@
+/** The dependencies and settings that the node passes to `createService`. Each operation picks those it needs. */
+
 import type { MaintenanceOptions } from "../maintenance/options.ts";
 import type { CatalogSnapshot } from "../storage/types.ts";
 import type { UploadStore } from "../storage/uploads/upload-store.ts";
 import type { SealedSecrets } from "./access/sealed-secrets.ts";
 
-/** The dependencies of all verbs; each verb takes what it needs. */
 export interface ServiceOptions extends MaintenanceOptions {
-  /** For a new file deposited without a count; never more than there are members. */
+  /** The replica count of a new file whose deposit specifies none. Capped at the number of members. */
   readonly defaultReplicas: number;
-  /** For how long the folders of new clients keep former versions, until they have another rule; 0 if left out. */
+  /** How long the folders of new clients keep noncurrent versions, until a rule overrides it. Default: 0. */
   readonly keepFormerMs?: number;
-  /** The memory for small files that this door received or sent lately; 0: none. */
+  /** The size of the in-memory cache of small blobs that this node recently received or sent. 0 disables it. */
   readonly blobCacheBytes: number;
   /** Free bytes of this node's disk, as last measured. */
   readonly freeBytes: () => number;
-  /** The applied catalog as it stands now; must be closed. */
+  /** Takes a snapshot of the applied catalog. The caller must close it. */
   readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
   readonly uploadFiles: UploadStore;
-  /** Undefined where no node of the configuration speaks S3. */
+  /** Undefined if no node in the configuration serves S3. */
   readonly sealedSecrets?: SealedSecrets | undefined;
 }

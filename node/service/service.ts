@@ -1,3 +1,8 @@
+/**
+ * The `Service` interface: every operation that a client or an operator can perform, independent of the protocol. The
+ * HTTP API and the S3 API both call it, and `create-service.ts` implements it.
+ */
+
 import type { BlobId, ClientId, NodeId } from "../base/ids.ts";
 import type { FileName } from "../catalog/model/names.ts";
 import type { Address, ClientRecord, FileRecord } from "../catalog/model/types.ts";
@@ -42,87 +47,98 @@ import type { ClientUploads } from "./uploads/client-uploads.ts";
 import type { VersionOperations } from "./versions/operations.ts";
 
 /**
- * Everything a depositor or operator can do, without HTTP. Every verb throws `DepositoError`s whose codes are the
- * contract's slugs.
+ * Operations throw `DepositoError`s whose codes are the API's error slugs.
  *
- * A depositor's request is `authenticate` and then one verb. `authenticate` passes the read barrier, and the verb reads
- * the catalog after it: one barrier makes the whole request linearizable, so no verb passes a second one. A change needs
- * none, because the log decides it: after `authenticateOptimistically` it passes the barrier itself if it must (`run-change.ts`).
- * `clusterStatus` and `clusterEvents` need none: they tell how this node sees things. Neither do an operator's changes:
- * they are decided in the log.
+ * A client's request is `authenticate` followed by one operation. `authenticate` passes the read barrier, and the
+ * operation reads the catalog afterwards. That one barrier makes the whole request linearizable, so no operation passes
+ * a second one.
+ *
+ * A write needs no barrier, because the log decides it. It may start with `authenticateOptimistically`, and then passes
+ * the barrier only if necessary (`request/run-change.ts`). An operator's changes need none for the same reason.
+ * `clusterStatus` and `clusterEvents` need none because they report this node's own view.
  */
 export interface Service extends KeyOperations, BatchOperations {
-  /** @throws `invalid-header`: the client of these credentials exists, and has another secret now. */
+  /** @throws `invalid-header`: a client with the given id exists, but now has a different secret. */
   registerClient(
     label: string | undefined,
     context?: RegisterClientContext,
   ): Promise<{ readonly client: ClientRecord; readonly secret: string }>;
-  /** @throws `unauthenticated`: the same for an unknown client and a wrong secret. */
+  /** @throws `unauthenticated`, for an unknown client and a wrong secret alike. */
   authenticate(credentials: Credentials): Promise<Grant>;
-  /** For verbs that take `confirm`: does not wait for the barrier where this node knows the client already. */
+  /** Skips the read barrier if this node already knows the client. For operations that accept `confirm`. */
   authenticateOptimistically(credentials: Credentials): Promise<OptimisticGrant>;
-  /** Whether the secret that proved it still opens anything, as far as this node has applied. */
+  /** Whether the secret behind the grant is still valid, according to this node's catalog. */
   isValid(grant: Grant): boolean;
   /**
-   * What the client with this access key may do, and the secret that checks its signatures, behind the read barrier.
-   * Undefined: no client.
+   * Returns the grant for an S3 access key, and the secret that verifies its signatures. Passes the read barrier.
+   * Undefined if there is no such client.
    * @throws {DepositoError} `unauthenticated`: the secret is unknown until the client has used it with the HTTP API
    */
   signer(accessKey: string): Promise<Signer | undefined>;
-  /** The new secret is random if left out; setting the one that the client has changes nothing. */
+  /** Replaces the client's secret, by default with a random one. Setting the current secret changes nothing. */
   rotateSecret(grant: Grant, context?: SetSecretOptions): Promise<{ readonly secret: string }>;
-  /** The same for a client that has lost its own, by operators. */
+  /** Like `rotateSecret`, but called by an operator for a client that has lost its secret. */
   resetSecret(clientId: ClientId, context?: SetSecretOptions): Promise<{ readonly secret: string }>;
-  /** Clients by id after `after`, for operators. */
+  /** Lists clients in id order, starting after `after`. For operators. */
   clients(page: ClientPageRequest): Promise<ClientPage>;
-  /** Omitted terms stay; an empty label or a quota of 0 removes it. @throws {DepositoError} `client-not-found` */
+  /**
+   * Omitted fields are unchanged. An empty label or a quota of 0 removes that setting.
+   * @throws {DepositoError} `client-not-found`
+   */
   editClient(clientId: ClientId, edit: ClientEdit, requester?: Requester): Promise<ClientRecord>;
   readonly publications: PublicationOperations;
   deposit(request: DepositRequest): Promise<DepositResult>;
-  /** The result of a repeated deposit, whatever its bytes; undefined if it was not carried out. */
+  /**
+   * The stored result of a retried deposit, without comparing its bytes. Undefined if the deposit is still to be done.
+   */
   storedDeposit(request: Pick<DepositRequest, "grant" | "name" | "idempotency">): Promise<DepositResult | undefined>;
-  /** Uploads in parts, on any node. */
+  /** Resumable uploads, whichever node stores them. */
   readonly uploads: ClientUploads;
   readonly buckets: BucketOperations;
   readonly rules: RuleOperations;
   readonly versions: VersionOperations;
   retrieve(grant: Grant, name: FileName): Promise<Retrieval>;
   record(grant: Grant, name: FileName): Promise<FileRecord>;
-  /** The standing of a file whose record one of these verbs returned. */
+  /** The health of a file whose record another operation returned. */
   health(record: FileRecord): FileHealth;
-  /** The same for many files, by the present state of the nodes. */
+  /** Computes the health of many files from the current state of the nodes. */
   healthView(): HealthView;
   /**
-   * The standing of a file after each of its nodes has read its replica to the end, with its present record.
-   * @throws {DepositoError} `file-not-found`: it was removed meanwhile; the signal's reason
+   * Makes each holder read its whole replica, then returns the file's health and current record.
+   * @throws {DepositoError} `file-not-found` if the file was removed in the meantime; the signal's reason
    */
   verify(record: FileRecord, signal: AbortSignal): Promise<VerifiedFile>;
   edit(request: EditRequest): Promise<FileRecord>;
   /**
-   * Waits until a file has all replicas that `record` wants, or is changed again; at most `withinMs`, or until `signal`
-   * aborts. Returns its present record.
+   * Waits until the file has as many replicas as `record` wants, the file changes again, `withinMs` passes, or `signal`
+   * aborts. Returns the file's current record.
    */
   whenReplicated(
     record: FileRecord,
     until: { readonly withinMs: number; readonly signal: AbortSignal },
   ): Promise<FileRecord>;
-  /** The effect of an `edit`, or its refusal; changes nothing. */
+  /** A dry run of `edit`: returns its effect or throws its refusal, and changes nothing. */
   planEdit(request: EditRequest): Promise<EditPlan>;
   remove(name: FileName, request: RemoveRequest): Promise<RemoveResult>;
-  /** @throws {DepositoError} `upload-aborted` once the client has left. */
+  /** @throws {DepositoError} `upload-aborted` if the client disconnects. */
   list(request: ListRequest): Promise<ListPage>;
-  /** What the files take that `list` would find, folder by folder. @throws likewise */
+  /** The storage used by the files that `list` would return, per folder. @throws as `list` */
   usage(request: ListRequest): Promise<UsagePage>;
   clusterStatus(): Promise<ClusterStatus>;
-  /** Files that are not safe, of one client or of all. @throws {DepositoError} `upload-aborted` once the client has left. */
+  /** Lists the files that are not safe, for one client or for all. @throws as `list` */
   unsafeFiles(request: UnsafeFilesRequest): Promise<UnsafePage<FileCursor>>;
-  /** As `whatIf` of `what-if.ts`. */
+  /** See `health/what-if.ts`. */
   whatIf(request: WhatIfRequest): Promise<WhatIf>;
-  /** Files that keep a node from being emptied until an operator acts. @throws likewise, and `node-not-found` */
+  /**
+   * Lists the files that block the draining of a node until an operator acts.
+   * @throws as `list`, and `node-not-found`
+   */
   heldFiles(request: HeldFilesRequest): Promise<UnsafePage<BlobId>>;
-  /** Calls `listener` with the present state of the group, and then with each change, until the result is called. */
+  /**
+   * Calls `listener` with the current cluster state and then with each change. Returns a function that unsubscribes.
+   */
   clusterEvents(listener: (event: ClusterEvent) => void): () => void;
-  /** Reports the progress of the replicas of the client's own files, until the result is called. */
+  /** Reports the replication progress of the client's own files. Returns a function that unsubscribes. */
   fileEvents(grant: Grant, listener: (event: FileEvent) => void): () => void;
   addMember(id: NodeId, peer: Address, context?: MembershipContext): Promise<NodeMembership>;
   removeMember(id: NodeId, options: MembershipContext & { readonly acceptLoss: boolean }): Promise<NodeMembership>;
@@ -131,20 +147,20 @@ export interface Service extends KeyOperations, BatchOperations {
   raiseLevel(): Promise<{ readonly level: number }>;
 }
 
-/** The depot of a running node, with the upkeep of the replicas on its own disk. */
+/** The service, plus what only the node itself uses: start, shutdown, and the maintenance of its own replicas. */
 export interface RunningService extends Service {
-  /** Starts the upkeep of this node's replicas; called once the catalog can be read. */
+  /** Starts the maintenance of this node's replicas. Call it once the catalog is readable. */
   start(): void;
-  /** Called with a replica that was found damaged or gone while another node read it. */
+  /** Reports a local replica that was found damaged or missing while another node read it. */
   reportLost(lost: LostReplica): void;
-  /** This node's disk, for the clients of peers, which have priority over its own background work. */
+  /** This node's blob store as peers use it for their clients. These calls take priority over background work. */
   readonly peerHolder: LocalHolder;
-  /** As `ReplicaMaintenance` has it. */
+  /** See `ReplicaMaintenance.prove`. */
   readonly prove: ReplicaMaintenance["prove"];
-  /** The uploads that this node itself keeps. */
+  /** The uploads stored on this node. */
   readonly localUploads: UploadHolder;
   /** The progress of this node's scrub. */
   scrub(): ScrubProgress;
-  /** Starts nothing new; resolves when what is under way on this node's disk has ended. */
+  /** Stops starting new work, and resolves when the work in flight on this node's disk has finished. */
   close(): Promise<void>;
 }

@@ -1,3 +1,8 @@
+/**
+ * The request and result types of the `Service` operations: the context that every write carries, the results of file
+ * operations, and the cluster status with its events.
+ */
+
 import type { OnAbort } from "../base/flow/semaphore.ts";
 import type { BlobId, NodeId, Version } from "../base/ids.ts";
 import type { Preconditions } from "../catalog/commands/command-types.ts";
@@ -19,24 +24,26 @@ import type { FileHealth } from "./health/types.ts";
 import type { Grant } from "./request/grant.ts";
 import type { RequestIdempotency } from "./request/idempotency.ts";
 
-/** What every change has besides its own facts. */
+/** What every write request carries besides its own arguments. */
 export interface RequestContext {
   /**
-   * Whether the client has left; it may then have asked another node for the same. Left out: nothing waits for the
-   * answer.
+   * Whether the client has disconnected, in which case it may have retried on another node. Omitted if nobody waits for
+   * the response.
    */
   readonly isAborted?: (() => boolean) | undefined;
-  /** Calls `told` when the client leaves; the result ends that. Left out: as above. */
+  /**
+   * Registers a listener for the client's disconnect, and returns a function that removes it. Omitted like `isAborted`.
+   */
   readonly onAbort?: OnAbort | undefined;
-  /** Whether bytes from the client wait here to be read; left out if that is unknown. */
+  /** Whether bytes from the client are waiting to be read. Omitted if unknown. */
   readonly hasUnreadBytes?: (() => boolean) | undefined;
-  /** Where the client may repeat the request, which then counts once. */
+  /** Set if the client may retry the request. Makes the request idempotent. */
   readonly idempotency?: RequestIdempotency | undefined;
-  /** The log refuses the change once the secret that proved this was replaced. */
+  /** The log refuses the change if the secret behind this grant has been replaced. */
   readonly grant: Grant;
-  /** Orders the change together with those of other files, whose bytes go to the same nodes. */
+  /** Set for one file of a batch request. The files share a log entry, and their bytes go to the same nodes. */
   readonly batch?: SharedProposer | undefined;
-  /** From `authenticateOptimistically`; left out if the read barrier was passed. Called only where that is needed. */
+  /** Passes the read barrier; called only if needed. From `authenticateOptimistically`; omitted if already passed. */
   readonly confirm?: (() => Promise<void>) | undefined;
 }
 
@@ -52,39 +59,40 @@ export interface DepositResult {
 
 export interface Retrieval {
   readonly record: FileRecord;
-  /** The bytes of `[start, end)` at once, not to be written to, where this door has them in memory. */
+  /** The bytes `[start, end)` if this node has them in memory. The caller must not modify them. */
   readCached(range: { readonly start: number; readonly end: number }): Uint8Array | undefined;
   /**
-   * Verified bytes of `[start, end)` from any replica; continues with another one if that fails. A chunk is valid until
-   * the next one, or the end, is asked for.
-   * @throws {DepositoError} from the iteration, before the first chunk or in the middle: `not-enough-nodes` when no replica can be read
-   *   (on) now, also because the file was replaced and its bytes deleted meanwhile; `file-lost` when no node has one any more.
+   * Streams the verified bytes `[start, end)` from any replica, and fails over to another one on error. A chunk is
+   * valid only until the iterator is advanced again.
+   * @throws {DepositoError} during iteration, before the first chunk or later: `not-enough-nodes` if no replica is
+   * readable at the moment, or the file was replaced and its bytes deleted; `file-lost` if no node has a replica.
    */
   read(range: { readonly start: number; readonly end: number }, signal: AbortSignal): AsyncIterable<Uint8Array>;
 }
 
-/** A grant by what this node knows, which may be out of date. */
+/** A grant based on this node's catalog, which may be stale. */
 export interface OptimisticGrant {
   readonly grant: Grant;
   /**
-   * Passes the read barrier; resolves if the credentials are still valid. Not needed for changes, which the log checks.
+   * Passes the read barrier, and resolves if the credentials are still valid. Writes can skip this, because the log
+   * checks their credentials.
    * @throws {DepositoError} `unauthenticated`, `no-quorum`, …
    */
   readonly confirm: () => Promise<void>;
 }
 
-/** What a door passes on of a `DELETE /v1/files/{name}`. */
+/** A `DELETE /v1/files/{name}`, as the API passes it to the service. */
 export interface RemoveRequest extends Preconditions, RequestContext {
-  /** As in the command `remove`. */
+  /** See `allowsMissing` in the `remove` command. */
   readonly needsNoFile?: true | undefined;
 }
 
-/** `marker`: the delete marker of S3 that the removal has left; not known where the request was repeated. */
+/** `marker` is the S3 delete marker that the removal created. It is unknown in the response to a retry. */
 export interface RemoveResult {
   readonly marker?: DeleteMarker | undefined;
 }
 
-/** What an edit would bring about. */
+/** What an edit would do to a file's replicas. */
 export interface EditPlan {
   readonly replicas: number;
   readonly bytesToCopy: number;
@@ -92,51 +100,53 @@ export interface EditPlan {
   readonly copyTo: readonly PlannedSpace[];
   readonly freeOn: readonly PlannedSpace[];
 }
-/** The room that a node has left afterwards; undefined if its free bytes are unknown. */
+/** A node's free space after the edit; undefined if its free space is unknown. */
 export interface PlannedSpace {
   readonly node: NodeId;
   readonly roomAfterBytes: number | undefined;
 }
 
-/** A learner follows and stores, but does not vote: for ever, or until it has nearly caught up. */
+/**
+ * A learner follows the log and stores replicas but does not vote, either permanently or until it has nearly caught up.
+ */
 export type Membership = "voter" | "learner" | "leaving";
-/** `unknown`: never heard of since this process started. */
+/** `unknown`: no contact with the node since this process started. */
 export type NodeState = "up" | "down" | "unknown";
 
-/** The progress of a change of membership. */
+/** The progress of a membership change. */
 export interface NodeMembership {
   readonly node: NodeId;
   readonly membership: Membership | "removed";
 }
 
 /**
- * A node's state in one word: the change that an operator has ordered; else `away`, if it has been silent for so long
- * that its replicas are made on others; else whether it is up.
+ * A node's state in one word. A change that an operator requested takes precedence. Next comes `away`: the node has
+ * been silent for so long that its replicas are recreated on other nodes. Otherwise it is the `NodeState`.
  */
 export type NodeCondition = "lost" | "leaving" | "draining" | "away" | NodeState;
 
-/** How many replicas a node has, is to make, and is to delete. */
+/** How many replicas a node has, must still create, and must still delete. */
 export type NodeReplicas = Pick<NodeTotals, "present" | "missing" | "doomed">;
 
-/** The replicas of all files, each counted by its present state; more may be `present` than are wanted. */
+/** The replicas of all files, counted by state. `present` may exceed `wanted`. */
 export interface ReplicaTotals {
   readonly wanted: number;
   readonly present: number;
-  /** A node is to make them. */
+  /** Assigned to a node that has yet to create them. */
   readonly missing: number;
-  /** Missing ones whose node had them, and found them damaged or gone. */
+  /** The missing replicas that their node once had, and found damaged or gone. */
   readonly damaged: number;
-  /** Made, on nodes that are out of reach. */
+  /** Stored on unreachable nodes. */
   readonly away: number;
-  /** There is no node to make them on. */
+  /** Wanted, but no node is available for them. */
   readonly unplaced: number;
 }
 
-/** A change in the group, as this node sees it. */
+/** A change in the cluster, as this node sees it. */
 export type ClusterEvent =
-  /** What the group lacks of the wanted replicas. */
+  /** How many of the wanted replicas the cluster lacks. */
   | ({ readonly type: "repair" } & Omit<ReplicaTotals, "wanted" | "present"> & FilesAtRisk)
-  /** The progress of a node that is being emptied, or is away. */
+  /** The progress of moving replicas off a node that is being drained or is away. */
   | {
       readonly type: "emptying";
       readonly node: NodeId;
@@ -147,7 +157,7 @@ export type ClusterEvent =
   | { readonly type: "node"; readonly node: NodeId; readonly state: NodeState }
   | { readonly type: "member"; readonly node: NodeId; readonly membership: Membership | "removed" };
 
-/** The progress of the replicas of one of a client's own files. */
+/** The replication progress of one of a client's files. */
 export interface FileEvent {
   readonly type: "file";
   readonly name: FileName;
@@ -158,7 +168,7 @@ export interface FileEvent {
   readonly state: FileState;
 }
 
-/** How far a follower is, by its leader. */
+/** A follower's replication progress, as its leader sees it. */
 export interface FollowerProgress extends ProgressStatus {
   /** Entries of the leader's log that the follower has not acknowledged. */
   readonly lagEntries: number;
@@ -169,7 +179,7 @@ export interface ClusterStatus {
   readonly leader: NodeId | undefined;
   readonly term: number;
   readonly commitIndex: number;
-  /** The level of the group (`catalog/model/level.ts`). */
+  /** The cluster's level (`catalog/model/level.ts`). */
   readonly level: number;
   readonly nodes: readonly {
     readonly member: MemberRecord;
@@ -178,15 +188,15 @@ export interface ClusterStatus {
     readonly condition: NodeCondition;
     readonly replicas: NodeReplicas;
     readonly status: NodeStatus | undefined;
-    /** By the leader's last status; undefined for the leader itself, and without a leader. */
+    /** From the leader's last status. Undefined for the leader itself, and if there is no leader. */
     readonly progress: FollowerProgress | undefined;
     readonly lastSeenWallMs: number | undefined;
   }[];
   readonly totals: CatalogTotals;
   readonly replicas: ReplicaTotals;
-  /** `isExact`: no node went away or came back since it was counted. */
+  /** `isExact`: no node has gone away or returned since the files were counted. */
   readonly risk: FilesAtRisk & { readonly isExact: boolean };
-  /** What only an operator can mend in this group, and how; undefined where no such thing is known. */
+  /** Describes a known problem that only an operator can fix, and how to fix it. */
   readonly trouble: string | undefined;
 }
 
@@ -194,7 +204,7 @@ export interface UnsafeFile extends FileHealth {
   readonly record: FileRecord;
 }
 
-/** A page, made from a limited number of records: so it may be short or empty and still have a `next`. */
+/** One page of a scan that reads a limited number of records. It may be short or empty and still have a `next`. */
 export interface UnsafePage<Cursor> {
   readonly files: readonly UnsafeFile[];
   /** The last record that was read; undefined at the end. */
@@ -204,17 +214,17 @@ export interface UnsafePage<Cursor> {
 export interface PageRequest<Cursor> {
   readonly after: Cursor | undefined;
   readonly limit: number;
-  /** Whether the client has left. */
+  /** Whether the client has disconnected. */
   readonly isAborted: () => boolean;
 }
 
-/** A file's place in the order of all: by client, then by name. */
+/** A position in the list of all files, which is sorted by client and then by name. */
 export type FileCursor = Pick<FileRecord, "clientId" | "name">;
 
 export interface UnsafeFilesRequest extends PageRequest<FileCursor> {
-  /** Undefined: the files of all clients, for operators. */
+  /** Undefined selects the files of all clients, for operators. */
   readonly grant: Grant | undefined;
-  /** Undefined: in any state but `safe`. */
+  /** Undefined selects every state except `safe`. */
   readonly state: Exclude<FileState, "safe"> | undefined;
 }
 
@@ -222,7 +232,7 @@ export interface HeldFilesRequest extends PageRequest<BlobId> {
   readonly node: NodeId;
 }
 
-/** What a new secret is set with. */
+/** The options for replacing a client's secret. */
 export interface SetSecretOptions extends Pick<Partial<RequestContext>, "isAborted"> {
   readonly secret?: string | undefined;
 }

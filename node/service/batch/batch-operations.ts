@@ -1,3 +1,9 @@
+/**
+ * Deposits, edits or removes many files in one request. Each file runs through the single-file operation, but the
+ * commands share log entries (`request/batch-proposer.ts`). A retry replays the result of each file that an earlier
+ * attempt has changed.
+ */
+
 import { hash } from "node:crypto";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
@@ -17,21 +23,21 @@ import type { RequestContext } from "../types.ts";
 import type { BatchContext, BatchOperations, ChangeResult, FileChange, ItemResult, SmallDeposit } from "./types.ts";
 import { changeOne, depositOne, type FileOperations, settleEach, unbatchedOperations } from "./unbatched.ts";
 
-/** Moves of S3 versions in one batch copy at the same time, and the first copy waits for the last as an orphaned blob. */
+/**
+ * Limits on the S3 version moves in one batch. They copy concurrently, and each copy is an orphaned blob until the last
+ * ends.
+ */
 const maxCopies = 64;
 const maxCopiedBytes = 256 * 1024 * 1024;
 
 export interface BatchOptions {
   readonly replication: Pick<Replication, "catalog" | "propose">;
   readonly clock: Pick<Clock, "wallMs">;
-  /** Of the event loop: each begins the work for one batch. */
+  /** Starts each batch in its own event loop tick. */
   readonly ticks: TickLimiter;
 }
 
-/**
- * The verbs for many files by those for one, of which the commands travel together. What came of a file when the request was carried
- * out before is answered again. In a group whose level has no batches each command is an entry.
- */
+/** Falls back to one log entry per command (`unbatched.ts`) if the cluster's level does not support batch commands. */
 export function batchOperations(options: BatchOptions, service: FileOperations): BatchOperations {
   const { replication, clock, ticks } = options;
   const { catalog } = replication;
@@ -84,7 +90,10 @@ export function batchOperations(options: BatchOptions, service: FileOperations):
   };
 }
 
-/** Changes that follow each other and are of different files: only these may be decided at the same time. */
+/**
+ * Splits the changes into consecutive runs in which no file occurs twice. Only such changes may be decided
+ * concurrently.
+ */
 function* splitIndependent(
   changes: readonly FileChange[],
   copied: (change: FileChange) => FileRecord | undefined,
@@ -116,7 +125,7 @@ function replayChange(
   effect: BatchEffect | "refused",
 ): ChangeResult {
   if (effect === "refused")
-    throw new DepositoError("precondition-failed", "this change was refused before, and a later one was made");
+    throw new DepositoError("precondition-failed", "an earlier attempt refused this change and applied a later one");
   if (change.type === "remove") return { type: "removed" };
   if (change.type === "deposit") {
     const record = requireUnchanged(catalog, clientId, change.name, ({ blob }) => blob.sha256 === change.sha256);
@@ -142,17 +151,20 @@ function requireUnchanged(
 ): FileRecord {
   const record = readFile(catalog, clientId, name);
   if (record !== undefined && isSame(record)) return record;
-  throw new DepositoError("precondition-failed", "this request has changed the file before, and another one has since");
+  throw new DepositoError(
+    "precondition-failed",
+    "this request changed the file, but another request has changed it since",
+  );
 }
 
-/** The files that the change is of. */
+/** The names of the files that the change affects. */
 export function namesOf(change: FileChange): readonly FileName[] {
   return change.type === "edit" && change.newName !== undefined ? [change.name, change.newName] : [change.name];
 }
 
 /**
- * What came of each change when the request was carried out before, by what came of its files. Changes of one file follow each other: of
- * those that were not made, only the ones behind the last that was are still to be decided.
+ * Matches the per-file effects of an earlier attempt to the request's changes. The changes to one file run in order, so
+ * a change without an effect was refused if a later change to that file took effect. Otherwise it is still to be done.
  */
 function storedEffects(
   changes: readonly FileChange[],
@@ -165,7 +177,7 @@ function storedEffects(
     const { type, name } = change;
     const all = remaining.get(name) ?? effects.get(name) ?? [];
     const at = all.findIndex((effect) => matchesEffect(change, effect));
-    // Who removes a file twice has nothing more to remove, whoever has made it since.
+    // A second removal of the same file has nothing to remove, even if another request has recreated the file since.
     const effect = type === "remove" && removed.has(name) ? "done" : all[at];
     if (at >= 0) remaining.set(name, all.slice(at + 1));
     if (effect !== undefined) known.set(change, effect);

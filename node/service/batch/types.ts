@@ -1,3 +1,5 @@
+/** The request and result types of the batch operations, which deposit, edit or remove many files in one request. */
+
 import type { DepositoError } from "../../base/errors.ts";
 import type { Sha256 } from "../../base/ids.ts";
 import type { Preconditions } from "../../catalog/commands/command-types.ts";
@@ -8,14 +10,14 @@ import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import type { DepositRequest, EditRequest } from "../request/file-requests.ts";
 import type { DepositResult, RemoveRequest, RemoveResult, RequestContext } from "../types.ts";
 
-/** What came of one file of many: a refused one stops no other. */
+/** The result for one file of a batch. A refusal does not affect the other files. */
 export type ItemResult<Value> = { readonly value: Value } | { readonly refusal: DepositoError };
 
-/** What all files of one request have in common. The read barrier was passed before. */
+/** The context shared by all files of one request. The caller has already passed the read barrier. */
 export interface BatchContext
   extends Pick<RequestContext, "grant" | "isAborted" | "onAbort">,
     Pick<EditRequest, "onCopy"> {
-  /** Where the client may repeat the request, which then counts once for each file. */
+  /** Set if the client may retry the request. Makes the request idempotent for each file. */
   readonly idempotency?: BatchIdempotency | undefined;
 }
 
@@ -25,9 +27,9 @@ export interface SmallDeposit extends Pick<DepositRequest, "name" | "metadata" |
   readonly declaredSha256?: Sha256 | undefined;
 }
 
-/** What many requests for single files could ask as well. */
+/** One change in a batch. Each could also be sent as a single-file request. */
 export type FileChange =
-  /** A deposit without its bytes, for a file that may have them. */
+  /** A deposit by digest only. The result is `bytes-needed` unless the file already has these bytes. */
   | {
       readonly type: "deposit";
       readonly name: FileName;
@@ -48,7 +50,7 @@ export type ChangeResult =
   | { readonly type: "edited"; readonly record: FileRecord }
   | ({ readonly type: "removed" } & RemoveResult);
 
-/** The verbs for many files of a client at once; one result for each, in their order. */
+/** The operations on many files of one client. Each returns one result per file, in request order. */
 export interface BatchOperations {
   depositBatch(context: BatchContext, files: readonly SmallDeposit[]): Promise<readonly ItemResult<DepositResult>[]>;
   changeBatch(context: BatchContext, changes: readonly FileChange[]): Promise<readonly ItemResult<ChangeResult>[]>;

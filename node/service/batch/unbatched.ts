@@ -1,3 +1,8 @@
+/**
+ * Runs the items of a batch request through the single-file operations. `batch-operations.ts` uses these adapters for
+ * every item, and falls back to `unbatchedOperations` if the cluster's level does not support batch commands.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { Preconditions } from "../../catalog/commands/command-types.ts";
 import type { FileName } from "../../catalog/model/names.ts";
@@ -8,7 +13,7 @@ import type { BatchContext, BatchOperations, ChangeResult, FileChange, ItemResul
 
 export type FileOperations = Pick<Service, "deposit" | "edit" | "remove">;
 
-/** The verbs for many files by those for one: each change is an entry of the log, and together they share its rounds. */
+/** Proposes each change as its own log entry. The changes run concurrently, so they still share Raft round trips. */
 export function unbatchedOperations(service: FileOperations): BatchOperations {
   return {
     depositBatch: (context, files) =>
@@ -18,7 +23,9 @@ export function unbatchedOperations(service: FileOperations): BatchOperations {
   };
 }
 
-/** All at the same time. Only expected failures are results. */
+/**
+ * Runs all items concurrently. Expected failures become results; a client disconnect and all other errors are thrown.
+ */
 export async function settleEach<Item, Value>(
   items: readonly Item[],
   run: (item: Item) => Promise<Value>,
@@ -77,7 +84,7 @@ export async function changeOne(
   }
 }
 
-/** The body is wanted after all. */
+/** Signals that a deposit by digest tried to read its body. */
 class BytesNeededError extends Error {}
 
 async function depositWithoutBytes(
@@ -102,7 +109,7 @@ interface FileIdentity {
   readonly newName?: FileName | undefined;
 }
 
-/** What is asked of one of many. Each has commands of its own, which a repeated request finds again. */
+/** The context for one file of a batch request. Each file gets its own command ids, which a retry finds again. */
 export function contextForFile(
   { idempotency: batchIdempotency, ...context }: BatchContext,
   operation: "deposit" | "edit" | "remove",

@@ -1,14 +1,25 @@
+/**
+ * Backpressure for streamed deposits (`stream-copies.ts`). A body needs a permit from the node's transfer-memory
+ * semaphore to write a piece. Bodies without a permit are not read, so they use little memory on this node.
+ *
+ *   acquire ──► write ──► pause ──► acquire ──► write ──► … ──► release
+ *                           │         └─ its ticket is used up and others wait: go to the back of the queue
+ *                           └─ its client sends nothing: release, later re-enter ahead of all newer tickets
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import type { Semaphore } from "../../base/flow/semaphore.ts";
 import type { RequestContext } from "../types.ts";
 
-/** Pieces have 32 KiB or more, so most bodies need one turn. */
+/**
+ * How many pieces a body may write before it queues again. Pieces have 32 KiB or more, so most bodies need one ticket.
+ */
 const piecesPerTicket = 32;
-/** Two pieces of up to 256 KiB: one being gathered, and one being sent. */
+/** Two pieces of up to 256 KiB: one being read, and one being sent. */
 const permitBytes = 512 * 1024;
 /**
- * A client that sends nothing for so long, and in so many turns of the event loop, is slower than this node, which in
- * as many turns reads a piece of each body that has a place.
+ * A client that sends nothing for this long, and for this many event loop ticks, is slower than this node. In that many
+ * ticks the node reads a piece of every body that holds a permit.
  */
 const idleMs = 20;
 const idleTicks = 4;
@@ -20,14 +31,9 @@ export interface BodyPermitOptions extends Pick<RequestContext, "onAbort" | "has
 }
 
 /**
- * The place of one body among the few that are being written. The others wait at their clients, and take little memory here.
- *
- *   enter ──► write ──► pause ──► enter ──► write ──► … ──► leave
- *                         │         └─ it has had its turn, and others wait: behind them
- *                         └─ its client sends nothing: out, and then ahead of all that began later
- *
- * Few bodies share the node's speed, so these are soon complete. Slow clients take no place from others. A client with less
- * under way than others gets a place between two pieces of their bodies.
+ * The permit of one body. Only a few bodies share the node's bandwidth at a time, so each finishes quickly. Slow
+ * clients do not keep a permit from others. A client with fewer bytes in flight than others gets a permit between two
+ * pieces of their bodies.
  */
 export class BodyPermit {
   readonly #options: BodyPermitOptions;
@@ -40,12 +46,15 @@ export class BodyPermit {
     this.#options = options;
   }
 
-  /** Whether others wait for a place. */
+  /** Whether other bodies are waiting for a permit. */
   get isContended(): boolean {
     return this.#options.semaphore.hasWaiters;
   }
 
-  /** Resolves when it has a place for the next piece. @throws {DepositoError} `upload-aborted`: its client has left before. */
+  /**
+   * Resolves when the body may write its next piece.
+   * @throws {DepositoError} `upload-aborted` if the client disconnects first.
+   */
   async acquire(): Promise<void> {
     const { semaphore, owner, onAbort } = this.#options;
     this.#cancelIdleWatch?.();
@@ -60,13 +69,13 @@ export class BodyPermit {
     else semaphore.noteProgress();
   }
 
-  /** The same for the end of a body, which needs no further turn. */
+  /** Like `acquire`, for the final commit, which needs no new ticket. */
   async acquireForCommit(): Promise<void> {
     this.#remainingPieces = Math.max(1, this.#remainingPieces);
     await this.acquire();
   }
 
-  /** Called while the next piece is awaited; if the client is slow, others get the place. */
+  /** Call this while waiting for the next piece. Gives the permit to others if the client is slow. */
   releaseIfIdle(): void {
     const { clock, hasUnreadBytes } = this.#options;
     if (this.#release === undefined) return;
@@ -89,7 +98,7 @@ export class BodyPermit {
     };
   }
 
-  /** May be called twice. */
+  /** Idempotent. */
   release(): void {
     this.#cancelIdleWatch?.();
     this.#release?.();

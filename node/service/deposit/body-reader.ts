@@ -1,3 +1,8 @@
+/**
+ * Reads the body of a deposit exactly once, either whole (small bodies) or piece by piece (streamed bodies). It counts
+ * and hashes the bytes, merges tiny chunks, and checks the size and digest that the client declared.
+ */
+
 import { hash } from "node:crypto";
 import { DepositoError } from "../../base/errors.ts";
 import { type BodyHash, hashInline, hashInWorker } from "../../base/hash/hash-thread.ts";
@@ -10,39 +15,40 @@ import type { DelegatedDigests, DepositRequest } from "../request/file-requests.
 /** A body up to this size is held in memory and sent to each node in one piece. */
 export const smallBytes = 64 * 1024;
 /**
- * The sizes of the pieces that are passed on, by how much memory a body may take. Each piece costs every holder a message and a
- * write.
+ * The sizes of the pieces sent to holders, chosen by how much memory the body may use. Each piece costs every holder
+ * one message and one write.
  */
 export const pieceBytes = { small: 32 * 1024, medium: 256 * 1024, large: 1024 * 1024 } as const;
-/** A body that may have this size is hashed beside the event loop; for less, the way there costs more than it saves. */
+/**
+ * A body that may reach this size is hashed in a worker thread. For smaller ones the handoff costs more than it saves.
+ */
 const largeBytes = 1024 * 1024;
-/** So many chunks are joined to one, since a slow client may send one byte in each. */
+/** This many buffered chunks are merged into one, because a slow client may send one byte per chunk. */
 const maxChunks = 64;
 
 /** What a client has declared about its body. */
 type DeclaredBody = Pick<DepositRequest, "body" | "declaredBytes" | "declaredSha256" | "metadata">;
 
-/** Facts of a body that was read to its end. */
+/** The size and digest of a completely read body. */
 export interface BodyInfo {
   readonly sizeBytes: number;
   readonly sha256: Sha256;
 }
 
 /**
- * Reads the body of a deposit once: counts and hashes it, joins tiny chunks, and compares it with what was declared.
- * After any error nothing may be kept: `file-too-large`, `size-mismatch`, `digest-mismatch`, or an error of the body
- * itself.
+ * After any error the caller must discard the bytes. The errors are `file-too-large`, `size-mismatch`,
+ * `digest-mismatch`, and those of the body itself.
  */
 export class BodyReader {
   readonly #declared: DeclaredBody;
   readonly #maxFileBytes: number;
   readonly #chunks: AsyncIterator<Uint8Array>;
-  /** Only where no type was given. */
+  /** Set only if the client gave no content type. */
   readonly #text: TextDetector | undefined;
-  /** The hash of a body that is passed on in pieces; a body that is taken whole is hashed at once. */
+  /** The running hash of a streamed body. A body that is read whole is hashed in one call instead. */
   #hash: BodyHash | undefined;
   #delegated: DelegatedDigests | undefined;
-  /** Chunks that were read and not passed on yet. */
+  /** Chunks that have been read but not yet returned. */
   #buffered: Uint8Array[] = [];
   #bufferedBytes = 0;
   #sizeBytes = 0;
@@ -59,24 +65,24 @@ export class BodyReader {
     this.#text = declared.metadata.contentType === undefined ? new TextDetector() : undefined;
   }
 
-  /** A body that grows beyond `bytes` ends with that error. */
+  /** Makes reading fail with `error` once the body exceeds `bytes`. */
   limitTo(bytes: number, error: () => DepositoError): void {
     this.#limit = { bytes, error };
   }
 
-  /** What `validate` throws once the facts are known ends the body with that error, as a wrong digest does. */
+  /** Runs `validate` once size and digest are known. If it throws, reading fails as it does for a wrong digest. */
   validateWith(validate: (info: BodyInfo) => void): void {
     this.#validate = validate;
     if (this.#info !== undefined) validate(this.#info);
   }
 
-  /** Whether its declared size is at most `smallBytes`. */
+  /** Whether the declared size is at most `smallBytes`. */
   get isSmall(): boolean {
     const { declaredBytes } = this.#declared;
     return declaredBytes !== undefined && declaredBytes <= smallBytes;
   }
 
-  /** As `readAll`, for a small body that needs no waiting; else undefined. */
+  /** A synchronous `readAll`, for a small body that has already arrived. Otherwise returns undefined. */
   readIfBuffered(): Uint8Array | undefined {
     if (this.#whole !== undefined || this.#sizeBytes > 0 || !this.isSmall) return this.#whole;
     const bytes = this.#declared.body.takeBuffered?.();
@@ -87,8 +93,8 @@ export class BodyReader {
   }
 
   /**
-   * The whole body if it ends within `maxBytes`, each time it is asked for; else undefined, and `next` begins at its start all
-   * the same.
+   * Returns the whole body if it has at most `maxBytes`, on every call. Otherwise returns undefined, and `next` still
+   * starts at the first byte.
    */
   async readAll(maxBytes: number): Promise<Uint8Array | undefined> {
     if (this.#whole !== undefined) return this.#whole;
@@ -107,8 +113,8 @@ export class BodyReader {
   }
 
   /**
-   * The next piece, of `wantedBytes` or more unless it is the last or the chunks are tiny. Undefined after the last, when `info`
-   * is known.
+   * Returns the next piece, which has at least `wantedBytes` unless it is the last one or the chunks are tiny. Returns
+   * undefined at the end of the body; `info` is available from then on.
    */
   async next(wantedBytes: () => number): Promise<readonly Uint8Array[] | undefined> {
     this.#hash ??= this.#startHash();
@@ -122,24 +128,24 @@ export class BodyReader {
     return undefined;
   }
 
-  /** Reads what is left without keeping it. */
+  /** Reads and discards the rest of the body. */
   async drain(): Promise<BodyInfo> {
     while (this.#info === undefined) freeTransient((await this.next(() => pieceBytes.small)) ?? []);
     return this.info;
   }
 
-  /** Size and digest, once the body was read to its end. */
+  /** The size and digest. Available only after the whole body was read. */
   get info(): BodyInfo {
-    invariant(this.#info !== undefined, () => `facts of a body after ${this.#sizeBytes} bytes, before its end`);
+    invariant(this.#info !== undefined, () => `body info read after ${this.#sizeBytes} bytes, before the end`);
     return this.#info;
   }
 
-  /** Whether it is text in UTF-8; undefined before its end, and where its type was given. */
+  /** Whether the body is UTF-8 text. Undefined before the end of the body, or if the client gave a content type. */
   get isText(): boolean | undefined {
     return this.#ended ? this.#text?.isText : undefined;
   }
 
-  /** Stops reading; resolves when the body has ended, which may take until its next chunk. */
+  /** Stops reading. May not resolve until the body's next chunk arrives. */
   async close(): Promise<void> {
     this.#hash?.drop();
     await this.#chunks.return?.();
@@ -177,12 +183,14 @@ export class BodyReader {
     this.#bufferedBytes += chunk.length;
   }
 
-  /** A piece of many chunks ends before they are joined, which would copy all of it again and again. */
+  /**
+   * A piece with many chunks is cut off before they would be merged, because merging copies all its bytes each time.
+   */
   #hasPiece(wantedBytes: number): boolean {
     return this.#bufferedBytes >= (this.#buffered.length < maxChunks - 1 ? wantedBytes : pieceBytes.small);
   }
 
-  /** A large piece is one buffer, which the own disk takes without another copy. */
+  /** A large piece is merged into one buffer, which the local disk can write without another copy. */
   #takePiece(): readonly Uint8Array[] {
     const isLarge = this.#bufferedBytes >= pieceBytes.medium;
     const chunks = this.#takeBuffered();
@@ -214,7 +222,7 @@ export class BodyReader {
   }
 }
 
-/** The error for a body above the limit. */
+/** The error for a body that exceeds the maximum file size. */
 export function tooLarge(maxFileBytes: number): DepositoError {
   return new DepositoError("file-too-large", `a file may have at most ${maxFileBytes} bytes`);
 }

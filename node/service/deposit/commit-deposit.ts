@@ -1,4 +1,7 @@
-/** The last stage of a deposit: its command goes through the log, and the outcome decides what becomes of its copies. */
+/**
+ * The last stage of a deposit. Once enough copies are durable, it proposes the `deposit` command to the replicated log
+ * and turns the outcome into the result. It deletes the copies if the log refuses the command or does not use them.
+ */
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -30,17 +33,17 @@ export interface StoredDeposit {
   readonly durable: DurableCopies;
 }
 
-/** A promise only where copies must be added or deleted first, or the request fails. */
+/** A promise only if copies must first be added or deleted, or if the request fails. */
 export type DepositResponse = DepositResult | Promise<DepositResult>;
 
-/** The same with the way to answer its request. */
+/** A stored deposit with the callback that resolves its request. */
 export interface BatchedDeposit extends StoredDeposit {
   readonly respond: (response: DepositResponse) => void;
 }
 
 /**
- * Proposes the deposits of one batch, and responds to each. One that fails does not affect the others. After `no-quorum` a
- * deposit may still happen, so its copies stay.
+ * Proposes the deposits of one batch and responds to each. A failing deposit does not affect the others. After
+ * `no-quorum` the command may still be applied, so its copies are kept.
  */
 export async function commitDeposits(options: ServiceOptions, batch: readonly BatchedDeposit[]): Promise<void> {
   const proposed: BatchedDeposit[] = [];
@@ -78,14 +81,15 @@ export async function commitDeposits(options: ServiceOptions, batch: readonly Ba
   }
 }
 
-/** The same for a batch of one. */
+/** Commits a single deposit, as a batch of one. */
 export function commitDeposit(options: ServiceOptions, stored: StoredDeposit): Promise<DepositResult> {
   return new Promise((respond, reject) => void commitDeposits(options, [{ ...stored, respond }]).catch(reject));
 }
 
 /**
- * Deposits the bytes that `existing` has already, if a node can still show them; undefined if they must be stored after all.
- * @throws {DepositoError} `not-enough-space`: there is no room for as many replicas as are wanted now.
+ * Commits a deposit whose bytes equal those of `existing`, without storing them again. Returns undefined if the bytes
+ * must be stored after all, for example because no replica is readable.
+ * @throws {DepositoError} `not-enough-space`: there is no space for the requested replica count.
  */
 export async function commitIdentical(
   options: ServiceOptions & { readonly ledger: SpaceLedger },
@@ -126,7 +130,7 @@ function buildDepositProposal(options: ServiceOptions, { deposit, plan, durable 
   return buildProposal(options.replication.catalog, command, deposit.request);
 }
 
-/** For copies that are still missing, untried nodes are better than one that just failed. */
+/** Ranks untried nodes ahead of those that just failed, for the replicas that are still missing. */
 function rankAfterFailures(
   { replication }: ServiceOptions,
   { candidates, ranking }: CopyPlan,
@@ -139,7 +143,10 @@ function rankAfterFailures(
   return [...new Set([...rankAdditional(replication.members(), untried, holding), ...ranking])];
 }
 
-/** The file's blob if it has the same bytes: the new copies were just verified, while the stored ones may be damaged. */
+/**
+ * The file's current blob, if it has the same bytes. The new copies then replace it, because they were just verified
+ * while the old ones may be damaged.
+ */
 function blobToRenew(deposit: PendingDeposit, { blob }: DurableCopies): BlobId | undefined {
   if (deposit.request.preconditions.ifNoneMatch?.type === "any") return undefined;
   const stored = deposit.current()?.blob;
@@ -154,14 +161,17 @@ function handleOutcome(options: ServiceOptions, stored: StoredDeposit, outcome: 
     : handleUnusedCopies(options, stored, result);
 }
 
-/** The file keeps its identical bytes, or another node has proposed the same request first. */
+/**
+ * The record does not use our copies: the file kept its identical blob, or another node proposed the same request
+ * first.
+ */
 async function handleUnusedCopies(
   options: ServiceOptions,
   { deposit, durable }: StoredDeposit,
   result: DepositResult,
 ): Promise<DepositResult> {
   await discardCopies(options, durable);
-  // That node may have died with the only copies, which a retry restores.
+  // The other node may have died with the only copies. Failing makes the client retry, which restores them.
   if (deposit.request.idempotency === undefined || (await hasReadableReplica(options, result.record))) return result;
   throw new DecidedElsewhereError();
 }
@@ -171,14 +181,14 @@ async function handleRefusal(
   { deposit, plan, durable }: StoredDeposit,
   refusal: Extract<Outcome, { readonly type: "refused" }>,
 ): Promise<DepositResult> {
-  // The file's count was raised meanwhile. Nodes copy from each other, so the client need not send the bytes again.
+  // The replica count was raised in the meantime. Nodes copy from each other, so the client need not resend the bytes.
   if (refusal.code === "too-few-copies") {
     const minCopies = writeQuorum(deposit.copyCount(deposit.current()), options.replication.members());
     const more = await addCopies(options, plan, durable, minCopies);
     if (more.copies.length > durable.copies.length)
       return await commitDeposit(options, { deposit, plan, durable: more });
   }
-  // After these two an older command may have named the copies, so they are left to the garbage collection.
+  // After these two refusals an earlier command may refer to the copies, so they are left to garbage collection.
   if (refusal.code !== "behind-fence" && refusal.code !== "expired") await discardCopies(options, durable);
   throw refusalError(refusal);
 }
@@ -189,14 +199,14 @@ async function abandon(options: ServiceOptions, durable: DurableCopies): Promise
 }
 
 /**
- * After a pause a node finds requests whose clients left long ago. They may have deposited through other nodes since, and an
- * older deposit must not replace that.
+ * A node that was paused may find requests whose clients disconnected long ago. Those clients may have deposited
+ * through other nodes since, and the older deposit must not overwrite the newer one.
  */
 function clientAborted(): DepositoError {
-  return new DepositoError("upload-aborted", "the client went away before its deposit was proposed");
+  return new DepositoError("upload-aborted", "the client disconnected before its deposit was proposed");
 }
 
 function resultOf(outcome: Outcome): DepositResult {
-  invariant(outcome.type === "deposited", () => `a deposit was answered with ${outcome.type}`);
+  invariant(outcome.type === "deposited", () => `a deposit has the unexpected outcome ${outcome.type}`);
   return { outcome: outcome.how, record: outcome.record };
 }

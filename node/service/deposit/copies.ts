@@ -1,3 +1,9 @@
+/**
+ * Creates the copies of a deposit's blob on the chosen nodes, falls back to spare nodes until a write quorum has one,
+ * and discards copies that end up unused. A copy becomes a replica only when the log accepts the command that lists it.
+ * Streamed bodies are written by `stream-copies.ts`, which builds on this file.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, ClientId, LogIndex, NodeId, Staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -14,22 +20,24 @@ import type { RequestContext } from "../types.ts";
 export interface CopyPlan extends Pick<RequestContext, "onAbort" | "hasUnreadBytes"> {
   readonly clientId: ClientId;
   readonly blobId: BlobId;
-  /** Live nodes with room, best first; more than `count` are spares. */
+  /** Live nodes with enough space, best first. Those after the first `count` are spares. */
   readonly candidates: readonly NodeId[];
-  /** All nodes that store, best first, for replicas that are still to be made. */
+  /** All storing nodes, best first. The log assigns the replicas that are still missing in this order. */
   readonly ranking: readonly NodeId[];
   readonly epochs: ReadonlyMap<NodeId, LogIndex>;
   /** How many copies are wanted. */
   readonly count: number;
-  /** How many must be durable before the deposit may be ordered. */
+  /** The write quorum: how many copies must be durable before the deposit may be proposed. */
   readonly minCopies: number;
-  /** What a limited key may send at most, where its body has no declared length. */
+  /** The most bytes that a limited key may send, for a body without a declared length. */
   readonly maxBytes?: number | undefined;
-  /** Where the first bytes of the body lie on this node's disk, for its own copy to link. */
+  /**
+   * The local file extent that holds the first bytes of the body. This node's copy links it instead of rewriting it.
+   */
   readonly spool?: FileExtent | undefined;
 }
 
-/** Copies on disk that no command has named yet. */
+/** Copies that are synced to disk, but that no command refers to yet. */
 export interface DurableCopies {
   readonly blob: BlobInfo;
   readonly copies: readonly Copy[];
@@ -43,7 +51,7 @@ export interface SmallCopy {
   readonly blob: SmallBlob;
 }
 
-/** Stores small blobs on their chosen nodes, with one call to each node. Where nodes fail, a blob may be left with too few copies. */
+/** Stores small blobs on their chosen nodes, with one call per node. If nodes fail, a blob may have too few copies. */
 export async function storeSmallCopies(
   options: ServiceOptions,
   items: readonly SmallCopy[],
@@ -70,7 +78,7 @@ export async function storeSmallCopies(
 
 /**
  * Stores a small blob on spare nodes until there are enough copies.
- * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; nothing is kept then.
+ * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; all copies are then discarded.
  */
 export function storeOnSpares(
   options: ServiceOptions,
@@ -85,15 +93,16 @@ export function storeOnSpares(
 }
 
 /**
- * Of larger bodies no copy waits until other nodes have pulled theirs: that may take so long that it is collected, since no command names it
- * yet. Those that a door sends to all nodes at once are ready at the same time.
+ * For larger blobs, a finished copy does not wait for other nodes to pull theirs: no command refers to it yet, so
+ * garbage collection might delete it first. Copies that the coordinator streams to all nodes finish at the same time.
  */
 const maxPulledBytes = 16 * 1024 * 1024;
 
 /**
- * Has the holders of `source` copy their own replicas, and the other chosen nodes pull from these. Undefined if the door has to send the bytes:
- * the holders have no room, lost it, or are of an older release, or are too few for a large file.
- * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; nothing is kept then.
+ * Server-side copy: the holders of `source` copy their own replicas, and the other chosen nodes pull from them. Returns
+ * undefined if the coordinator must send the bytes instead, because the holders lack space, have lost the replica, run
+ * an older release, or are too few for a large file.
+ * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; all copies are then discarded.
  */
 export async function copyReplicas(
   options: ServiceOptions,
@@ -110,7 +119,7 @@ export async function copyReplicas(
     node === self ? holder.copy(source.blob.blobId, blob) : peers.requestCopy(node, source.blob.blobId, blob),
   );
   for (const { target, error } of localCopies.failed)
-    logger.debug({ holder: target, blob: source.blob.blobId, err: error }, "a holder did not copy its own replica");
+    logger.debug({ holder: target, blob: source.blob.blobId, err: error }, "a holder failed to copy its own replica");
   if (localCopies.succeeded.length === 0) return undefined;
   const copies = localCopies.succeeded.map(({ target, result }) => copyOf(plan, { node: target, staged: result }));
   const copiedNodes = copies.map(({ node }) => node);
@@ -129,8 +138,9 @@ export async function copyReplicas(
 }
 
 /**
- * Has spare nodes pull more copies until there are `minCopies`, because the count was raised after `made` was begun.
- * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; nothing is kept then.
+ * Makes spare nodes pull copies until there are `minCopies`, for example after the replica count was raised during the
+ * deposit.
+ * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; all copies are then discarded.
  */
 export function addCopies(
   options: ServiceOptions,
@@ -143,10 +153,10 @@ export function addCopies(
   );
 }
 
-/** Removes copies that no command names from the nodes that can be reached; elsewhere they are orphaned blobs. */
+/** Deletes copies that no record refers to. Copies on unreachable nodes remain as orphaned blobs. */
 export async function discardCopies(options: ServiceOptions, durable: DurableCopies): Promise<void> {
   const { self, holder, peers, logger, replication } = options;
-  // Where an answer was lost, the deposit may have been decided, and its file have another name by now.
+  // If a response was lost, the deposit may have succeeded, and its file may have been renamed since.
   if (readBlob(replication.catalog, durable.blob.blobId) !== undefined) return;
   const blobIds = [durable.blob.blobId];
   const { failed } = await tryEach(durable.copies, ({ node }) =>
@@ -155,14 +165,14 @@ export async function discardCopies(options: ServiceOptions, durable: DurableCop
   for (const { target, error } of failed) {
     logger.warn(
       { holder: target.node, blob: durable.blob.blobId, err: error },
-      "a copy that is not needed stays for now",
+      "could not delete an unused copy; it is left to garbage collection",
     );
   }
 }
 
 /**
- * Has spare nodes make copies until there are enough; those on a node that left the group meanwhile do not count.
- * @throws {DepositoError} when there are not enough; the copies that were made are discarded then.
+ * Calls `make` for spare nodes until the write quorum is met. Copies on nodes that have left the cluster do not count.
+ * @throws {DepositoError} if the quorum cannot be met; all copies are then discarded.
  */
 export async function topUpCopies(
   options: ServiceOptions,
@@ -235,17 +245,18 @@ export async function pullTo(
     : options.peers.requestPull(node, source.node, blob);
 }
 
-/** A deposit goes on without the nodes that failed. */
+/** Failures are only logged, because a deposit continues without the nodes that failed. */
 export function logFailures({ logger }: ServiceOptions, failed: readonly FailedCopy[]): void {
-  for (const { node, error } of failed) logger.warn({ holder: node, err: error }, "a chosen node took no copy");
+  for (const { node, error } of failed)
+    logger.warn({ holder: node, err: error }, "a chosen node failed to store its copy");
 }
 
-/** The error for too few copies: lack of space, if the nodes without room would have been enough. */
+/** The error for a missed write quorum. It is `not-enough-space` if the full nodes would have completed the quorum. */
 export function tooFewCopies(plan: CopyPlan, copyCount: number, failed: readonly FailedCopy[]): DepositoError {
   const full = failed.filter(({ error }) => error.code === "not-enough-space");
   const code = full.length > 0 && copyCount + full.length >= plan.minCopies ? "not-enough-space" : "not-enough-nodes";
   const reasons = failed.map(({ node, error }) => `${node}: ${error.code}`).join("; ");
-  const message = `${copyCount} of at least ${plan.minCopies} copies could be made${reasons === "" ? "" : ` (${reasons})`}`;
+  const message = `only ${copyCount} of the required ${plan.minCopies} copies could be stored${reasons === "" ? "" : ` (${reasons})`}`;
   return new DepositoError(code, message, { cause: failed[0]?.error });
 }
 
@@ -258,15 +269,15 @@ export interface FailedCopy {
   readonly error: DepositoError;
 }
 
-/** The results and failures of the same action on several targets, in their order. */
+/** The results and failures of one action on several targets, in target order. */
 interface Attempts<T, R> {
   readonly succeeded: readonly { readonly target: T; readonly result: R }[];
   readonly failed: readonly { readonly target: T; readonly error: DepositoError }[];
 }
 
 /**
- * Acts on all targets at once and waits for all of them. Expected failures are part of the answer.
- * @throws any error that is no `DepositoError`: a bug.
+ * Runs `action` on all targets concurrently and waits for all of them. Expected failures are returned, not thrown.
+ * @throws any error that is not a `DepositoError`, which indicates a bug.
  */
 export async function tryEach<T, R>(targets: readonly T[], action: (target: T) => Promise<R>): Promise<Attempts<T, R>> {
   const succeeded: { target: T; result: R }[] = [];

@@ -1,12 +1,13 @@
 /**
- * Small deposits that wait at the same time pass all stages as one batch; a lone deposit is a batch of one.
+ * Group commit for small deposits. Deposits that wait at the same time are placed, stored and proposed as one batch. A
+ * lone deposit is a batch of one.
  *
- *   add ──► gathered ──► one placement ──► one share of memory ──► one call to each holder ──► one submission
- *              ▲                                                                   │
- *              └──────────────── what came meanwhile is the next batch ◄───────────┘
+ *   add ──► queue ──► one placement ──► one memory permit ──► one call per holder ──► one `proposeAll`
+ *             ▲                                                       │
+ *             └───── deposits that arrived meanwhile: next batch ◄────┘
  *
- * A batch has the deposits of one key, so that clients stay apart in placement and memory, or the files of one archive, which
- * share a log entry too.
+ * A batch holds either the deposits of one access key, which keeps placement and memory use separate per client, or the
+ * files of one archive, which also share a log entry.
  */
 import { Coalescer } from "../../base/flow/coalescer.ts";
 import type { OnAbort } from "../../base/flow/semaphore.ts";
@@ -34,14 +35,14 @@ type PlacedWrite = Write & { readonly plan: CopyPlan };
 /** A batch fits into one call to a peer. */
 const maxWrites = 256;
 const maxBytes = 4 << 20;
-/** The longest that batches wait for the copies of those before them, whose holder may hang or be far away. */
+/** The longest that a batch waits for the previous batches' copies, because a holder may hang or be far away. */
 const maxHoldMs = 100;
 
 export class DepositBatcher {
   readonly #options: BatchOptions;
   readonly #coalescer: Coalescer;
   #queue: Write[] = [];
-  /** Resolves when the batches that began last have their copies; undefined once they have. */
+  /** Resolves when the most recently started batches have stored their copies. Undefined once they have. */
   #storing: Promise<unknown> | undefined;
 
   constructor(options: BatchOptions) {
@@ -51,14 +52,16 @@ export class DepositBatcher {
 
   /** Stores and commits a deposit whose verified bytes are in memory. */
   add(deposit: PendingDeposit, info: BlobInfo, bytes: Uint8Array): Promise<DepositResult> {
-    // Computed at once, because holders compare this instead of the hash.
+    // Computed immediately, because holders verify this checksum instead of the SHA-256.
     const blob = { info, bytes, checksum: checksumsOf(info.blobId, bytes).tableCrc };
     return new Promise((respond) => {
       if (this.#queue.push({ deposit, blob, respond }) === 1) void this.#scheduleFlush();
     });
   }
 
-  /** Messages and syncs cost the same for one deposit and for many, so what comes while copies are made shares the next ones. */
+  /**
+   * Messages and syncs cost the same for one deposit as for many, so the queue fills while earlier batches are stored.
+   */
   async #scheduleFlush(): Promise<void> {
     if (this.#storing !== undefined) {
       const { promise, resolve } = Promise.withResolvers<void>();
@@ -81,11 +84,11 @@ export class DepositBatcher {
     this.#storing = storing;
   }
 
-  /** Resolves when the batch has its copies, or has failed. */
+  /** Resolves when the batch has stored its copies or has failed. Does not wait for the commit. */
   async #run(batch: readonly Write[]): Promise<void> {
     const fail = (error: unknown): void => {
       const failure = Promise.reject(error);
-      failure.catch(() => undefined); // requests that have their response ignore it
+      failure.catch(() => undefined); // requests that already have a response ignore it
       for (const { respond } of batch) respond(failure);
     };
     try {
@@ -96,7 +99,7 @@ export class DepositBatcher {
   }
 }
 
-/** Makes the copies, and returns the writes that have enough. The others go on alone. */
+/** Stores the copies and returns the writes that have a quorum. The others continue individually on spare nodes. */
 async function storeBatch(options: BatchOptions, batch: readonly Write[]): Promise<readonly BatchedDeposit[]> {
   const writes = placeBatch(options, batch);
   const [first] = writes;
@@ -110,7 +113,7 @@ async function storeBatch(options: BatchOptions, batch: readonly Write[]): Promi
   for (const [at, write] of writes.entries()) {
     const { deposit, plan, blob, respond } = write;
     const durable = copies[at] as DurableCopies;
-    // The files of an archive would push out what clients read.
+    // The files of an archive are not cached, because they would evict what clients are reading.
     if (deposit.request.batch === undefined) options.blobCache.put(plan.blobId, blob.bytes);
     if (hasEnoughCopies(options, plan, durable)) stored.push({ deposit, plan, durable, respond });
     else
@@ -121,7 +124,9 @@ async function storeBatch(options: BatchOptions, batch: readonly Write[]): Promi
   return stored;
 }
 
-/** Chooses the same nodes for all, so that each gets one message. Refuses the writes for which there are too few. */
+/**
+ * Chooses the same nodes for all writes, so that each node gets one message. Fails the writes that lack enough nodes.
+ */
 function placeBatch(options: ServiceOptions, batch: readonly Write[]): readonly PlacedWrite[] {
   const largest = batch.reduce((one, other) => (other.blob.bytes.length > one.blob.bytes.length ? other : one));
   const { blobId, sizeBytes } = largest.blob.info;
@@ -149,7 +154,7 @@ function* splitByLimits(writes: readonly Write[]): Generator<readonly Write[]> {
   yield writes.slice(from);
 }
 
-/** A batch stops waiting for memory when the last of its clients has left. */
+/** A batch stops waiting for memory when the last of its clients has disconnected. */
 function onAllAborted(writes: readonly PlacedWrite[]): OnAbort {
   return (listener) => {
     const clients = new Set(writes.map(({ plan }) => plan.onAbort));

@@ -1,12 +1,15 @@
 /**
- * The stages of a deposit:
+ * The entry point of a deposit (a PUT). The coordinator, the node that received the request, runs these stages:
  *
- *   admit ──► identical bytes? ──► copies on the chosen nodes, synced ──► one command ──► response
- *   (pending-deposit.ts)           (small: deposit-batcher.ts,            (commit-deposit.ts)
- *                                   large: stream-copies.ts)
+ *   1. Check the request against the local catalog, and choose nodes      pending-deposit.ts
+ *   2. Read and hash the body                                             body-reader.ts
+ *   3. Write copies to the chosen nodes; a majority of them must sync     up to 64 KiB: deposit-batcher.ts
+ *                                                                         larger: stream-copies.ts
+ *   4. Propose one command to the Raft log; respond once it is applied    commit-deposit.ts
  *
- * The record comes last: until the command is decided, the copies are orphaned blobs that no client can see. Retries of a
- * request are recognised in `run-change.ts` and `replay-deposit.ts`.
+ * The bytes never pass through the log, and the record comes last: until the command is applied, the copies are
+ * orphaned blobs that no client can see. Stage 3 may be skipped if the file already has the same bytes. Retries are
+ * recognised in `request/run-change.ts` and `replay-deposit.ts`.
  */
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type NodeId, newBlobId, type Sha256 } from "../../base/ids.ts";
@@ -30,16 +33,18 @@ import { streamCopies } from "./stream-copies.ts";
 type DepositOptions = ServiceOptions & { readonly ledger: SpaceLedger; readonly batcher: DepositBatcher };
 
 /**
- * Deposits a body under a name. Identical bytes are not stored again, and not even asked for where the client waits.
+ * Stores a body under a name. If the file already has the same bytes, a client that declares their digest and waits for
+ * `100 Continue` need not send them.
  * @throws {DepositoError} `unauthenticated`, `replicas-out-of-range`, `file-too-large`, `precondition-failed`,
- *   `not-enough-nodes`, `not-enough-space`, `size-mismatch`, `digest-mismatch`, `no-quorum`, and what the body ends with.
+ * `not-enough-nodes`, `not-enough-space`, `size-mismatch`, `digest-mismatch`, `no-quorum`, and errors of the body.
  */
 export async function deposit(options: DepositOptions, request: DepositRequest): Promise<DepositResult> {
   const body = new BodyReader(request, options.limits.maxFileBytes);
   try {
     if (request.idempotency?.needsDigest === true) await identifyByBytes(request, body);
     return await runChange(options.replication, request, {
-      // A large body cannot be read a second time, and these tags leave no place for the precondition against a stale read.
+      // The optimistic attempt is skipped for a large body, which cannot be read twice, and for `If-None-Match` with
+      // tags, which leaves no way to add the precondition that detects a stale read.
       needsBarrier: !body.isSmall || request.preconditions.ifNoneMatch?.type === "tags",
       replay: (stored) => replayDeposit(options, request, stored, body),
       attempt: (consistency, stored) =>
@@ -58,12 +63,15 @@ export async function deposit(options: DepositOptions, request: DepositRequest):
     if (record === undefined) throw error;
     return { outcome: "unchanged", record };
   } finally {
-    // Not awaited, because a body that pauses ends only with its next chunk.
-    body.close().catch((error: unknown) => options.logger.debug({ err: error }, "the rest of a body was not wanted"));
+    // Not awaited, because a stalled body closes only when its next chunk arrives.
+    body.close().catch((error: unknown) => options.logger.debug({ err: error }, "could not close a request body"));
   }
 }
 
-/** One attempt. */
+/**
+ * Runs the stages once, and takes the cheapest path that applies: reuse identical bytes, link uploaded parts, copy
+ * another file's replicas, stream a large body, or batch a small one.
+ */
 async function attemptDeposit(
   options: DepositOptions,
   request: DepositRequest,
@@ -73,7 +81,7 @@ async function attemptDeposit(
   const { declaredBytes, declaredSha256, copySource: source, parts } = request;
   const pending = new PendingDeposit(options, request, consistency);
   const { existing } = pending;
-  // A body that is sent anyway is compared with its declared digest first, which may be wrong.
+  // If the client sends the body anyway, the body is verified first, because the declared digest may be wrong.
   const canSkipBody = (request.expectsContinue || source !== undefined) && declaredSha256 !== undefined;
   if (canSkipBody && existing !== undefined && pending.isIdentical(declaredSha256, declaredBytes)) {
     const result = await commitIdentical(options, pending, existing);
@@ -93,7 +101,7 @@ async function attemptDeposit(
   }
   let bytes = body.readIfBuffered();
   if (bytes === undefined) {
-    // Before the body is asked for, so that it is not sent in vain.
+    // Nodes are chosen before the body is requested, so that the client does not send it in vain.
     const plan = pending.plan(blobId, declaredBytes ?? 0);
     if (plan.maxBytes !== undefined) body.limitTo(plan.maxBytes, reserveRefusal);
     request.requestBody();
@@ -113,8 +121,9 @@ async function attemptDeposit(
 }
 
 /**
- * The nodes that can keep the parts of a deposit now, best first. Call it behind the read barrier.
- * @throws {DepositoError} what a deposit would be refused with before its body is read.
+ * Checks a resumable upload before its first byte, and returns the nodes that can store its parts, best first. Call it
+ * after the read barrier.
+ * @throws {DepositoError} any refusal that the deposit would get before its body is read.
  */
 export function precheckDeposit(
   options: ServiceOptions,
@@ -126,11 +135,11 @@ export function precheckDeposit(
   const { blobId, candidates, minCopies } = pending.plan(newBlobId(options.random), sizeBytes);
   const isIdentical = sha256 !== undefined && pending.isIdentical(sha256, sizeBytes);
   if (candidates.length > minCopies || isIdentical) return candidates;
-  // Each of them takes a copy, and one has the parts until then.
+  // Every candidate must store a copy, so the node that also holds the parts needs twice the space.
   const spoolNodes = chooseNodes(options, blobId, 2 * sizeBytes).candidates;
   if (spoolNodes.length > 0) return spoolNodes;
   throw new DepositoError(
     "not-enough-space",
-    `no node has room for ${sizeBytes} bytes and their parts: send them in one request`,
+    `no node has space for both the ${sizeBytes} bytes and their parts; send the file in one request`,
   );
 }

@@ -1,9 +1,9 @@
 /**
- * Copies of a file that was uploaded in parts, made without writing its bytes again.
+ * Creates the copies of a file that was uploaded in parts by linking the stored parts, without writing the bytes again.
  *
- *   every holder verifies and links its own parts ──► one of them also computes the sha256 ──► all commit with that digest
+ *   each holder verifies and links its parts ──► one also computes the SHA-256 ──► all commit with that digest
  *
- * Each commit compares the checksum of the bytes that were hashed with that of the holder's own.
+ * On commit, each holder compares its own checksum with the checksum of the bytes that were hashed.
  */
 
 import type { NodeId } from "../../base/ids.ts";
@@ -18,8 +18,9 @@ import type { DepositRequest } from "../request/file-requests.ts";
 import { addCopies, type CopyPlan, copyOf, type DurableCopies, logFailures, tooFewCopies, tryEach } from "./copies.ts";
 
 /**
- * Adapts a plan to the upload that a deposit belongs to. The parts of an S3 upload, and the object, go first to the holders of
- * the upload's own file: that ranking is the same at every node, and does not drift as the parts fill the disks.
+ * Adapts a plan to the upload that the deposit belongs to. The parts of an S3 multipart upload, and the final object,
+ * prefer the holders of the hidden file that represents the upload. That ranking is the same on every node, and does
+ * not drift as the parts fill the disks.
  */
 export function planForUpload(
   options: ServiceOptions,
@@ -40,9 +41,10 @@ export function planForUpload(
 }
 
 /**
- * Has the holders of `parts` link them into one blob. Undefined if the coordinator has to send the bytes, because too few nodes
- * have all parts undamaged, or the cluster's level is too low. No blob of the plan's id is visible anywhere then.
- * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; nothing is kept then.
+ * Makes the holders of `parts` link them into one blob. Returns undefined if the coordinator must send the bytes
+ * instead, because too few nodes have all parts intact or the cluster's level is too low. In that case no blob with the
+ * plan's id is visible on any node.
+ * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`; all copies are then discarded.
  */
 export async function linkReplicas(
   options: ServiceOptions,
@@ -68,7 +70,7 @@ export async function linkReplicas(
   return await addCopies(options, plan, { blob, copies, failed }, plan.minCopies);
 }
 
-/** The first node hashes. Undefined as soon as one fails. */
+/** Links the parts on all nodes; the first node also hashes them. Returns undefined as soon as one node fails. */
 async function linkOnAll(
   { self, holder, peers, logger }: ServiceOptions,
   { blobId }: CopyPlan,

@@ -1,3 +1,9 @@
+/**
+ * The first stage of a deposit, and the state of one attempt. From the coordinator's own catalog it checks size,
+ * preconditions and quota, chooses the nodes, and later builds the `deposit` command. It does no I/O, and the log
+ * repeats the checks when it applies the command.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { type BlobId, parseReplicaCount, type ReplicaCount, type Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -22,29 +28,31 @@ import { tooLarge } from "./body-reader.ts";
 import type { CopyPlan } from "./copies.ts";
 import { planForUpload } from "./linked-copies.ts";
 
-/** A deposit's request without its body. */
+/** A deposit request without its body. */
 export type DepositHead = Omit<DepositRequest, "body" | "expectsContinue" | "requestBody" | "declaredSha256">;
 
-/** What a command says about the bytes. */
+/** The command fields that describe the blob and its copies. */
 type BytesFields = Pick<CommandOf<"deposit">, "blobId" | "sizeBytes" | "sha256" | "copies" | "ranking" | "renews">;
 
 const any = { type: "any" } as const;
 
-/** One attempt of a deposit: what the coordinator decides by its own catalog. It does no I/O, and the log checks all of it again. */
 export class PendingDeposit {
   readonly request: DepositHead;
   readonly consistency: ReadConsistency;
-  /** The file that had the name when the attempt began. */
+  /** The file that had this name when the attempt started. */
   readonly existing: FileRecord | undefined;
   /** The replica count that was requested, if any. */
   readonly count: ReplicaCount | undefined;
   readonly #options: ServiceOptions;
-  /** The type by name and bytes, once these were read. */
+  /** The content type detected from the name and the bytes, once the body has been read. */
   #detectedType: string | undefined;
-  /** Cached, because a checksum of the passing bytes can be read only once. */
+  /** Cached, because a checksum that is computed from the streamed body can be read only once. */
   #attributes: FileAttributes | undefined;
 
-  /** Admits the deposit. @throws {DepositoError} what the log would refuse it with, so that no bytes are sent in vain */
+  /**
+   * Checks the request early, so that no bytes are sent in vain.
+   * @throws {DepositoError} the refusal that the log would give
+   */
   constructor(options: ServiceOptions, request: DepositHead, consistency: ReadConsistency) {
     const { replication, limits } = options;
     const { grant, name, metadata, declaredBytes: sizeBytes = 0, completes } = request;
@@ -54,12 +62,12 @@ export class PendingDeposit {
     this.count = parseCount(metadata.replicas, replication.members());
     if (sizeBytes > limits.maxFileBytes) throw tooLarge(limits.maxFileBytes);
     const level = readLevel(replication.catalog);
-    // The log would not take them, and another node that keeps the parts of an upload would drop them.
+    // The log would refuse these attributes, and an older node that stores an upload's parts would drop them.
     if (
       metadata.attributes !== undefined &&
       fileAttributes.levelOf(withoutUnsupported(metadata.attributes, level)) > level
     )
-      throw new DepositoError("no-quorum", "the group is being upgraded, and does not take this yet: ask again");
+      throw new DepositoError("no-quorum", "the cluster is upgrading and does not take this yet; retry the request");
     this.existing = this.current();
     const refusal =
       refuseByFile(request.preconditions, this.existing, level) ??
@@ -67,7 +75,7 @@ export class PendingDeposit {
     if (refusal?.type === "refused") throw refusalError(refusal);
   }
 
-  /** The file that has the name now. */
+  /** The file that has this name now. */
   current(): FileRecord | undefined {
     return readFile(this.#options.replication.catalog, this.request.grant.clientId, this.request.name);
   }
@@ -78,19 +86,20 @@ export class PendingDeposit {
     return blob?.sha256 === sha256 && (sizeBytes ?? blob.sizeBytes) === blob.sizeBytes;
   }
 
-  /** How many copies to make of a deposit over `file`. */
+  /** How many copies to make if the deposit replaces `file`. */
   copyCount(file: FileRecord | undefined): number {
     const { replication, defaultReplicas } = this.#options;
     const { grant, name } = this.request;
     const wanted =
       this.count ??
       defaultReplicaCount(rulesOf(replication.catalog, { clientId: grant.clientId, name }), file, defaultReplicas);
-    // The file's count may be from a time with more nodes. It stays, but there cannot be more copies than nodes.
+    // The file's replica count may date from a time with more nodes. The count is kept, but each node takes only one
+    // copy.
     return Math.min(wanted, storingMembers(replication.members()).length);
   }
 
   /**
-   * Chooses the nodes for the bytes: the batch's `shared` ones, if enough of them have room.
+   * Chooses the nodes for the copies. Uses the batch's `shared` choice if it has enough candidates.
    * @throws {DepositoError} `not-enough-nodes`, `not-enough-space`
    */
   plan(blobId: BlobId, sizeBytes: number, shared?: ChosenNodes): CopyPlan {
@@ -119,12 +128,15 @@ export class PendingDeposit {
     return planForUpload(this.#options, plan, this.request);
   }
 
-  /** Notes what the body turned out to be; undefined where the request names a type. */
+  /** Detects the content type from the body. `isText` is undefined if the request specifies a type. */
   detectType(isText: boolean | undefined): void {
     this.#detectedType = isText === undefined ? undefined : mediaTypeOf(this.request.name, isText);
   }
 
-  /** Whether the type depends on more of the existing file than a precondition can check: then the read barrier comes first. */
+  /**
+   * Whether the read barrier must be passed first, because the content type depends on more than a precondition can
+   * check.
+   */
   get needsBarrier(): boolean {
     return (
       !this.consistency.isFresh && this.existing !== undefined && this.#detectedType !== undefined && !this.#keepsType
@@ -156,13 +168,17 @@ export class PendingDeposit {
     };
   }
 
-  /** Whether the command can leave the type out, and make sure by a precondition that the existing file is still there. */
+  /**
+   * Whether the command can omit the content type and use a precondition to ensure that the existing file is unchanged.
+   */
   get #keepsType(): boolean {
     const isGuarded = !this.consistency.isFresh && isUnconditional(this.request.preconditions);
     return isGuarded && this.#detectedType === this.existing?.contentType;
   }
 
-  /** The detected type replaces a detected one, never one that a client chose. Undefined: the file keeps its type. */
+  /**
+   * A detected type replaces another detected type, but never one that a client chose. Undefined keeps the file's type.
+   */
   #typeToSet(): string | undefined {
     if (this.#detectedType === undefined || this.#keepsType) return undefined;
     const type = this.current()?.contentType;
@@ -170,8 +186,9 @@ export class PendingDeposit {
   }
 
   /**
-   * A file keeps its type and count where a deposit names none, so the command depends on what was read here. Unless that was
-   * read behind the barrier, preconditions make the log refuse the command if the read was stale.
+   * A file keeps its content type and replica count if a deposit omits them, so the command depends on the record read
+   * here. If that read came before the read barrier, added preconditions make the log refuse the command if it was
+   * stale.
    */
   #preconditions(contentType: string | undefined): Preconditions {
     const { existing, request } = this;

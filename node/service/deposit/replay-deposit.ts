@@ -1,3 +1,8 @@
+/**
+ * Handles the retry of a deposit that has already succeeded. It checks that the retry has the same bytes and metadata,
+ * and returns the stored response. If no replica is readable any more, the retry's body restores the lost bytes.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { Sha256 } from "../../base/ids.ts";
 import type { Preconditions } from "../../catalog/commands/command-types.ts";
@@ -14,16 +19,17 @@ import type { DepositResult } from "../types.ts";
 import { type BodyReader, smallBytes } from "./body-reader.ts";
 import { hasReadableReplica, type ProbeOptions } from "./replica-probe.ts";
 
-/** What is known of a body. */
+/** What is known about a body so far. */
 interface ReceivedBody {
   readonly sha256: Sha256 | undefined;
   readonly sizeBytes: number | undefined;
 }
 
 /**
- * The former answer to a repeated deposit; undefined if its bytes are needed again because no node that is up has them. Without
- * a declared digest the body is read to see whether it is the same.
- * @throws {DepositoError} `digest-mismatch`, `precondition-failed`: the key came with other bytes, or another count or type.
+ * Returns the stored response to a retried deposit, or undefined if the bytes are needed again because no live node has
+ * them. If no digest was declared, it reads the body to check that the bytes are the same.
+ * @throws {DepositoError} `digest-mismatch`, `precondition-failed`: the idempotency key was used with different bytes
+ * or metadata.
  */
 export async function replayDeposit(
   options: ProbeOptions,
@@ -35,7 +41,7 @@ export async function replayDeposit(
   const { how: outcome, record, first = record } = stored;
   const { declaredSha256: sha256, declaredBytes: sizeBytes } = request;
   if (!matchesMetadata(first, metadataForLevel(readLevel(options.replication.catalog), request.metadata)))
-    throw idempotencyKeyReused("a deposit with another count or type, or other attributes, was made with it");
+    throw idempotencyKeyReused("already used for a deposit with a different replica count, content type or attributes");
   requireSameBytes(record, { sha256, sizeBytes });
   if (await needsBytesAgain(options, record)) return undefined;
   if (sha256 === undefined && request.idempotency?.impliesSameBytes !== true) {
@@ -45,7 +51,7 @@ export async function replayDeposit(
   return { outcome, record: withCurrentHolders(options, record) };
 }
 
-/** As `Service.storedDeposit`. */
+/** Implements `Service.storedDeposit`. */
 export async function storedDeposit(
   options: ProbeOptions,
   { idempotency }: Parameters<Service["storedDeposit"]>[0],
@@ -55,22 +61,22 @@ export async function storedDeposit(
   return { outcome: stored.how, record: withCurrentHolders(options, stored.record) };
 }
 
-/** @throws {DepositoError} `digest-mismatch`: a repeated deposit brought other bytes than those of its record. */
+/** @throws {DepositoError} `digest-mismatch`: the retry's bytes differ from those of the original deposit. */
 export function requireSameBytes({ blob }: FileRecord, received: ReceivedBody): void {
   const { sha256 = blob.sha256, sizeBytes = blob.sizeBytes } = received;
   if (blob.sha256 === sha256 && blob.sizeBytes === sizeBytes) return;
   throw new DepositoError(
     "digest-mismatch",
-    "Idempotency-Key: other bytes were deposited with it; make a new key for these",
+    "Idempotency-Key: already used for a deposit with different bytes; use a new key for this request",
   );
 }
 
-/** Preconditions for restoring lost bytes: they may replace only themselves. */
+/** The preconditions for restoring lost bytes: the file must still have the same digest. */
 export function ifSameBytes({ blob }: FileRecord): Preconditions {
   return { ifMatch: { type: "tags", tags: [fileTag(blob.sha256)] }, ifNoneMatch: undefined };
 }
 
-/** The request as it is done again where its bytes were lost: it changes nothing but them. */
+/** Turns a retry into a request that restores the file's lost bytes and changes nothing else. */
 export function restoringRequest(request: DepositRequest, lost: FileRecord, body: BodyReader): DepositRequest {
   body.validateWith((info) => requireSameBytes(lost, info));
   const preconditions = ifSameBytes(lost);
@@ -85,7 +91,7 @@ export function restoringRequest(request: DepositRequest, lost: FileRecord, body
   };
 }
 
-/** S3's retries are told apart by their bytes. This names them early, where their digest is declared or they are few. */
+/** S3 retries are identified by their bytes. This sets the digest early if it is declared or the body is small. */
 export async function identifyByBytes(request: DepositRequest, body: BodyReader): Promise<void> {
   const { idempotency, declaredSha256 } = request;
   if (declaredSha256 !== undefined) return idempotency?.setDigest(declaredSha256);
@@ -94,7 +100,9 @@ export async function identifyByBytes(request: DepositRequest, body: BodyReader)
   if ((await body.readAll(smallBytes)) !== undefined) idempotency.setDigest(body.info.sha256);
 }
 
-/** What an earlier attempt has deposited, where this one was refused before its bytes could identify it. */
+/**
+ * Finds the record that an earlier attempt deposited, if this attempt was refused before its bytes could identify it.
+ */
 export async function findEarlierDeposit(
   options: ProbeOptions,
   request: DepositRequest,
@@ -107,7 +115,7 @@ export async function findEarlierDeposit(
   return (await storedDeposit(options, request))?.record;
 }
 
-/** The record with its present holders, which change without a new version. */
+/** Returns the record with its current holders, which can change without a new version. */
 export function withCurrentHolders(
   { replication }: Pick<ServiceOptions, "replication">,
   record: FileRecord,
@@ -116,7 +124,7 @@ export function withCurrentHolders(
   return existing?.version === record.version ? existing : record;
 }
 
-/** Whether the file still has these bytes, and no node can show them. */
+/** Whether the file still has these bytes according to the catalog, but no replica is readable. */
 async function needsBytesAgain(options: ProbeOptions, { clientId, name, blob }: FileRecord): Promise<boolean> {
   const existing = readFile(options.replication.catalog, clientId, name);
   return existing?.blob.sha256 === blob.sha256 && !(await hasReadableReplica(options, existing));

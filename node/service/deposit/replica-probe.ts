@@ -1,3 +1,8 @@
+/**
+ * Checks, by reading it, that at least one replica of a file really exists. A deposit does this before it trusts the
+ * catalog's record and skips storing the same bytes again.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
@@ -11,15 +16,15 @@ export type ProbeOptions = Pick<
   "self" | "replication" | "gossip" | "holder" | "peers" | "clock" | "logger"
 >;
 
-/** How long a client waits for the answer: receiving its bytes again takes no longer. */
+/** How long a client waits for the probe. Receiving its bytes again would take no longer. */
 const timeoutMs = 2000;
-/** A replica up to this size is verified whole, a larger one by its first block. */
+/** A replica up to this size is verified completely. Of a larger one, only the first block is verified. */
 const smallBytes = 64 * 1024;
 
-/** Whether a node proves by a read that it has the bytes of a file, as the record says. False when none answers in time. */
+/** Whether any holder can read its replica of the file. False if none responds in time. */
 export async function hasReadableReplica(options: ProbeOptions, record: FileRecord): Promise<boolean> {
   const probe = new AbortController();
-  const timeoutError = new DepositoError("peer-unreachable", `no holder answered within ${timeoutMs} ms`);
+  const timeoutError = new DepositoError("peer-unreachable", `no holder responded within ${timeoutMs} ms`);
   void sleep(options.clock, timeoutMs, probe.signal).then(() => probe.abort(timeoutError));
   try {
     for (const node of presentSources(options, record)) {
@@ -46,7 +51,7 @@ async function probeReplica(
     return false;
   } catch (error) {
     if (!(error instanceof DepositoError)) throw error;
-    logger.debug({ holder: node, blob: blob.blobId, err: error }, "a holder does not show its replica");
+    logger.debug({ holder: node, blob: blob.blobId, err: error }, "a holder failed to read its replica for a probe");
     return false;
   }
 }

@@ -1,3 +1,8 @@
+/**
+ * The write path for large bodies. The coordinator streams the body to all chosen nodes in parallel, with only a few
+ * chunks in memory, and each node syncs its copy at the end. Small bodies use `deposit-batcher.ts` instead.
+ */
+
 import { totalLength } from "../../base/chunks.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { freeTransient } from "../../base/transient-buffers.ts";
@@ -22,9 +27,8 @@ import {
 } from "./copies.ts";
 
 /**
- * Streams a body of any size to the chosen nodes, with a few chunks in memory. If too many fail, spare nodes pull from one
- * that did not.
- * @throws {DepositoError} what the body ends with, `not-enough-nodes`, `not-enough-space`; nothing is kept then.
+ * Streams a body of any size to the chosen nodes. If too many of them fail, spare nodes pull from one that succeeded.
+ * @throws {DepositoError} errors of the body, `not-enough-nodes`, `not-enough-space`; all copies are then discarded.
  */
 export async function streamCopies(
   options: ServiceOptions,
@@ -42,7 +46,7 @@ export async function streamCopies(
   const wantedBytes = () => {
     if (permit.isContended) return pieceBytes.small;
     const defaultBytes = fanOut.isWriting ? pieceBytes.medium : pieceBytes.small;
-    // Pieces double up to their full size, so that holders start, or refuse, early.
+    // Pieces start small and double up to their full size, so that holders can start, or refuse, early.
     return hasLargePieces ? Math.max(defaultBytes, Math.min(sentBytes, pieceBytes.large)) : defaultBytes;
   };
   try {
@@ -69,10 +73,10 @@ export async function streamCopies(
         permit.releaseIfIdle();
         requireSinks();
       });
-      // The next chunks are gathered while these are sent. If they never come, a refusal must not wait for them.
+      // The next chunks are read while these are sent. A write error must surface even if they never arrive.
       [chunks] = await Promise.all([read(), written]);
     }
-    // Hundreds of syncs at once would delay the writes of all others.
+    // Committing needs a permit too, because hundreds of concurrent syncs would delay all other writes.
     await permit.acquireForCommit();
     const blob: BlobInfo = { blobId, ...body.info };
     const copies = (await fanOut.commit(blob, checksums.finish().tableCrc)).map((copy) => copyOf(plan, copy));
@@ -94,22 +98,22 @@ export async function streamCopies(
 /**
  * Writes one stream of bytes to several nodes at once.
  *
- *            ┌─► sink n1 (own disk)
- *   bytes ──►├─► sink n2 ✗ ──► dropped, in `failed`; the others go on
- *            └─► sink n3 (the slowest decides when more may come)
+ *            ┌─► sink n1 (local disk)
+ *   bytes ──►├─► sink n2 ✗ ──► dropped and listed in `failed`; the others continue
+ *            └─► sink n3 (the slowest sink sets the pace)
  *
- * A sink that failed is not used again, because it misses bytes.
+ * A sink that has failed is never used again, because it has missed bytes.
  */
 export class CopyFanOut {
   readonly failed: FailedCopy[] = [];
   #sinks: readonly BlobSink[] = [];
   #isWriting = false;
-  /** Aborts of dropped sinks, awaited only at the end, because a dead node answers late. */
+  /** The aborts of dropped sinks. They are awaited only at the end, because a dead node responds late. */
   readonly #aborts: Promise<unknown>[] = [];
 
   /**
-   * Opens sinks on the first `count` of `candidates` that take one; on fewer when there are not as many. Where some fail,
-   * `rankSpares` puts those that were not tried in the order to take them beside the nodes that have a sink.
+   * Opens sinks on the first `count` candidates that accept one, or on fewer if not enough do. After a failure,
+   * `rankSpares` orders the untried nodes, given the nodes that already have a sink.
    */
   async open(
     candidates: readonly NodeId[],
@@ -129,19 +133,19 @@ export class CopyFanOut {
     }
   }
 
-  /** No sink is left: the stream has nowhere to go. */
+  /** Whether every sink has failed or been closed. */
   get hasNoSinks(): boolean {
     return this.#sinks.length === 0;
   }
 
-  /** Whether a sink that is left does not take more yet. */
+  /** Whether a write is still waiting for a sink. */
   get isWriting(): boolean {
     return this.#isWriting;
   }
 
   /**
-   * Resolves when every sink that is left takes more. The chunks' memory is freed (`freeTransient`) only if all took them, since
-   * a failed sink may not have sent them yet.
+   * Resolves when every remaining sink is ready for more. The chunks' memory is freed (`freeTransient`) only if all
+   * sinks accepted them, because a failed sink may not have sent them yet.
    */
   async write(chunks: readonly Uint8Array[]): Promise<void> {
     const { length: count } = this.#sinks;
@@ -151,14 +155,14 @@ export class CopyFanOut {
     if (accepted.length === count) freeTransient(chunks);
   }
 
-  /** Makes the copies durable, and answers those that are, once the last one has ended. */
+  /** Makes the copies durable. Waits for all sinks, and returns the copies that succeeded. */
   async commit(...args: Parameters<BlobSink["commit"]>): Promise<readonly StagedCopy[]> {
     const committed = await this.#onEach((sink) => sink.commit(...args));
     this.#sinks = [];
     return committed.map(({ target, result }) => ({ node: target.node, staged: result }));
   }
 
-  /** Nothing is kept on any node whose copy was not committed. */
+  /** Discards every copy that has not been committed. */
   async abort(): Promise<void> {
     for (const sink of this.#sinks) this.#abortSink(sink);
     this.#sinks = [];

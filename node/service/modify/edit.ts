@@ -1,3 +1,8 @@
+/**
+ * Edits an existing file: changes its metadata or replica count, or moves it to a new name. `planEdit` is the dry run.
+ * An edit is normally just one log command; only moving an S3 version copies bytes (`move-copy.ts`).
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import { type NodeId, parseReplicaCount } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -33,17 +38,18 @@ import type { EditPlan } from "../types.ts";
 import { fileToCopy, makeCopy, planCopy } from "./move-copy.ts";
 
 interface PlannedEdit extends CountChange {
-  /** For a move of an S3 version. */
+  /** Set when an S3 version is moved. */
   readonly copy?: { readonly source: FileRecord; readonly plan: CopyPlan };
 }
 
-/** A move starts again when the log finds that it needs a copy, or a copy of other bytes. */
+/** A move starts again if the log finds that it needs a copy, or that the copied bytes are out of date. */
 const maxAttempts = 4;
 
 /**
- * Changes a file's terms, or its name; holders add and drop replicas afterwards, in this order. A move of an S3 version copies
- * its bytes first, and can fail as a deposit does.
- * @throws {DepositoError} `file-not-found`, `replicas-out-of-range`, `precondition-failed`, `not-enough-space`, `no-quorum`
+ * Changes a file's metadata or name. Afterwards, holders first add and then drop replicas as needed. Moving an S3
+ * version copies its bytes first, and can therefore fail like a deposit.
+ * @throws {DepositoError} `file-not-found`, `replicas-out-of-range`, `precondition-failed`, `not-enough-space`,
+ * `no-quorum`
  */
 export async function edit(options: RetrieveOptions, ledger: SpaceLedger, request: EditRequest): Promise<FileRecord> {
   requireEdit(request);
@@ -56,7 +62,7 @@ export async function edit(options: RetrieveOptions, ledger: SpaceLedger, reques
 function replayEdit(options: ServiceOptions, request: EditRequest, stored: StoredSuccess): FileRecord | undefined {
   if (stored.type !== "edited") return undefined;
   const terms = metadataForLevel(readLevel(options.replication.catalog), request.metadata);
-  if (!matchesMetadata(stored.record, terms)) throw idempotencyKeyReused("another change was made with it");
+  if (!matchesMetadata(stored.record, terms)) throw idempotencyKeyReused("already used for a different change");
   const { newName: name = stored.record.name } = request;
   return withCurrentHolders(options, { ...stored.record, name });
 }
@@ -69,7 +75,7 @@ async function attemptEdit(
 ): Promise<FileRecord> {
   const { replication, clock } = options;
   for (let attempt = 1; attempt <= maxAttempts; attempt++) {
-    // No bytes are copied, or refused, on the strength of an outdated catalog.
+    // Do not copy bytes, or refuse to, based on a stale catalog.
     if (!consistency.isFresh && fileToCopy(replication.catalog, request.grant, request, clock.wallMs()) !== undefined)
       await consistency.confirm();
     const outcome = await planAndPropose(options, ledger, request, consistency);
@@ -77,7 +83,10 @@ async function attemptEdit(
     if (outcome.type === "edited") return outcome.record;
     invariant(outcome.type === "bytes-needed", () => `editing ${request.name}: ${outcome.type}`);
   }
-  throw new DepositoError("no-quorum", "the file was replaced each time that it was copied for this move: ask again");
+  throw new DepositoError(
+    "no-quorum",
+    "concurrent requests kept replacing the file while it was copied for this move; retry the request",
+  );
 }
 
 async function planAndPropose(
@@ -98,7 +107,7 @@ async function planAndPropose(
     const durable = await makeCopy(options, request, copy.source, copy.plan);
     const command = { ...commandFor(options, request, ranking), copy: { ...durable.blob, copies: durable.copies } };
     const outcome = await proposeChange(replication, command, request, consistency);
-    // After these refusals an earlier proposal of the command may have named the copies, so garbage collection decides.
+    // After these refusals an earlier proposal may refer to the copies, so they are left to garbage collection.
     const isUncertain = outcome.type === "refused" && (outcome.code === "behind-fence" || outcome.code === "expired");
     const isUsed = outcome.type === "edited" && outcome.record.blob.blobId === durable.blob.blobId;
     if (!isUncertain && !isUsed) await discardCopies(options, durable);
@@ -129,8 +138,8 @@ function commandFor(options: ServiceOptions, request: EditRequest, ranking: read
 }
 
 /**
- * What an edit would bring about now, without doing it.
- * @throws {DepositoError} what the edit itself would be refused with.
+ * Returns what an edit would do now, without changing anything.
+ * @throws {DepositoError} the refusal that the edit itself would get.
  */
 export async function planEdit(options: ServiceOptions, ledger: SpaceLedger, request: EditRequest): Promise<EditPlan> {
   requireEdit(request);
@@ -153,7 +162,7 @@ function buildEditPlan(options: ServiceOptions, ledger: SpaceLedger, request: Ed
   };
 }
 
-/** Refuses what can be refused before anything is done; `decide` checks the same in the log's order. */
+/** Checks and plans an edit before any work starts. The catalog's `decide` repeats the checks in log order. */
 function prepareEdit(options: ServiceOptions, ledger: SpaceLedger, request: EditRequest): PlannedEdit {
   const { replication } = options;
   const record = readRecord(replication.catalog, request.grant, request.name);

@@ -1,9 +1,11 @@
 /**
- * The bytes for a move of an S3 version, which stays in the history of its name:
+ * Copies a file's bytes for a move in a bucket with S3 versioning. The old version stays in the history of the old
+ * name, so the new name needs its own blob:
  *
- *   choose nodes ──► holders copy their replicas, synced ──► one `edit`: delete marker at the old name, new version at the new one
+ *   choose nodes ──► holders copy and sync their replicas ──► one `edit`: delete marker at the old name,
+ *                                                                         new version at the new name
  *
- * Until that command is decided the copies are orphaned blobs, so a move that fails has changed neither name.
+ * Until that command is decided the copies are orphaned blobs, so a failed move changes neither name.
  */
 import { newBlobId, type ReplicaCount } from "../../base/ids.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
@@ -24,7 +26,7 @@ import type { Grant } from "../request/grant.ts";
 import type { RequestContext } from "../types.ts";
 import { streamRecord } from "../versions/restore.ts";
 
-/** The file that an edit has to copy, by this node's catalog; undefined if it copies none. */
+/** The file that an edit must copy, according to this node's catalog; undefined if no copy is needed. */
 export function fileToCopy(
   catalog: CatalogView,
   { clientId }: Grant,
@@ -55,7 +57,10 @@ export function planCopy(
   return { clientId: grant.clientId, onAbort, blobId, candidates, ranking, epochs, count, minCopies };
 }
 
-/** @throws {DepositoError} `file-lost`, `not-enough-nodes`, `not-enough-space`, `upload-aborted`; nothing is kept then. */
+/**
+ * @throws {DepositoError} `file-lost`, `not-enough-nodes`, `not-enough-space`, `upload-aborted`; all copies are then
+ * discarded.
+ */
 export async function makeCopy(
   options: RetrieveOptions,
   request: RequestContext,
@@ -70,6 +75,8 @@ export async function makeCopy(
   try {
     return await streamCopies(options, plan, body, sizeBytes);
   } finally {
-    body.close().catch((error: unknown) => options.logger.debug({ err: error }, "the source of a move was not closed"));
+    body
+      .close()
+      .catch((error: unknown) => options.logger.debug({ err: error }, "could not close the source of a move"));
   }
 }

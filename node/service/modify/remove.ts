@@ -1,3 +1,7 @@
+/**
+ * Removes a file (a DELETE) by proposing one `remove` command. Holders delete their replicas later, in the background.
+ */
+
 import { invariant } from "../../base/invariant.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { type FileName, levelOfName } from "../../catalog/model/names.ts";
@@ -8,10 +12,7 @@ import { fileNotFound } from "../request/read-record.ts";
 import { proposeChange, runChange } from "../request/run-change.ts";
 import type { RemoveRequest, RemoveResult } from "../types.ts";
 
-/**
- * Removes a file; its holders delete their replicas afterwards.
- * @throws {DepositoError} `file-not-found`, `precondition-failed`, `no-quorum`
- */
+/** @throws {DepositoError} `file-not-found`, `precondition-failed`, `no-quorum` */
 export async function remove(
   { replication, clock }: Pick<ServiceOptions, "replication" | "clock">,
   name: FileName,
@@ -23,7 +24,8 @@ export async function remove(
   return await runChange<RemoveResult>(replication, context, {
     replay: () => ({}),
     attempt: async (consistency) => {
-      // A group that cannot have such a name yet does not take it in a command either.
+      // If the cluster's level does not support this name, no such file exists, and the log would not accept the
+      // command.
       if (levelOfName(name) > readLevel(replication.catalog)) throw fileNotFound();
       const { clientId } = request.grant;
       const command = { type: "remove", clientId, name, preconditions, allowsMissing, at: clock.wallMs() } as const;

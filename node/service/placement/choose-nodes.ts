@@ -1,3 +1,8 @@
+/**
+ * Chooses the nodes that receive a blob's copies. It ranks the members by liveness, free space and zone, using the
+ * status that each last gossiped, and refuses a write if too few of them qualify.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, LogIndex, NodeId } from "../../base/ids.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
@@ -10,28 +15,31 @@ import { reserveFor, reserveRefusal } from "./undo-reserve.ts";
 
 /** The members, ranked for a new replica. */
 export interface ChosenNodes {
-  /** Live nodes with room for it, best first; last those that are still noted as away. */
+  /** Live nodes with enough space, best first. Nodes that are still marked as away come last. */
   readonly candidates: readonly NodeId[];
-  /** All that store: the takers, then live ones without room, then silent ones; each group best first. */
+  /**
+   * All storing nodes: the candidates, then live nodes without space, then silent ones. Best first within each tier.
+   */
   readonly ranking: readonly NodeId[];
-  /** The membership of each of them, because a copy on a later one of the same id does not count. */
+  /** Each node's membership epoch. A copy does not count if its node has been removed and added again since. */
   readonly epochs: ReadonlyMap<NodeId, LogIndex>;
   readonly liveCount: number;
-  /** Set for a key that must leave a reserve (`undo-reserve.ts`). */
+  /** Set for a limited key, which must leave a reserve of free space (`undo-reserve.ts`). */
   readonly limited?: {
-    /** So many nodes could take it otherwise. */
+    /** How many nodes would be candidates without the reserve. */
     readonly candidateCount: number;
-    /** What each of the takers has for this key, in their order. */
+    /** The space that the key may use on each candidate, in the order of `candidates`. */
     readonly availableBytes: readonly number[];
   };
 }
 
-/** How good each is for a replica, whatever its zone. */
+/** How suitable a node is for a replica, regardless of its zone. Lower is better. */
 const tiers = { fit: 0, back: 1, full: 2, silent: 3 } as const;
 
 /**
- * Ranks the members for the replicas of a blob by their last status, less the room that is promised already. Those of
- * `holding` have one, or make one: they come last, but for silent ones, and the others' zones are chosen beside theirs.
+ * Ranks the members for a blob's replicas by their last status, minus the space that is already reserved. The nodes in
+ * `holding` already have a replica or are creating one. They rank last, or are omitted if silent, and their zones count
+ * as taken.
  */
 export function chooseNodes(
   options: ServiceOptions,
@@ -49,13 +57,13 @@ export function chooseNodes(
     const isLive = isSelf || heard?.alive === true;
     const availableBytes = usableBytesOf(weight, limits) - reservedBytes(id);
     const hasSpace = (isSelf || heard?.status.takesBytes === true) && fitsInto(availableBytes, sizeBytes);
-    // A node that has just come back is noted as away for another moment; then its replicas count.
+    // A node that has just returned stays marked as away for a moment. Its replicas count once the mark is cleared.
     const tier = !isLive ? tiers.silent : !hasSpace ? tiers.full : away ? tiers.back : tiers.fit;
     return { node: id, zone, weight, isCoordinator: isSelf, tier };
   });
   const nonHolders = scored.filter(({ node }) => !holding.includes(node));
   const isHolding = ({ id }: MemberRecord) => holding.includes(id);
-  // The zone of one that is away does not count: its replica is made elsewhere.
+  // The zone of a holder that is away is not taken, because its replica is recreated elsewhere.
   const usedZones = members.filter((member) => isHolding(member) && !member.away).map(({ zone }) => zone);
   const ranked = rankNodes({ key: blobId, candidates: nonHolders, taken: usedZones });
   const eligible = new Set(scored.filter(({ tier }) => tier <= tiers.back).map(({ node }) => node));
@@ -65,7 +73,7 @@ export function chooseNodes(
   return { candidates: ranked.filter((node) => eligible.has(node)), ranking: [...ranked, ...last], epochs, liveCount };
 }
 
-/** The nodes for new bytes that come by this key. */
+/** Like `chooseNodes`, but applies the reserve that the grant's key must leave free. */
 export function chooseNodesFor(options: ServiceOptions, grant: Grant, blobId: BlobId, sizeBytes: number): ChosenNodes {
   const { self, gossip, limits, freeBytes } = options;
   const all = chooseNodes(options, blobId, sizeBytes);
@@ -78,8 +86,8 @@ export function chooseNodesFor(options: ServiceOptions, grant: Grant, blobId: Bl
 }
 
 /**
- * The most bytes that a file with `count` replicas may have by the key's reserve; undefined if it need leave none. All replicas
- * count, since those that a deposit does not make are made after it.
+ * The largest size that the key's reserve allows for a file with `count` replicas; undefined if no reserve applies. All
+ * replicas count, because those that the deposit does not create are created afterwards.
  * @throws {DepositoError} `not-enough-space`
  */
 export function requireReserve({ candidates, limited }: ChosenNodes, count: number): number | undefined {
@@ -88,7 +96,7 @@ export function requireReserve({ candidates, limited }: ChosenNodes, count: numb
   return Math.min(...limited.availableBytes.slice(0, count));
 }
 
-/** @throws {DepositoError} `not-enough-nodes`, `not-enough-space` when fewer than `minCopies` can take a replica now. */
+/** @throws {DepositoError} `not-enough-nodes`, `not-enough-space` if fewer than `minCopies` nodes can store a copy. */
 export function requireCandidates(
   { candidates, liveCount }: Pick<ChosenNodes, "candidates" | "liveCount">,
   minCopies: number,
@@ -98,11 +106,11 @@ export function requireCandidates(
   if (liveCount < minCopies) {
     throw new DepositoError(
       "not-enough-nodes",
-      `at least ${minCopies} nodes must take a copy; ${liveCount} can be reached`,
+      `at least ${minCopies} nodes must store a copy; ${liveCount} can be reached`,
     );
   }
   throw new DepositoError(
     "not-enough-space",
-    `at least ${minCopies} nodes must have room for ${sizeBytes} bytes; ${candidates.length} have`,
+    `at least ${minCopies} nodes must have space for ${sizeBytes} bytes; found ${candidates.length}`,
   );
 }

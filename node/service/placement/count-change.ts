@@ -1,3 +1,8 @@
+/**
+ * Predicts which nodes gain or lose a replica when a file's replica count changes, through an edit, a move, or a
+ * deposit of identical bytes. The prediction is used to reserve space and to answer dry runs.
+ */
+
 import { type NodeId, parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
 import { initialReplicaCount, keepsCountOnMove } from "../../catalog/apply/make-current.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
@@ -10,23 +15,23 @@ import type { ServiceOptions } from "../options.ts";
 import { chooseNodes } from "./choose-nodes.ts";
 import type { SpaceLedger } from "./space-ledger.ts";
 
-/** What a change of a file's count does to its replicas; `decide` does the same with this ranking. */
+/** The effect of a new replica count. The catalog's `decide` reaches the same result from this ranking. */
 export interface CountChange {
   readonly replicas: ReplicaCount;
   readonly sizeBytes: number;
-  /** Nodes that are to make a replica for it. */
+  /** Nodes that must create a replica. */
   readonly copyTo: readonly NodeId[];
-  /** Nodes that have a replica and are to delete it. */
+  /** Nodes that must delete their replica. */
   readonly freeOn: readonly NodeId[];
   readonly ranking: readonly NodeId[];
 }
 
-/** The plan of an edit that leaves the count alone. If a rule changes meanwhile, `decide` takes any nodes. */
+/** The plan for an edit that keeps the count. If a rule changes concurrently, `decide` picks arbitrary nodes. */
 export function unchangedCount({ replicas, blob }: FileRecord): CountChange {
   return { replicas, sizeBytes: blob.sizeBytes, copyTo: [], freeOn: [], ranking: [] };
 }
 
-/** The count that a file gets from the folder that it moves to; undefined: it keeps its own. */
+/** The replica count that a moved file gets from its new folder; undefined if it keeps its own. */
 export function countAfterMove(
   { replication, defaultReplicas }: ServiceOptions,
   record: FileRecord,
@@ -41,7 +46,7 @@ export function countAfterMove(
   return initialReplicaCount({ rules }, undefined, defaultCount, replication.members()).replicas;
 }
 
-/** Plans the change of a file's count to `replicas`; undefined leaves it as it is. */
+/** Plans changing a file's replica count to `replicas`, which defaults to the current count. */
 export function planCountChange(
   options: ServiceOptions,
   ledger: SpaceLedger,

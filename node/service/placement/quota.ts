@@ -1,3 +1,5 @@
+/** Checks a deposit against the client's quota before the body is sent. The log makes the binding check later. */
+
 import { refuseOverLegacyQuota } from "../../catalog/apply/legacy/decide-deposit.ts";
 import { refuseOverQuota, writeTargetOf } from "../../catalog/apply/make-current.ts";
 import type { CompletedUpload } from "../../catalog/commands/command-types.ts";
@@ -14,7 +16,7 @@ interface DeclaredFile {
   readonly completes?: CompletedUpload | undefined;
 }
 
-/** What the log would refuse a deposit with because of the quota, so that its bytes need not be sent in vain. */
+/** The refusal that the log would give because of the quota, or undefined if the deposit fits. */
 export function precheckQuota(
   { replication, clock }: Pick<ServiceOptions, "replication" | "clock">,
   grant: Grant,
@@ -31,7 +33,7 @@ export function precheckQuota(
       { sizeBytes, completes, sparesFormer: actor.mayOnlyAdd || undefined },
       current,
     );
-  // They may be the bytes that the name has, which take no further room.
+  // With the same size, the bytes may be identical to the current file's, and would then use no extra space.
   if (current?.blob.sizeBytes === sizeBytes) return undefined;
   return refuseOverQuota(arrival, { sizeBytes, partsBytes: completes?.partsBytes });
 }

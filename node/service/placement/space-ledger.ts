@@ -1,3 +1,9 @@
+/**
+ * Tracks how much space each node has for additional replicas, so that a higher replica count can be refused if it does
+ * not fit. Available space is the node's last reported free space, minus the replicas it must still create, minus this
+ * coordinator's reservations for changes that are not in the catalog yet.
+ */
+
 import { approximateBytes } from "../../base/approximate-bytes.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
@@ -11,23 +17,19 @@ import { reserveFor, reserveRefusal } from "./undo-reserve.ts";
 
 const taskSampleSize = 1024;
 
-/** Copies that nodes are to make for a change of count that is not decided yet. */
+/** The copies that nodes must create for a replica count change that the log has not decided yet. */
 export interface PlannedCopies {
   readonly nodes: readonly NodeId[];
   /** The bytes of one copy. */
   readonly sizeBytes: number;
-  /** Who asks for them, if that is a client. */
+  /** Set if a client requested the change. */
   readonly grant?: Grant;
 }
 
-/**
- * The room for the replicas of a raised count: the free bytes by each node's last status, less replicas that it is still to
- * make. Changes that this door is making count too, because they are not in the catalog yet.
- */
 export class SpaceLedger {
   readonly #options: Pick<ServiceOptions, "self" | "replication" | "gossip" | "limits" | "freeBytes">;
   readonly #pendingBytes = new Map<NodeId, number>();
-  /** Of what nodes are to make, the share of lost files, while that is left out. */
+  /** Per node, the fraction of its missing bytes that belongs to lost files. Set only during the retry in `runPlan`. */
   #lostShares: ReadonlyMap<NodeId, number> = new Map();
 
   constructor(options: Pick<ServiceOptions, "self" | "replication" | "gossip" | "limits" | "freeBytes">) {
@@ -35,9 +37,9 @@ export class SpaceLedger {
   }
 
   /**
-   * What comes of `plan`, which asks for room. Where there is too little, it is asked again without what nodes are to make of lost
-   * files: no node can give them that.
-   * @throws {DepositoError} what `plan` throws
+   * Runs `plan`, which checks or reserves space. If space is short, runs it again without counting the missing replicas
+   * of lost files, because those can never be created.
+   * @throws {DepositoError} errors of `plan`
    */
   async runPlan<Plan>(plan: () => Plan): Promise<Plan> {
     try {
@@ -54,21 +56,21 @@ export class SpaceLedger {
     }
   }
 
-  /** The bytes that a node is still to take. */
+  /** The bytes that the node must still store. */
   reservedBytes(node: NodeId): number {
     const assignedBytes = this.#options.replication.totals().nodes.get(node)?.missingBytes ?? 0;
     const expectedBytes = Math.ceil(assignedBytes * (1 - (this.#lostShares.get(node) ?? 0)));
     return expectedBytes + (this.#pendingBytes.get(node) ?? 0);
   }
 
-  /** The room that is left on a node above `minFreeBytes`; undefined before its first status. */
+  /** The node's unreserved space above `minFreeBytes`; undefined until its first status arrives. */
   availableBytes(node: NodeId): number | undefined {
     const { self, gossip, limits, freeBytes } = this.#options;
     const free = node === self ? freeBytes() : gossip.of(node)?.status.freeBytes;
     return free === undefined ? undefined : Math.max(0, usableBytesOf(free, limits) - this.reservedBytes(node));
   }
 
-  /** @throws {DepositoError} `not-enough-space`, with what is wanted and roughly what there is. */
+  /** @throws {DepositoError} `not-enough-space`, stating the space needed and roughly the space available. */
   require({ nodes, sizeBytes, grant }: PlannedCopies): void {
     const spaces = nodes.map((node) => ({ node, availableBytes: this.availableBytes(node) ?? sizeBytes }));
     const full = spaces.filter(({ availableBytes }) => availableBytes < sizeBytes);
@@ -80,22 +82,25 @@ export class SpaceLedger {
     }
     const details = full.map(
       ({ node, availableBytes }) =>
-        `${node} has room for ${approximateBytes(availableBytes)}${this.#reservedSuffix(node)}`,
+        `${node} has space for ${approximateBytes(availableBytes)}${this.#reservedSuffix(node)}`,
     );
     throw new DepositoError(
       "not-enough-space",
-      `${nodes.length} more replicas of ${sizeBytes} bytes are wanted; of the best nodes for them, ${details.join(", ")}`,
+      `${nodes.length} more replicas of ${sizeBytes} bytes do not fit on the chosen nodes: ${details.join(", ")}`,
     );
   }
 
-  /** Counts the copies as promised until the result is called. @throws {DepositoError} `not-enough-space` */
+  /**
+   * Reserves space for the copies, and returns a function that releases it.
+   * @throws {DepositoError} `not-enough-space`
+   */
   reserve(copies: PlannedCopies): () => void {
     this.require(copies);
     this.#add(copies, 1);
     return () => this.#add(copies, -1);
   }
 
-  /** By the first tasks of each node: they are in the order of blob ids, which are random. */
+  /** Estimated from each node's first tasks. They are a fair sample, because tasks are sorted by random blob id. */
   async #sharesOfLostFiles(): Promise<ReadonlyMap<NodeId, number>> {
     const { replication } = this.#options;
     const { catalog } = replication;
@@ -111,7 +116,7 @@ export class SpaceLedger {
   }
 
   #reservedSuffix(node: NodeId): string {
-    return this.reservedBytes(node) === 0 ? "" : " besides what it is still to make";
+    return this.reservedBytes(node) === 0 ? "" : " after its pending replicas";
   }
 
   #add({ nodes, sizeBytes }: PlannedCopies, sign: 1 | -1): void {

@@ -1,6 +1,7 @@
 /**
- * A nearly full disk costs undo history (`maintenance/leader/eviction.ts`), in any folder and of any client. A limited key must not be
- * able to cause that, so for it a disk is full a little earlier.
+ * The reserve of free space that a limited access key may not use. When a disk is nearly full, the leader evicts the
+ * undo history (noncurrent versions) of any folder and any client (`maintenance/leader/eviction.ts`). A limited key
+ * must not be able to trigger that, so for such a key a disk counts as full slightly earlier.
  */
 import { DepositoError } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
@@ -11,11 +12,11 @@ import type { Grant } from "../request/grant.ts";
 
 export type ReserveOptions = Pick<ServiceOptions, "self" | "replication" | "gossip" | "freeBytes">;
 
-/** The bytes of each node's free space that this key may not take; undefined: it may take all. */
+/** Returns the bytes that the key must leave free on each node, or undefined if it may use all the space. */
 export function reserveFor(options: ReserveOptions, grant: Grant): ((node: NodeId) => number) | undefined {
   if (grant.hasFullAccess) return undefined;
   const { replication } = options;
-  // The totals do not tell the undo history from the versions of S3, so those of other clients count as undo history here.
+  // The totals do not separate undo history from S3 versions, so other clients' S3 versions count as undo history here.
   const { versionBytes = 0 } = readClient(replication.catalog, grant.clientId) ?? {};
   if ((replication.totals().noncurrent?.bytes ?? 0) <= versionBytes) return undefined;
   return (node) => headroomBytes(diskOf(options, node));
@@ -24,7 +25,7 @@ export function reserveFor(options: ReserveOptions, grant: Grant): ((node: NodeI
 export function reserveRefusal(): DepositoError {
   return new DepositoError(
     "not-enough-space",
-    "a disk is nearly full, and a limited key may not push out the undo history: make room, or use the client's own secret",
+    "a disk is nearly full, and a limited key may not evict the undo history: free some space, or use the client's own secret",
   );
 }
 

@@ -1,41 +1,45 @@
+/**
+ * An in-memory cache of the small blobs that this node recently received or sent. Blobs are immutable, so entries never
+ * go stale; the mapping from file to blob is read from the catalog each time. Every hit is verified against a checksum,
+ * because memory can be corrupted too.
+ */
+
 import { crc32 } from "node:zlib";
 import type { BlobId } from "../../base/ids.ts";
 import type { LocalHolder } from "../../storage/local-holder.ts";
 
 interface CachedBlob {
   readonly bytes: Uint8Array;
-  /** From before they were copied. */
+  /** Computed before the bytes were copied into the cache. */
   readonly crc: number;
 }
 
-/** Larger blobs cost more to keep than a read of the disk costs. */
+/** Caching a larger blob costs more than reading it from disk. */
 const maxBlobBytes = 64 * 1024;
-/** What comes by the hundred is a folder, and would take the place of what clients read. */
+/** A larger batch is probably a folder upload, which would evict what clients are reading. */
 const maxCachedBatch = 64;
-/** The estimated memory of an entry besides its bytes. */
+/** The estimated memory of an entry, excluding its bytes. */
 const overheadBytes = 256;
 
 /**
- * Small blobs that this node has lately received or sent, in memory. A blob id names the same bytes for ever, so
- * nothing here can be out of date; which blob a file has is read from the catalog each time. Memory can have errors
- * too, so the checksum is compared before the bytes leave.
+ * Approximates LRU with two generations:
  *
- *   keep, find ──► young ──half full──► old ──► forgotten
- *                    ▲──────find──────────┘
+ *   put, get ──► young ──half of the cache is full──► old ──► evicted
+ *                  ▲────────────────get────────────────┘
  */
 export class BlobCache {
   readonly #halfBytes: number;
   #young: Generation;
   #old: Generation;
 
-  /** 0 keeps nothing. */
+  /** A `maxBytes` of 0 disables the cache. */
   constructor(maxBytes: number) {
     this.#halfBytes = maxBytes / 2;
     this.#young = new Generation(this.#halfBytes);
     this.#old = this.#young;
   }
 
-  /** The bytes of the blob, not to be written to; undefined when they are not here. */
+  /** The blob's bytes, or undefined on a miss. The caller must not modify them. */
   get(blobId: BlobId): Uint8Array | undefined {
     const young = this.#young.cached.get(blobId);
     const cached = young ?? this.#old.cached.get(blobId);
@@ -49,7 +53,7 @@ export class BlobCache {
     return cached.bytes;
   }
 
-  /** Keeps a copy: the bytes often are a part of a much larger buffer. */
+  /** Stores a copy, because the bytes are often a slice of a much larger buffer. */
   put(blobId: BlobId, bytes: Uint8Array): void {
     if (bytes.length > Math.min(maxBlobBytes, this.#halfBytes / 2) || this.#young.cached.has(blobId)) return;
     this.#add(blobId, { bytes, crc: crc32(bytes) });
@@ -63,7 +67,7 @@ export class BlobCache {
   }
 }
 
-/** Blobs that are forgotten together, in one buffer, because a buffer for each would cost more than its bytes. */
+/** Blobs that are evicted together. They share one buffer, because a buffer per blob would cost more than its bytes. */
 class Generation {
   readonly cached = new Map<BlobId, CachedBlob>();
   readonly #maxBytes: number;
@@ -74,7 +78,7 @@ class Generation {
     this.#maxBytes = maxBytes;
   }
 
-  /** Copies a blob in; false where there is no room left. */
+  /** Copies a blob into the buffer. Returns false if it does not fit. */
   add(blobId: BlobId, { bytes, crc }: CachedBlob): boolean {
     const endBytes = this.#usedBytes + bytes.length;
     if (endBytes + (this.cached.size + 1) * overheadBytes > this.#maxBytes) return false;
@@ -86,7 +90,10 @@ class Generation {
   }
 }
 
-/** The same holder, which also keeps what peers store here: it was just deposited, and clients may soon read it here. */
+/**
+ * Wraps a holder so that it caches the small blobs that peers store here, because clients may soon read them from this
+ * node.
+ */
 export function withBlobCache(holder: LocalHolder, blobCache: BlobCache): LocalHolder {
   return {
     openSink: (...blob) => holder.openSink(...blob),

@@ -1,16 +1,20 @@
+/**
+ * The request and page types shared by listing (`list.ts`), name search (`search.ts`) and folder usage (`usage.ts`).
+ */
+
 import type { ClientTotals, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import type { Grant } from "../request/grant.ts";
 
 export interface ListRequest {
   readonly grant: Grant;
   readonly prefix: string;
-  /** Undefined: no grouping. */
+  /** Undefined: names are not grouped. */
   readonly delimiter: string | undefined;
   readonly after: string | undefined;
   readonly limit: number;
-  /** Includes hidden names, for the door that made them. */
+  /** Includes hidden names. For the API code that created those files. */
   readonly withHidden?: boolean;
-  /** Whether the client has left; left out: the list is always completed. */
+  /** Whether the client has disconnected. If omitted, the listing always runs to completion. */
   isAborted?(): boolean;
 }
 export interface ListPage {
@@ -19,13 +23,13 @@ export interface ListPage {
   readonly next: string | undefined;
 }
 
-/** What the files of a folder take. */
+/** The storage used by the files of one folder. */
 export interface FolderUsage extends ClientTotals {
   readonly prefix: string;
-  /** When what readers get of one of them last changed. */
+  /** When any of the files last changed in a way that readers can see. */
   readonly modifiedAt: WallMs;
 }
-/** What all files take that a page has gone through, and by folder. */
+/** The storage used by the files that one page covers, in total and per folder. */
 export interface UsagePage extends ClientTotals {
   readonly folders: readonly FolderUsage[];
   readonly next: string | undefined;

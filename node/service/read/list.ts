@@ -1,3 +1,8 @@
+/**
+ * Lists a client's files by prefix from this node's catalog, one page at a time. With a delimiter it groups names into
+ * common prefixes, as S3's ListObjectsV2 does.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -9,25 +14,28 @@ import { readClient } from "../../catalog/tables/read-rows.ts";
 import type { ListPage, ListRequest } from "./list-types.ts";
 import { isSearch, type SearchRequest, search } from "./search.ts";
 
-/** Rows read at once where every row is an entry: a millisecond's work. */
+/** The rows per read when every row yields an entry. About a millisecond of work. */
 const plainRows = 1024;
-/** Rows read first where groups may make most of them superfluous; then fewer while one group has them all, else more. */
+/**
+ * The initial rows per read when grouping may skip most of them. Halves while one group fills a read, otherwise
+ * doubles.
+ */
 const groupedRows = 64;
-/** Fewer cost no less: ten rows take as long as the read itself. */
+/** Reading fewer rows saves nothing: ten rows take as long as the read's fixed overhead. */
 const minRows = 8;
 
-/** One line of a list: a file, or a group of files by what their names have in common. */
+/** One entry of a listing: a file, or a group of files with a common prefix. */
 type ListEntry =
   | { readonly type: "record"; readonly record: FileRecord }
   | { readonly type: "group"; readonly prefix: string };
 
 /**
- * Up to `limit` entries after `after`, files and groups together, in the order of their UTF-8 bytes.
+ * Returns up to `limit` entries after `after`, files and groups together, in UTF-8 byte order.
  *
- * Files whose names go on with the delimiter somewhere after `prefix` are one group: their name up to and including it,
- * as in S3's ListObjectsV2. `next` is the last entry where others follow; given as `after`, a whole group is passed over.
- * A group costs one seek, however many files are in it.
- * @throws {DepositoError} `upload-aborted` once the client has left.
+ * Names that contain the delimiter after `prefix` form a group, named by the text up to and including the delimiter. A
+ * group costs one seek, however many files it has. If more entries follow, `next` is the last entry of the page.
+ * Passing a group as `after` skips that whole group.
+ * @throws {DepositoError} `upload-aborted` if the client disconnects.
  */
 export async function list(
   catalog: CatalogReader,
@@ -42,7 +50,7 @@ export async function list(
   const isTopLevel = request.delimiter === "/" && !request.prefix.includes("/");
   for await (const chunk of isTopLevel ? withBuckets(catalog, request, files) : files) {
     for (const entry of chunk) {
-      // One more than asked for tells that there is a next page.
+      // An entry beyond the limit proves that there is a next page.
       if (records.length + prefixes.length === request.limit) return { records, prefixes, next: last && textOf(last) };
       if (entry.type === "record") records.push(entry.record);
       else prefixes.push(entry.prefix);
@@ -52,7 +60,7 @@ export async function list(
   return { records, prefixes, next: undefined };
 }
 
-/** Merges in the buckets that have rows, which are folders even without a file. */
+/** Merges in the buckets that have folder rows, because they are listed as folders even when empty. */
 async function* withBuckets(
   catalog: CatalogReader,
   { grant, prefix, after, limit }: ListRequest,
@@ -78,7 +86,7 @@ async function* withBuckets(
   yield pending.reverse();
 }
 
-/** Some at a time, each time in a turn of its own. */
+/** Yields the entries in chunks, each in a separate event loop tick. */
 async function* entriesOf(
   catalog: CatalogReader,
   ticks: TickLimiter,
@@ -92,7 +100,7 @@ async function* entriesOf(
   const maxRows = Math.min(limit + 1, plainRows);
   let rowsPerRead = request.delimiter === undefined ? maxRows : Math.min(maxRows, groupedRows);
   let from = bounds.from;
-  // The page before ended with this very group.
+  // The previous page ended with this group, so skip the rest of it.
   if (after !== undefined && groupOf(after, request) === after) {
     const afterGroup = afterFilePrefix(clientId, after);
     if (Buffer.compare(afterGroup, from) > 0) from = afterGroup;
@@ -100,7 +108,7 @@ async function* entriesOf(
   while (Buffer.compare(from, bounds.before) < 0) {
     const rows = await catalog.range({ from, before: bounds.before, limit: rowsPerRead });
     await ticks.acquire();
-    if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client disconnected");
     const entries: ListEntry[] = [];
     let seek: Uint8Array | undefined;
     for (const row of rows) {
@@ -123,13 +131,13 @@ async function* entriesOf(
   }
 }
 
-/** The group that a name belongs to, or undefined when it stands for itself. */
+/** The group that a name belongs to, or undefined if the name is listed individually. */
 export function groupOf(
   name: string,
   { prefix, delimiter }: Pick<ListRequest, "prefix" | "delimiter">,
 ): string | undefined {
   if (delimiter === undefined || !name.startsWith(prefix)) return undefined;
-  invariant(delimiter !== "", () => "a list grouped by an empty delimiter");
+  invariant(delimiter !== "", () => "cannot group a listing by an empty delimiter");
   const at = name.indexOf(delimiter, prefix.length);
   return at === -1 ? undefined : name.slice(0, at + delimiter.length);
 }

@@ -1,3 +1,8 @@
+/**
+ * The read path of a GET. It looks up the file's record, and streams the bytes from the cache, the local disk or a
+ * peer. If a replica fails in mid-stream, the next one continues at the same offset.
+ */
+
 import { DepositoError, type ErrorCode, hasCode } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -25,18 +30,18 @@ export interface RetrieveOptions extends ServiceOptions {
   readonly reportLost: (lost: LostReplica) => void;
 }
 
-/** The file of this name. @throws {DepositoError} `file-not-found` */
+/** Looks up a file for reading. @throws {DepositoError} `file-not-found` */
 export function retrieve(options: RetrieveOptions, grant: Grant, name: FileName): Retrieval {
   const record = readRecord(options.replication.catalog, grant, name);
   return retrievalOf(options, record);
 }
 
 /**
- * A record and a way to its bytes:
+ * Returns the record with functions that read its bytes from these sources, in order:
  *
- *   memory ──► own disk ──► first peer ──► next peer ──► …
- *    small     ✗ at byte k    ✗ at byte m
- *    ones only [start, k)       [k, m)       [m, end)      the reader gets one unbroken range
+ *   memory ──► local disk ──► first peer ──► next peer ──► …
+ *   (small     ✗ at byte k    ✗ at byte m
+ *   blobs)     [start, k)     [k, m)         [m, end)      the reader gets one unbroken range
  */
 export function retrievalOf(options: RetrieveOptions, record: FileRecord): Retrieval {
   return {
@@ -46,7 +51,7 @@ export function retrievalOf(options: RetrieveOptions, record: FileRecord): Retri
   };
 }
 
-/** A small file is kept in memory for the next reader. */
+/** Reads from the replicas, and caches a small file for the next reader. */
 async function* readAndCache(
   options: RetrieveOptions,
   record: FileRecord,
@@ -69,7 +74,7 @@ async function* readReplicas(
   invariant(0 <= start && start <= end && end <= record.blob.sizeBytes, () => `[${start}, ${end}) of ${record.name}`);
   let failures: { readonly node: NodeId; readonly error: DepositoError }[] = [];
   let at = start;
-  // A long download outlives many restarts of its holders: all are asked again as long as any had more of the bytes.
+  // A long download can outlive many holder restarts, so all holders are tried again as long as a pass makes progress.
   for (let passStart = -1; passStart < at && at < end; ) {
     passStart = at;
     failures = [];
@@ -86,7 +91,7 @@ async function* readReplicas(
         if (signal.aborted || !(error instanceof DepositoError)) throw error;
         failures.push({ node, error });
         const { blobId } = record.blob;
-        options.logger.warn({ holder: node, blob: blobId, at, err: error }, "a replica could not be read on");
+        options.logger.warn({ holder: node, blob: blobId, at, err: error }, "reading a replica failed");
         if (node === options.self) reportLocalLoss(options.reportLost, blobId, error);
       }
     }
@@ -107,7 +112,7 @@ function reportLocalLoss(reportLost: (lost: LostReplica) => void, blobId: BlobId
   if (hasCode(error, "blob-not-found")) reportLost({ blobId, how: "gone" });
 }
 
-/** The error when no replica can be read: the file may have been replaced, and its bytes deleted, meanwhile. */
+/** Explains why no replica could be read. The file may have been replaced, and its bytes deleted, during the read. */
 async function unreadableError(
   options: ServiceOptions,
   record: FileRecord,
@@ -118,14 +123,18 @@ async function unreadableError(
   const current = readFile(replication.catalog, record.clientId, record.name);
   const cause = failures[0]?.error;
   if (current?.blob.blobId !== record.blob.blobId) {
-    return new DepositoError("not-enough-nodes", "the file was replaced or removed meanwhile: ask again", { cause });
+    return new DepositoError(
+      "not-enough-nodes",
+      "the file was replaced or removed during the read; retry the request",
+      { cause },
+    );
   }
   const nodes = currentNodes(options);
   const tried = failures.filter(({ node }) => reachabilityOf(nodes, node) !== "gone");
   const reasons =
     tried.map(({ node, error }) => `${node}: ${describeFailure(error.code)}`).join(", ") || "no node has one";
   const lostOn = tried.filter(({ error }) => isLost(error.code)).map(({ node }) => node);
-  // One that no record names may have the bytes as well: they were moved, or it was to delete them and has not yet.
+  // A node that the record does not list may still have the bytes: they were moved there, or it has yet to delete them.
   const unknown = tried.map(({ node }) => node).filter((node) => !lostOn.includes(node));
   const holders = current.holders.filter(({ node }) => !lostOn.includes(node));
   if (unknown.length === 0 && currentFileState(options, { ...current, holders }) === "lost")
@@ -134,7 +143,7 @@ async function unreadableError(
     });
   const present = holders.filter(({ state }) => state === "present").map(({ node }) => node);
   const silent = present.length > 0 ? present : unknown;
-  const when = `ask again when ${silent.join(" or ")} can be read from`;
+  const when = `retry the request when ${silent.join(" or ")} is readable again`;
   return new DepositoError("not-enough-nodes", `no replica can be read now (${reasons}): ${when}`, { cause });
 }
 
@@ -148,7 +157,7 @@ function describeFailure(code: ErrorCode): string {
   return code === "blob-not-found" ? "gone" : code;
 }
 
-/** The same retrieval, which counts each chunk that the client takes. */
+/** Wraps a retrieval so that each chunk the client reads counts as client traffic. */
 export function withTrafficTracking(clients: ClientTraffic, retrieval: Retrieval): Retrieval {
   return {
     record: retrieval.record,

@@ -1,3 +1,8 @@
+/**
+ * Searches a client's file names for a substring, ignoring case and accents. There is no index: each request scans a
+ * bounded number of catalog rows. `list.ts` delegates here if a request has a search text.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { CatalogReader, FileRecord } from "../../catalog/model/types.ts";
@@ -6,7 +11,7 @@ import { listedFile } from "../../catalog/tables/listed-file.ts";
 import type { ListPage, ListRequest } from "./list-types.ts";
 
 export interface SearchRequest extends ListRequest {
-  /** What names have in them after the prefix. */
+  /** The text that a name must contain after the prefix. */
   readonly search: string;
 }
 
@@ -14,17 +19,17 @@ export function isSearch(request: ListRequest | SearchRequest): request is Searc
   return "search" in request;
 }
 
-/** Rows read at once: a millisecond's work. */
+/** About a millisecond of work. */
 const rowsPerRead = 1024;
-/** One request looks at no more: some tenths of a second of work. */
+/** The most rows that one request scans: a few tenths of a second of work. */
 const maxRows = 100_000;
 
 /**
- * A page of the names that have a text in them after `prefix`, in capitals or not, and with accents or without. A folder is one of them itself:
- * of `photos/cats/1.jpg` a search for `cat` finds `photos/cats/`, and nothing in it.
+ * Returns a page of the names that contain the text after `prefix`. A matching folder is returned instead of its
+ * contents: given `photos/cats/1.jpg`, a search for `cat` finds only `photos/cats/`.
  *
- * A page may be short, or empty, and still have a `next`.
- * @throws {DepositoError} `upload-aborted` once the client has left.
+ * A page may be short or empty and still have a `next`.
+ * @throws {DepositoError} `upload-aborted` if the client disconnects.
  */
 export async function search(
   catalog: CatalogReader,
@@ -47,7 +52,7 @@ export async function search(
   for (let scanned = 0; scanned < rowsInPage; scanned += rowsPerRead) {
     const rows = await catalog.range({ from, before: range.before, limit: rowsPerRead });
     await ticks.acquire();
-    if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client disconnected");
     for (const row of rows) {
       const name = parseFileKeyName(row.key);
       if (group !== undefined && name.startsWith(group)) continue;
@@ -68,7 +73,7 @@ export async function search(
   return page(last);
 }
 
-/** The outermost group of a name that has the text itself. */
+/** The outermost folder of `name` that matches the search by itself. */
 function matchingGroup(
   name: string,
   { prefix, delimiter }: ListRequest,
@@ -90,7 +95,7 @@ function matcherFor(query: string): (text: string) => boolean {
 const isAscii = /^[\0-\x7f]*$/;
 const accents = /[\u0300-\u036f]/g;
 
-/** Systems spell an accent in two ways; without it both are the same. */
+/** Unicode has a composed and a decomposed form for accented letters. Removing accents makes both forms equal. */
 function normalize(text: string): string {
   return (isAscii.test(text) ? text : text.normalize("NFD").replaceAll(accents, "")).toLowerCase();
 }

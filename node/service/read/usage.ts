@@ -1,3 +1,7 @@
+/**
+ * Sums the number and size of a client's files under a prefix, in total and per folder, by a throttled catalog scan.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import { isHidden } from "../../catalog/model/names.ts";
@@ -17,15 +21,15 @@ interface UsageOptions {
   readonly throttle: Throttle;
 }
 
-/** One request reads no more: some tenths of a second of work. */
+/** The most files that one request reads: a few tenths of a second of work. */
 const maxFiles = 100_000;
 
 /**
- * What the files under a prefix take, all of them and by folder: the groups that a list has for the same request.
+ * Returns one page of sums. The folders are the groups that `list` would return for the same request.
  *
- * A page has at most `limit` folders and `maxFiles` files. So a large folder may go on in the next page, and the sums of all
- * pages are to be added.
- * @throws {DepositoError} `upload-aborted` once the client has left.
+ * A page covers at most `limit` folders and `maxFiles` files. A large folder may therefore continue on the next page,
+ * and the caller must add up the pages.
+ * @throws {DepositoError} `upload-aborted` if the client disconnects.
  */
 export async function usage(
   options: UsageOptions,
@@ -45,7 +49,7 @@ export async function usage(
   };
   let last: string | undefined;
   for await (const files of throttledScan(options, scan)) {
-    if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client went away");
+    if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client disconnected");
     for (const file of files) {
       const prefix = groupOf(file.name, request);
       const exceedsLimit = prefix !== undefined && !folders.has(prefix) && folders.size === request.limit;

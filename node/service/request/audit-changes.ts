@@ -1,4 +1,4 @@
-/** Describes a decided command for the audit log, in the names that clients use. */
+/** Translates a decided command into audit log entries, using the file names and version ids that clients see. */
 import type { BlobId, Version } from "../../base/ids.ts";
 import type { Command, CommandOf, FileCommand } from "../../catalog/commands/command-types.ts";
 import { isHidden, originalName, versionInName } from "../../catalog/model/names.ts";
@@ -23,21 +23,23 @@ export interface AuditChange {
     | "add-key"
     | "remove-key";
   readonly name?: string;
-  /** The other name of a move. */
+  /** The source or target name of a move. */
   readonly from?: string;
   readonly to?: string;
-  /** As `deposito history` lists it. */
+  /** The version as `deposito history` lists it. */
   readonly version?: Version | undefined;
-  /** As S3 names it. */
+  /** The S3 version id. */
   readonly versionId?: BlobId | undefined;
   readonly folder?: string;
   readonly keyId?: KeyId;
 }
 
-/** `isCertain` is false where the outcome of the command was not seen: it may have been applied or not. */
+/**
+ * `isCertain` is false if this node did not see the command's outcome, so the command may or may not have been applied.
+ */
 export type ChangeListener = (change: AuditChange, isCertain: boolean) => void;
 
-/** What the command has changed; with no outcome, what it may have changed. */
+/** The changes that the command made or, if its outcome is unknown, may have made. */
 export function changesOf(command: Command, outcome: Outcome | undefined): readonly AuditChange[] {
   if (outcome?.type === "refused" || outcome?.type === "bytes-needed") return [];
   if (command.type === "batch") {
@@ -58,11 +60,11 @@ function folderChanges(command: Command): readonly AuditChange[] {
   if (type === "set-rules" || type === "set-publication") return [{ change: type, folder: command.folder }];
   if (type === "set-bucket-rules") return [{ change: "set-rules", folder: command.folder }];
   if (type !== "create-bucket" && type !== "set-bucket" && type !== "delete-bucket") return [];
-  // The first of a deletion's two commands only prepares it.
+  // Deleting a bucket takes two commands, and the first only prepares the deletion.
   if (type === "delete-bucket" && command.emptyAt === undefined) return [];
-  // The removal of a client deletes the rules that lie in no bucket by the same command.
+  // Removing a client uses the same command to delete the rules outside any bucket.
   if (command.folder === "") return [{ change: "set-rules", folder: "" }];
-  // By its name it becomes part of the line of the request, which names the bucket too.
+  // Reporting the bucket as `name` merges this change into the request's audit line, which names the bucket too.
   return [{ change: type, name: command.folder }];
 }
 
@@ -87,7 +89,7 @@ function fileChanges(
   record: FileRecord | undefined,
 ): readonly AuditChange[] {
   const name = originalName(command.name) ?? command.name;
-  // The parts of unfinished uploads are no files to their client.
+  // Clients do not see the parts of unfinished uploads as files.
   if (isHidden(name)) return [];
   const isNoncurrent = name !== command.name;
   const version = isNoncurrent ? versionInName(command.name) : record && originOf(record).version;

@@ -1,3 +1,8 @@
+/**
+ * Makes a batch request (one request for many files) idempotent. It derives the command ids of the request's log
+ * entries from its idempotency key, so that a retry on any node can look up what happened to each file.
+ */
+
 import { hash } from "node:crypto";
 import type { CommandId, LogIndex } from "../../base/ids.ts";
 import { uuidText } from "../../catalog/codec/uuid-bytes.ts";
@@ -7,41 +12,46 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
 import { RequestIdempotency, type RequestIdentity } from "./idempotency.ts";
 
-/** Files beyond these are carried out again when the request is repeated. */
+/** A retry processes files beyond this limit a second time. */
 const maxTrackedFiles = 100_000;
 
-/** Identifies a request for many files, as a `RequestIdentity` does one for a single file. */
+/** Identifies a batch request, as `RequestIdentity` identifies a request for one file. */
 export type BatchRequestIdentity = Pick<RequestIdentity, "grant" | "key" | "attempt">;
 
-/** What a request for many files has done. */
+/** What earlier attempts of a batch request did. */
 export interface PreviousAttempt {
   readonly since: LogIndex;
-  /** By the names in its commands; several for a file that it has changed several times. */
+  /** Keyed by the file name in the command. A file that was changed several times has several effects. */
   readonly effects: ReadonlyMap<FileName, readonly BatchEffect[]>;
 }
 
 /**
- * The ids of the batches that a request for many files orders, the same at every node. One follows the other without gaps: so a
- * repeated request finds what came of each file, however it divides them now.
+ * Numbers the batch commands of one request consecutively. Because there are no gaps, a retry finds the result for
+ * every file, even if it splits the files into batches differently.
  */
 export class BatchIdempotency {
   readonly #request: BatchRequestIdentity;
   #count = 0;
   #effects: PreviousAttempt["effects"] | undefined;
   #since: LogIndex | undefined;
-  /** Which of the equal requests with this key it is. */
+  /** This request's index among identical requests with the same key. */
   #occurrence: number | undefined;
   #latest: Promise<unknown> = Promise.resolve();
-  /** How often each file has gone by itself. */
+  /** How often each file has been proposed outside a batch. */
   readonly #singleCounts = new Map<string, number>();
-  /** How many deposits of each known file this attempt has met; `caught up`: those that follow were not made before. */
+  /**
+   * Per previously deposited file, how many of its deposits this attempt has seen. `caught up`: any further ones are
+   * new.
+   */
   readonly #depositsSeen = new Map<FileName, number | "caught up">();
 
   constructor(request: BatchRequestIdentity) {
     this.#request = request;
   }
 
-  /** The commands of the next change of a file that goes by itself: a second one of the same file has others. */
+  /**
+   * The idempotency of a change that is proposed outside a batch. Each further change of the file gets different ids.
+   */
   forFile(file: Pick<RequestIdentity, "name" | "operation" | "fingerprint">): RequestIdempotency {
     const fileKey = `${file.operation} ${file.name}`;
     const before = this.#singleCounts.get(fileKey) ?? 0;
@@ -50,18 +60,19 @@ export class BatchIdempotency {
     return new RequestIdempotency({ ...this.#request, ...file, key });
   }
 
-  /** Proposes the next batch once those before it are decided. */
+  /** Proposes the next batch after the previous ones have been decided. */
   async proposeNext<T>(propose: (id: CommandId) => Promise<T>): Promise<T> {
     const proposed = this.#latest.then(() => propose(this.#idAt(this.#count++)));
-    // After one that failed none is proposed: a gap would end the search of a repeated request.
+    // After a failure no further batch is proposed, because a retry's search would stop at the gap.
     this.#latest = proposed;
     proposed.catch(() => undefined);
     return await proposed;
   }
 
   /**
-   * What came of the next deposit of the file when the request was carried out before; undefined: it is still to be made. Of several
-   * deposits of one file those are, that follow the last one made, while the file still has its bytes: `isCurrent` tells that.
+   * The effect that the file's next deposit had in an earlier attempt; undefined if the deposit is still to be done. A
+   * request may deposit one file several times. The deposits after the last completed one are still to be done,
+   * provided that the file still has that deposit's bytes, which `isCurrent` checks.
    */
   storedDeposit(catalog: CatalogView, name: FileName, isCurrent: () => boolean): BatchEffect | undefined {
     const effects = (this.#effects ??= this.#loadEffects(catalog)).get(name);
@@ -72,7 +83,9 @@ export class BatchIdempotency {
     return effects.at(isLast ? -1 : seen);
   }
 
-  /** What came of all of them, and the entry with which it began; undefined: it was not carried out before. */
+  /**
+   * All effects of earlier attempts, and the log index of their first batch. Undefined if there was no such attempt.
+   */
   previousAttempt(catalog: CatalogView): PreviousAttempt | undefined {
     const effects = (this.#effects ??= this.#loadEffects(catalog));
     return this.#since === undefined ? undefined : { since: this.#since, effects };
@@ -97,7 +110,7 @@ export class BatchIdempotency {
     }
   }
 
-  /** Includes who asks, so that no client can name or guess a command of another. */
+  /** The id includes the requester's key id, so no client can produce or guess another client's command id. */
   #idAt(at: number): CommandId {
     const { grant, key } = this.#request;
     const digest = hash("sha256", JSON.stringify([grant.keyId, "many", key, at, this.#occurrence]), "buffer");

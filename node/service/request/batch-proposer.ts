@@ -1,3 +1,12 @@
+/**
+ * Collects the per-file commands of a batch request and proposes them as one log entry. Each file runs through the
+ * ordinary single-file code, with a `BatchProposer` in place of `Replication`:
+ *
+ *   file ──► check, store bytes ──► propose ─┐
+ *   file ──► …                  ──► propose ─┼─► wait for all files in flight ──► one entry ──► an outcome per file
+ *   file ──► refused, or unchanged           ┘
+ */
+
 import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import type { CommandId, LogIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -11,7 +20,7 @@ import type { ProposalRequest, ProposalResult, Replication } from "../../consens
 import type { SharedProposer } from "../types.ts";
 import type { BatchIdempotency } from "./batch-idempotency.ts";
 
-/** A command of one file, as its request orders it. */
+/** The command for one file, as the single-file code proposes it. */
 type FileProposal = FileCommand & Pick<ProposalRequest, "requester">;
 
 interface QueuedProposal extends PromiseWithResolvers<Outcome> {
@@ -21,32 +30,25 @@ interface QueuedProposal extends PromiseWithResolvers<Outcome> {
 
 type BatchProposal = Extract<ProposalRequest, { readonly type: "batch" }>;
 
-/** Each lasts until a proposal is given up, some seconds: together a minute. */
+/** Each attempt times out after a few seconds, so all attempts together take about a minute. */
 const maxAttempts = 12;
-/** What one entry may have, well below what a proposal may. */
+/** The limits for one entry, well below the limits for a proposal. */
 const maxCommands = 256;
 const maxBytes = 512 * 1024;
 
-/**
- * Orders what requests for single files would order each by itself, together:
- *
- *   file ──► looks, stores its bytes ──► order ─┐
- *   file ──► …                       ──► order ─┼─► all that are still under way wait here ──► one entry ──► an outcome for each
- *   file ──► refused, or unchanged              ┘
- */
 export class BatchProposer implements SharedProposer {
   readonly #replication: Pick<Replication, "catalog" | "propose">;
   readonly #idempotency: BatchIdempotency | undefined;
   #inFlight = 0;
   #queue: QueuedProposal[] = [];
 
-  /** `commands`: where the request may be repeated. */
+  /** `idempotency` is set if the client may retry the request. */
   constructor(replication: Pick<Replication, "catalog" | "propose">, idempotency: BatchIdempotency | undefined) {
     this.#replication = replication;
     this.#idempotency = idempotency;
   }
 
-  /** Does the work for one file, which may order commands meanwhile. */
+  /** Runs the work for one file, which counts as in flight until then. The work may call `propose`. */
   async track<T>(work: () => Promise<T>): Promise<T> {
     this.#inFlight += 1;
     try {
@@ -57,7 +59,7 @@ export class BatchProposer implements SharedProposer {
     }
   }
 
-  /** As `Replication.propose`. */
+  /** Like `Replication.propose`. */
   readonly propose = async (proposal: FileProposal): Promise<Outcome> => {
     const sizeBytes = checkedCommandBytes(proposal, maxBytes);
     const queued = { proposal, sizeBytes, ...Promise.withResolvers<Outcome>() };
@@ -66,7 +68,7 @@ export class BatchProposer implements SharedProposer {
     return await queued.promise;
   };
 
-  /** As `Replication.proposeAll`. */
+  /** Like `Replication.proposeAll`. */
   readonly proposeAll = (proposals: readonly FileProposal[]): Promise<readonly ProposalResult[]> =>
     Promise.all(proposals.map((proposal) => this.propose(proposal).catch(asExpectedError)));
 
@@ -77,7 +79,7 @@ export class BatchProposer implements SharedProposer {
     void this.#send(queued);
   }
 
-  /** One entry after the other, so that those of a repeated request are found without gaps. */
+  /** Proposes the entries one at a time, so that a retry finds their ids without gaps. */
   async #send(queued: readonly QueuedProposal[]): Promise<void> {
     for (let from = 0; from < queued.length; ) {
       const chunk = queued.slice(from, endOfBatch(queued, from));
@@ -91,9 +93,9 @@ export class BatchProposer implements SharedProposer {
     }
   }
 
-  /** What fits into one entry, and waits for no other: an outcome for each. */
+  /** Proposes commands that fit into one entry, without waiting for other files. Returns an outcome for each. */
   async proposeBatch(proposals: readonly FileProposal[]): Promise<readonly Outcome[]> {
-    // Whether a file was changed before is told by its batch.
+    // The batch's stored response covers all its files, so the individual commands store none.
     const commands = proposals.map(({ requester: _, storesResponse: __, ...command }) => command as FileCommand);
     const isAborted = () => proposals.every(({ requester }) => requester?.isAborted?.() === true);
     const batch = { type: "batch", commands } as const;
@@ -109,8 +111,8 @@ export class BatchProposer implements SharedProposer {
   }
 
   /**
-   * A slow majority holds the client up, and refuses none of its files. Undefined: the answer to the batch was lost, and this command was
-   * refused in it, for a reason that is not known.
+   * Retries on `no-quorum`, so that a slow majority delays the client instead of failing its files. An outcome is
+   * undefined if the batch's response was lost and that command was refused for an unknown reason.
    */
   async #proposeUntilDecided(batch: BatchProposal, id: CommandId): Promise<readonly (Outcome | undefined)[]> {
     const { catalog } = this.#replication;
@@ -127,16 +129,17 @@ export class BatchProposer implements SharedProposer {
   }
 }
 
-/** @throws {DepositoError} `no-quorum`: the batch of this id was another one */
+/** @throws {DepositoError} `no-quorum`: a different batch was decided under this id */
 function outcomesIn(outcome: Outcome, commands: readonly FileCommand[]): readonly Outcome[] {
-  invariant(outcome.type === "batch", () => `a batch was answered with ${outcome.type}`);
+  invariant(outcome.type === "batch", () => `a batch has the unexpected outcome ${outcome.type}`);
   const { results } = outcome;
   const matches = results.length === commands.length && results.every(({ name }, at) => name === commands[at]?.name);
-  if (!matches) throw new DepositoError("no-quorum", "another node carries the same request out: ask again");
+  if (!matches)
+    throw new DepositoError("no-quorum", "another node is processing the same request concurrently; retry the request");
   return results.map((result) => result.outcome);
 }
 
-/** Where the commands end that fit into an entry with the one at `from`. */
+/** The exclusive end index of the commands that fit into one entry, starting at `from`. */
 function endOfBatch(queued: readonly QueuedProposal[], from: number): number {
   let bytes = 0;
   let end = from;
@@ -147,7 +150,7 @@ function endOfBatch(queued: readonly QueuedProposal[], from: number): number {
   return end;
 }
 
-/** The outcomes of a batch that was decided at `index`, out of the answers that were kept; undefined for what was refused. */
+/** Rebuilds the outcomes of the batch decided at `index` from its stored response. Undefined for refused commands. */
 function storedOutcomes(
   catalog: CatalogView,
   index: LogIndex,
@@ -162,7 +165,7 @@ function storedOutcomes(
     const record = readFile(catalog, command.clientId, name);
     const isSame = command.type !== "deposit" || record?.blob.sha256 === command.sha256;
     if (record === undefined || !isSame) {
-      const detail = "this request has changed the file, and another one has since";
+      const detail = "this request changed the file, but another request has changed it since";
       return { type: "refused", code: "precondition-failed", detail };
     }
     if (effect === "edited" || effect === "done") return { type: "edited", record };

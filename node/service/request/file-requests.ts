@@ -1,3 +1,5 @@
+/** The deposit and edit requests that the HTTP API and the S3 API pass to the service, and the body of a deposit. */
+
 import type { DigestAlgorithm, Digests } from "../../base/hash/digests.ts";
 import type { BlobId, Sha256 } from "../../base/ids.ts";
 import type { CompletedUpload, Preconditions } from "../../catalog/commands/command-types.ts";
@@ -7,70 +9,79 @@ import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import type { FileExtent } from "../../storage/types.ts";
 import type { RequestContext } from "../types.ts";
 
-/** The bytes of a request, to be read once. */
+/** A request body. It can be read only once. */
 export interface Body extends AsyncIterable<Uint8Array> {
-  /** All of them without waiting, as most small ones come with their request; undefined: nothing was read, so iterate. */
+  /**
+   * Returns the whole body if it has already arrived, as most small ones have. If undefined, nothing was consumed:
+   * iterate.
+   */
   takeBuffered?(): Uint8Array | undefined;
-  /** Leaves the digests that the body would compute to its reader, which hashes it anyway. Only before the first chunk. */
+  /** Makes the reader, which hashes the body anyway, compute the body's digests. Call it before the first chunk. */
   delegateDigests?(): DelegatedDigests;
 }
 
 export interface DelegatedDigests {
   readonly algorithms: readonly DigestAlgorithm[];
-  /** Must be called after the last chunk, before anything is kept. @throws what the body would have ended with */
+  /**
+   * Must be called after the last chunk, before anything is committed.
+   * @throws the error that the body would have thrown
+   */
   readonly verify: (digests: Digests) => void;
 }
 
-/** What a door passes on of a `PUT /v1/files/{name}`. */
+/** A `PUT /v1/files/{name}`, or any other way to store a file, as the API passes it to the service. */
 export interface DepositRequest extends RequestContext {
   readonly name: FileName;
-  /** The body; ends early with `upload-aborted` when the client goes away, `upload-timeout` when it is silent too long. */
+  /** Throws `upload-aborted` if the client disconnects, and `upload-timeout` if it sends nothing for too long. */
   readonly body: Body;
   /** `Content-Length`; undefined for a chunked body. */
   readonly declaredBytes: number | undefined;
-  /** The file that has these very bytes already: its holders copy their own replicas, and the body is read only where none can. */
+  /** A file with the same bytes. Its holders copy their replicas locally; the body is read only as a fallback. */
   readonly copySource?: FileRecord | undefined;
-  /** The files whose bytes the body joins: their holders link them, and the body is read only where they cannot. Needs a content type. */
+  /**
+   * The files whose concatenation is the body. Their holders link them; the body is read only as a fallback. Requires a
+   * content type.
+   */
   readonly parts?: readonly FileRecord[] | undefined;
-  /** Where the first bytes of the body lie on this node's disk. */
+  /** The local file extent that already holds the first bytes of the body. */
   readonly spool?: FileExtent | undefined;
   /** `Repr-Digest`. */
   readonly declaredSha256: Sha256 | undefined;
   readonly metadata: FileMetadata;
-  /** Attributes that are known only after all bytes have passed; called when the deposit is ordered. */
+  /** Attributes that are known only after the whole body was read. Called when the deposit is proposed. */
   readonly computedAttributes?: (() => FileAttributes) | undefined;
-  /** Gives even identical bytes a new version and time, and replaces all attributes. */
+  /** Creates a new version with a new time even if the bytes are identical, and replaces all attributes. */
   readonly isNewVersion?: true | undefined;
-  /** @throws {DepositoError} `file-not-found`, from the deposit, once that upload has ended */
+  /** The S3 multipart upload that the deposit belongs to. If it has ended, the deposit throws `file-not-found`. */
   readonly completes?: CompletedUpload | undefined;
   readonly preconditions: Preconditions;
-  /** Former versions make no room for it. */
+  /** No noncurrent versions are evicted to make space for this deposit. */
   readonly sparesFormer?: true | undefined;
-  /** It copies a version back: it is a new version in any case, and destroys none. */
+  /** The deposit copies an old version back. It always creates a new version and destroys none. */
   readonly isRevert?: true | undefined;
-  /** It only brings back lost bytes of its own, which a key that only adds may, too. */
+  /** The deposit only restores the lost bytes of its own earlier attempt, which even an add-only key may do. */
   readonly restoresLostBytes?: boolean;
-  /** The client waits before it sends the body (`Expect: 100-continue`), which identical bytes make unnecessary. */
+  /** The client waits before sending the body (`Expect: 100-continue`), so identical bytes need not be sent. */
   readonly expectsContinue: boolean;
-  /** The id for the blob, never used twice; left out: a new one. */
+  /** The id for the new blob, which must never be reused. Default: a random id. */
   readonly blobId?: BlobId;
-  /** Called when the body is wanted, maybe twice; a body that is not wanted is never read. */
+  /** Called when the body is needed, possibly twice. A body that is not needed is never read. */
   requestBody(): void;
 }
 
-/** What a door passes on of a `PATCH /v1/records/{name}`. */
+/** A `PATCH /v1/records/{name}`, as the API passes it to the service. */
 export interface EditRequest extends RequestContext {
   readonly name: FileName;
-  /** What is left out stays; an empty attribute removes the former one. */
+  /** Omitted fields are unchanged. An empty attribute removes the existing one. */
   readonly metadata: FileMetadata;
-  /** Gives even a file that stays as it is a new version and time. */
+  /** Creates a new version with a new time even if nothing else changes. */
   readonly isNewVersion?: true | undefined;
-  /** The file moves there, in the place of one that stands there. */
+  /** Moves the file to this name, replacing any file that has it. */
   readonly newName?: FileName | undefined;
-  /** Refused where a file of the new name is there. */
+  /** Refuses the move if a file with the new name exists. */
   readonly noOverwrite?: true | undefined;
-  /** Called when a move begins to copy the file's bytes, which may take long. */
+  /** Called when a move starts to copy the file's bytes, which may take a long time. */
   readonly onCopy?: (() => void) | undefined;
-  /** Against the record's tag `"v<version>"`. */
+  /** Compared with the record's entity tag, `"v<version>"`. */
   readonly preconditions: Preconditions;
 }

@@ -1,3 +1,8 @@
+/**
+ * A `Grant` is the result of authentication: it states which client a request acts for, and which names and rights it
+ * has. The service's file operations require one. This file also checks credentials against the catalog.
+ */
+
 import { hash, timingSafeEqual } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
@@ -16,20 +21,22 @@ import {
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import type { ChangeListener } from "./audit-changes.ts";
 
-/** What an unknown client's secret is compared with, so that the answer takes as long. */
+/** An unknown client's secret is compared with this hash, so that the response time does not reveal the difference. */
 const dummySecretHash = hashSecret("");
-/** The hash that matched the credentials, so that they are not hashed again while they have it. */
+/**
+ * Caches the hash that each credentials object matched, to avoid hashing the secret again while that hash is current.
+ */
 const matched = new WeakMap<Credentials, Sha256>();
 const tagLength = 10;
 
-/** What opens the files of a client: its own secret, or that of a further key. */
+/** A secret that gives access to a client's files: the client's own, or that of an additional access key. */
 export interface SecretRow extends Pick<ClientRecord, "secretHash" | "sealedSecret"> {
   readonly client: ClientRecord;
-  /** Undefined: the client's own secret, which may do everything. */
+  /** Undefined for the client's own secret, which has all rights. */
   readonly key: AccessKey | undefined;
 }
 
-/** Undefined: there is none of this id, or it has ended. */
+/** Looks up a client id or key id. Undefined if it is unknown, the key has expired, or the client is disabled. */
 export function readSecretRow(catalog: CatalogView, text: string, nowMs: number): SecretRow | undefined {
   const id = parseClientId(text);
   const key = id && readAccessKey(catalog, id);
@@ -40,16 +47,16 @@ export function readSecretRow(catalog: CatalogView, text: string, nowMs: number)
   return { client, key, secretHash, sealedSecret };
 }
 
-/** What a request may do. The verbs of the depot ask for one, and only authentication makes it. */
+/** What a request may do. Only authentication creates a grant. */
 export class Grant {
-  /** As it was when it asked. */
+  /** The client's record at the time of authentication. */
   readonly client: ClientRecord;
   readonly key: AccessKey | undefined;
-  /** Left out by an older node that has authenticated the request. */
+  /** The fingerprint of the secret that was used. Undefined if a node of an older release authenticated the request. */
   readonly provenBy: SecretFingerprint | undefined;
-  /** Of a reader without credentials. */
+  /** Set for a reader without credentials. */
   readonly anonymous: PublicAccess | undefined;
-  /** Hears of each change that is made with this grant, which belongs to one request. */
+  /** Called for each change made with this grant. A grant belongs to a single request. */
   onChange: ChangeListener | undefined;
 
   private constructor(
@@ -67,12 +74,12 @@ export class Grant {
     return this.client.clientId;
   }
 
-  /** What was sent for an id: that of the key, or of the client. */
+  /** The id in the credentials: the access key's id, or else the client's. */
   get keyId(): KeyId {
     return this.key?.keyId ?? this.clientId;
   }
 
-  /** By what this node has applied; undefined: they open nothing. */
+  /** Checks credentials against this node's catalog. Undefined if they are invalid. */
   static of(catalog: CatalogView, credentials: Credentials, nowMs: number): Grant | undefined {
     const row = readSecretRow(catalog, credentials.clientId, nowMs);
     if (row === undefined || matched.get(credentials) !== row.secretHash) {
@@ -84,20 +91,23 @@ export class Grant {
     return new Grant(row, secretFingerprint(row.secretHash));
   }
 
-  /** Of a request that another node has authenticated by this id; the log checks `provenBy`. */
+  /** The grant for a request that another node has authenticated with `keyId`. The log checks `provenBy`. */
   static forwarded(catalog: CatalogView, keyId: KeyId, provenBy: SecretFingerprint | undefined): Grant | undefined {
     const key = readAccessKey(catalog, keyId);
     const client = readClient(catalog, key?.clientId ?? keyId);
     return client && new Grant({ client, key }, provenBy);
   }
 
-  /** What everyone may do under a public name; undefined: no folder has it. */
+  /** The grant for anonymous access under a public name. Undefined if no folder has that name. */
   static ofAnonymous(catalog: CatalogView, name: PublicName): Grant | undefined {
     const found = publicAccess(catalog, name);
     return found && new Grant({ client: found.client, key: undefined }, undefined, found.access);
   }
 
-  /** That of the client's own secret: for what its settings say of a request, never for what the request asks. */
+  /**
+   * A grant with the client's full rights. Use it to read settings that apply to a request, never to perform the
+   * request.
+   */
   ofClient(): Grant {
     if (this.key === undefined && this.anonymous === undefined) return this;
     const grant = new Grant({ client: this.client, key: undefined }, this.provenBy);
@@ -105,7 +115,7 @@ export class Grant {
     return grant;
   }
 
-  /** Whether it would be given again. */
+  /** Whether authenticating again would still yield this grant. */
   isValid(catalog: CatalogView, nowMs: number): boolean {
     if (this.anonymous !== undefined)
       return isDeepStrictEqual(publicAccess(catalog, this.anonymous.name)?.access, this.anonymous);
@@ -113,7 +123,7 @@ export class Grant {
     return readSecretRow(catalog, this.keyId, nowMs)?.secretHash === secretHash;
   }
 
-  /** Whether it may do all that the client may. */
+  /** Whether the grant has all the rights of the client. */
   get hasFullAccess(): boolean {
     return this.anonymous === undefined && (this.key === undefined || isFullAccess(this.key));
   }
@@ -123,30 +133,30 @@ export class Grant {
     return this.key === undefined || rights.indexOf(right) <= rights.indexOf(this.key.can);
   }
 
-  /** What the names begin with that it opens; empty: all. */
+  /** The name prefix that the grant is limited to; empty if there is no limit. */
   get folder(): string {
     return this.anonymous?.folder ?? this.key?.folder ?? "";
   }
 
-  /** Whether a name, or the beginning of names, is open to it. Of hidden files a limited key has only its own. */
+  /** Whether the grant gives access to a name or prefix. Among hidden files, a limited key can access only its own. */
   covers(name: string): boolean {
     if (!isHidden(name) || this.anonymous !== undefined) return name.startsWith(this.folder);
     return this.tag === "" || name.includes(`/${this.tag}`);
   }
 
-  /** The same of a file that is there. */
+  /** Like `covers`, for an existing file. Also checks that an anonymous reader may read it. */
   coversFile(file: FileRecord): boolean {
     return this.covers(file.name) && (this.anonymous === undefined || mayRead(this.anonymous, file));
   }
 
-  /** What the names of its own hidden files have behind a `/`; empty: it has those of the whole client. */
+  /** Marks a limited key's own hidden files: their names contain `/` and this tag. Empty with full access. */
   get tag(): string {
     return this.hasFullAccess ? "" : this.keyId.replaceAll("-", "").slice(0, tagLength);
   }
 
   /**
-   * The beginning of the names below `prefix` that are open to it; undefined: none are. Every list starts here, so no
-   * client's prefix reaches hidden names, or the suffix behind the NUL in that of a noncurrent version.
+   * Narrows `prefix` to the names that the grant may list; undefined if there are none. Every listing calls this, so a
+   * client's prefix can never reach hidden names, or the suffix after the NUL in a noncurrent version's name.
    */
   narrowPrefix(prefix: string): string | undefined {
     if (isHidden(prefix) || prefix.includes("\0")) return undefined;
@@ -157,7 +167,7 @@ export class Grant {
   }
 }
 
-/** What the log will find out about the key that proved a command. */
+/** The limits that the log will derive from the key behind a command, for checks made before proposing. */
 export function actorOf(grant: Grant): Actor {
   return { isLimited: !grant.hasFullAccess, mayOnlyAdd: !grant.may("write") };
 }
@@ -166,7 +176,7 @@ export function hashSecret(secret: string): Sha256 {
   return hash("sha256", secret) as Sha256;
 }
 
-/** A client's id and secret. Checking the same object again costs less. */
+/** A client's id and secret. Checking the same object a second time is cheaper. */
 export interface Credentials {
   readonly clientId: string;
   readonly secret: string;

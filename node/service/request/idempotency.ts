@@ -1,3 +1,8 @@
+/**
+ * Makes a request for one file or setting idempotent. It derives the request's command ids from its idempotency key, so
+ * a retry on any node produces the same ids and finds the stored response in the catalog.
+ */
+
 import { hash } from "node:crypto";
 import { DepositoError } from "../../base/errors.ts";
 import type { CommandId, LogIndex, Sha256 } from "../../base/ids.ts";
@@ -10,62 +15,62 @@ import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Grant } from "./grant.ts";
 
-/** Identifies a request that a client may repeat at any node. */
+/** Identifies a request that a client may retry on any node. */
 export interface RequestIdentity {
   readonly grant: Grant;
-  /** Of the file or the folder; the id of a key that is removed. */
+  /** The name of the file or folder, or the id of the access key to remove. */
   readonly name: FileName;
-  /** Requests with different verbs are different ones. */
+  /** Requests with different operations are distinct, even if they share a key. */
   readonly operation: "deposit" | "edit" | "remove" | "remove-key" | "set";
   /** `Idempotency-Key`, as the client chose it. */
   readonly key: string;
-  /** A refused request is decided anew when it is repeated. */
+  /** A retry of a refused request is decided again instead of getting the stored refusal. */
   readonly retriesRefusals?: true;
-  /** The key never comes with other bytes, because it is of one upload alone. */
+  /** The key belongs to a single upload, so it always comes with the same bytes. */
   readonly impliesSameBytes?: true;
-  /** The key may come with other bytes, which make another request of it. */
+  /** The key may be reused with different bytes, and then identifies a different request. */
   readonly isIdentifiedByBytes?: true;
-  /** What else it says, such as its conditions. With another text the key came with another request. */
+  /** The request's other parameters, such as its preconditions. A different value means that the key was reused. */
   readonly fingerprint?: string | undefined;
   /**
-   * Where programs may share a key by accident, and say whether they repeat a request: a first attempt is never the
-   * repetition of another one. Left out: the key proves it.
+   * Set for clients that may share a key by accident but mark their retries. A first attempt is never treated as a
+   * retry. If omitted, the key alone identifies a retry.
    */
   readonly attempt?: "first" | "later";
 }
 
-/** The first bytes of an id tell the key; the others may tell what else the request says. */
+/** The first bytes of a command id are derived from the key. The rest may be derived from the fingerprint. */
 const keyPrefixBytes = 12;
-/** So many equal requests with one key are told apart; those beyond them are carried out, and cannot be repeated. */
+/** How many identical requests with one key can be told apart. Further ones are executed, but are not idempotent. */
 const maxOccurrences = 64;
 
-/** `first`: the record as the first answer had it, where the bytes were lost since, and stored again. */
+/** `first` is the record in the first response. It is set if the bytes were later lost and stored again. */
 export type StoredResponse = FinalOutcome & { readonly first?: FileRecord };
 
 /**
- * The ids of the commands that one request orders, the same at every node. Most requests order one. The next is ordered
- * only if the former has changed nothing, so the last one that the catalog remembers has the result of the request.
+ * The sequence of command ids for one request. Most requests propose one command. A further command is proposed only if
+ * the previous one changed nothing, so the last command that the catalog remembers holds the request's result.
  */
 export class RequestIdempotency {
   readonly #request: RequestIdentity;
   readonly #ids: CommandId[] = [];
   #count = 0;
   #sha256: Sha256 | undefined;
-  /** Which of the equal requests with this key it is, from 0; a repeated one is the last. Undefined: not known yet. */
+  /** This request's index among identical requests with the same key; a retry takes the last. Undefined until known. */
   #occurrence: number | undefined;
-  /** Whether the ids tell what else the request says. */
+  /** Whether the ids include the fingerprint. */
   #idsHaveFingerprint = false;
 
   constructor(request: RequestIdentity) {
     this.#request = request;
   }
 
-  /** Whether a deposit that was carried out before is known to have brought the same bytes. */
+  /** Whether an earlier deposit with these ids is known to have had the same bytes. */
   get impliesSameBytes(): boolean {
     return this.#request.impliesSameBytes === true || this.#sha256 !== undefined;
   }
 
-  /** Whether only its bytes tell which request it is. */
+  /** Whether the request cannot be identified until the digest of its body is known. */
   get needsDigest(): boolean {
     return this.#request.isIdentifiedByBytes === true && this.#sha256 === undefined;
   }
@@ -74,20 +79,20 @@ export class RequestIdempotency {
     return this.#request.attempt === "first";
   }
 
-  /** The digest of the bytes, as soon as it is known. */
+  /** Call this as soon as the body's digest is known. */
   setDigest(sha256: Sha256): void {
     if (this.needsDigest) this.#sha256 = sha256;
   }
 
-  /** Undefined: there are too many of its kind. */
+  /** The id for the next command. Undefined if there are too many identical requests. */
   next(): CommandId | undefined {
     return this.#occurrence === maxOccurrences ? undefined : this.#idAt(this.#count++);
   }
 
   /**
-   * The former answer to the request; undefined if it was not carried out, or if that does not show yet. Call it behind
-   * the read barrier; `next` continues from there.
-   * @throws {DepositoError} `precondition-failed`: the key came with something else before
+   * The stored response to this request. Undefined if the request has not been executed, or cannot be identified yet.
+   * Call it after the read barrier. `next` then continues after the last id found.
+   * @throws {DepositoError} `precondition-failed`: the key was used for a different request
    */
   storedResponse(catalog: CatalogView): StoredResponse | undefined {
     if (this.needsDigest) return undefined;
@@ -103,14 +108,17 @@ export class RequestIdempotency {
         clientId: this.#request.grant.clientId,
         name: this.#request.name,
       });
-      // A deposit is ordered again where its bytes were lost, and stays what it was to its client, also if another one has followed.
+      // A deposit is proposed again if its bytes were lost. Its client still gets the original outcome, even if another
+      // deposit has followed.
       if (response?.type !== "deposited") response = next;
       else if (next?.type === "deposited")
         response = { ...next, how: response.how, first: response.first ?? response.record };
     }
   }
 
-  /** Nodes of a former release would not find ids that tell more than the key. */
+  /**
+   * Ids include the fingerprint only if the cluster's level allows it, because older releases would not find such ids.
+   */
   #checkLevel(catalog: CatalogView): void {
     if (this.#idsHaveFingerprint || this.#request.fingerprint === undefined) return;
     this.#idsHaveFingerprint = hasFeature(readLevel(catalog), "requestFingerprints");
@@ -121,10 +129,10 @@ export class RequestIdempotency {
     const id = this.#idAt(at);
     if (!this.#idsHaveFingerprint) return indexOfCommand(catalog, id);
     const found = findCommandByPrefix(catalog, id, keyPrefixBytes);
-    // Those that were ordered before the group had that level tell only the key.
+    // Commands proposed before the cluster reached that level have ids without the fingerprint.
     if (found === undefined || found.id === id || found.id === this.#makeId(at, this.#occurrence, undefined))
       return found?.index;
-    throw idempotencyKeyReused("another request, with other conditions, was made with it");
+    throw idempotencyKeyReused("already used for a request with different conditions");
   }
 
   #findOccurrence(catalog: CatalogView): number {
@@ -143,7 +151,7 @@ export class RequestIdempotency {
     return this.#ids[at];
   }
 
-  /** Includes who asks, so that no client, and no key of one, can name or guess a command of another. */
+  /** The id includes the requester's key id, so no client or access key can produce or guess another's command id. */
   #makeId(at: number, occurrence: number | undefined, fingerprint?: string): CommandId {
     const { grant, name, operation, key } = this.#request;
     const suffix = occurrence === undefined ? [] : [occurrence, this.#sha256];
@@ -154,7 +162,7 @@ export class RequestIdempotency {
   }
 }
 
-/** Most requests have the same conditions as the one before. */
+/** A one-entry cache: most requests have the same fingerprint as the previous one. */
 let lastDigest: { readonly text: string; readonly digest: Buffer } | undefined;
 
 function digestOf(text: string): Buffer {
@@ -162,7 +170,7 @@ function digestOf(text: string): Buffer {
   return lastDigest.digest;
 }
 
-/** The error for a key that came with another request before. */
+/** The error for an idempotency key that was already used for a different request. */
 export function idempotencyKeyReused(what: string): DepositoError {
-  return new DepositoError("precondition-failed", `Idempotency-Key: ${what}; make a new key for this one`);
+  return new DepositoError("precondition-failed", `Idempotency-Key: ${what}; use a new key for this request`);
 }

@@ -1,6 +1,7 @@
 /**
- * What a grant allows, for every door alike. Reads ask `Grant.covers` (`read-record.ts`), lists `Grant.within`; a name that is
- * not open to a key looks like one without a file. Changes of a key that was removed meanwhile are refused by the log.
+ * Checks whether a grant allows a deposit, edit or removal, in the same way for both APIs. Reads use `Grant.covers`
+ * (`read-record.ts`) and listings use `Grant.narrowPrefix`; a name outside the key's folder looks like a missing file.
+ * If a key is removed while its request is in flight, the log refuses the change.
  */
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { Command } from "../../catalog/commands/command-types.ts";
@@ -23,7 +24,8 @@ export function requireDeposit(grant: Grant, name: FileName): void {
 }
 
 /**
- * The deposit as it may be carried out: of a key that only adds, the log refuses it where a file stands, or former versions would have to go.
+ * Restricts a deposit to the key's rights. For an add-only key, it makes the log refuse the deposit if the file exists
+ * or if noncurrent versions would have to be evicted.
  * @throws {DepositoError} `forbidden`
  */
 function restrictDeposit<Request extends Deposit>(request: Request): Request {
@@ -35,7 +37,7 @@ function restrictDeposit<Request extends Deposit>(request: Request): Request {
   return { ...restricted, preconditions: { ...preconditions, ifNoneMatch: { type: "any" } } };
 }
 
-/** Carries out a deposit as far as it is allowed. */
+/** Runs a deposit with the restrictions of its key, and rewords the errors that those restrictions cause. */
 export async function withDepositPermissions<Request extends Deposit, Value>(
   request: Request,
   deposit: (allowed: Request) => Promise<Value>,
@@ -46,23 +48,23 @@ export async function withDepositPermissions<Request extends Deposit, Value>(
   } catch (error) {
     const hasClientCondition =
       request.preconditions.ifMatch !== undefined || request.preconditions.ifNoneMatch !== undefined;
-    // An `Idempotency-Key` that came with another request is refused by the same code.
+    // A reused `Idempotency-Key` is refused with the same code, so check the message too.
     const nameExists = hasCode(error, "precondition-failed") && error.message.startsWith("If-None-Match");
     if (allowed === request || hasClientCondition || !nameExists) throw redactQuotaError(request.grant, error);
     throw new DepositoError("precondition-failed", addOnlyMessage, { cause: error });
   }
 }
 
-/** The refusal by a quota says how much all files of the client take, which a key for a folder does not hear. */
+/** A quota error reveals the total size of the client's files. This hides it from a key that is limited to a folder. */
 export function redactQuotaError({ client, folder }: Grant, error: unknown): unknown {
   if (folder === "" || client.quotaBytes === undefined || !hasCode(error, "not-enough-space")) return error;
-  return new DepositoError("not-enough-space", "the nodes, or the client's quota, have no room for it");
+  return new DepositoError("not-enough-space", "not enough space on the nodes or in the client's quota");
 }
 
 /** @throws {DepositoError} `file-not-found`, `forbidden` */
 export function requireWrite(grant: Grant, name: FileName): void {
   if (!grant.covers(name)) throw fileNotFound();
-  // What a door keeps for an upload of this key goes with the upload.
+  // A key that may upload may also change the hidden files that the API keeps for its uploads.
   if (!grant.may(isHidden(name) ? "add" : "write"))
     throw forbidden(grant.may("add") ? "only add new files" : "only read");
 }
@@ -73,7 +75,7 @@ export function requireWrite(grant: Grant, name: FileName): void {
  */
 const resticLock = /(?:^|\/)locks\/([0-9a-f]{64})$/;
 
-/** Checks a deletion by its name; `removalLimits` checks the rest. @throws likewise */
+/** Checks a removal by name only; `removalLimits` checks the rest. @throws as `requireWrite` */
 export function requireRemoval(grant: Grant, name: FileName): void {
   if (!grant.may("add") || !grant.covers(name) || !resticLock.test(name)) requireWrite(grant, name);
 }
@@ -81,7 +83,7 @@ export function requireRemoval(grant: Grant, name: FileName): void {
 /**
  * The fields that limit a `remove` command to what the key may delete. For an add-only key the log deletes only the
  * version whose bytes were checked here, and no noncurrent version with it.
- * @throws likewise
+ * @throws as `requireWrite`
  */
 export async function removalLimits(
   catalog: CatalogView,
@@ -97,7 +99,7 @@ export async function removalLimits(
   return { blobId: file.blob.blobId, sparesFormer: true };
 }
 
-/** A file leaves no folder of a key, and comes into none. An edit that says nothing only reads. @throws likewise */
+/** A key may not move a file into or out of its folder. An empty edit counts as a read. @throws as `requireWrite` */
 export function requireEdit({ grant, name, newName, metadata, isNewVersion }: EditRequest): void {
   const hasChanges = [newName, isNewVersion, ...Object.values(metadata)].some((value) => value !== undefined);
   if (!hasChanges && grant.covers(name)) return;
@@ -105,7 +107,7 @@ export function requireEdit({ grant, name, newName, metadata, isNewVersion }: Ed
   if (newName !== undefined && !grant.covers(newName)) throw forbidden(`move files only in ${grant.folder}`);
 }
 
-/** What a limited key may not do, as it is told. @throws {DepositoError} `forbidden` */
+/** Refuses a limited key. `action` names the attempted action in the message. @throws {DepositoError} `forbidden` */
 export function requireFullAccess(grant: Grant, action: string): void {
   if (!grant.hasFullAccess) throw forbidden(`not ${action}: use the client's own secret`);
 }

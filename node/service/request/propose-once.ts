@@ -1,3 +1,8 @@
+/**
+ * Proposes idempotent changes that consist of one command and involve no file: folder settings, the removal of an
+ * access key, and membership changes. Changes to files use `run-change.ts` instead.
+ */
+
 import { hash } from "node:crypto";
 import type { CommandId } from "../../base/ids.ts";
 import type { FolderCommand } from "../../catalog/apply/decide-folders.ts";
@@ -15,27 +20,30 @@ import type { Grant } from "./grant.ts";
 import type { RequestIdempotency } from "./idempotency.ts";
 import { proposeAs } from "./propose.ts";
 
-/** A change of what a client has besides files. */
+/** A change to a client's settings or keys. */
 type SettingCommand = FolderCommand | CommandOf<"replace-rules" | "remove-key">;
 export type SettingContext = Partial<Pick<RequestContext, "isAborted" | "idempotency">>;
 export type MemberCommand = Extract<Command, { readonly type: "add-member" | "remove-member" | "drain-member" }>;
 
-/** What became of a request that may be repeated, and the id under which it is ordered next. */
+/** Provides the stored response of a retried request, and the id for its next command. */
 type Idempotency = Pick<RequestIdempotency, "storedResponse" | "next">;
 
-/** An operator's request for a change of the members. */
+/** The context of an operator's membership change. */
 export interface MembershipContext extends Pick<Requester, "isAborted"> {
-  /** `Idempotency-Key`: with the same one the request counts once. */
+  /** `Idempotency-Key`: requests with the same key take effect only once. */
   readonly key?: string | undefined;
 }
 
-/** The id of the only command of a request, the same wherever it is sent again; undefined without a key. `fingerprint`: what makes another request of it. */
+/**
+ * The id for a request that has a single command, identical on every node. Undefined without a key. `fingerprint` holds
+ * the values that distinguish the request from others with the same key.
+ */
 export function commandIdFor(key: string | undefined, ...fingerprint: readonly unknown[]): CommandId | undefined {
   if (key === undefined) return undefined;
   return uuidFrom(hash("sha256", JSON.stringify([key, ...fingerprint]), "buffer")) as CommandId;
 }
 
-/** The commands of an operator's change of the members, which no client's grant names. Each refusal has used up one id. */
+/** The idempotency of an operator's membership change, which has no grant. Each refused attempt uses up one id. */
 export function memberChangeIdempotency(key: string, fingerprint: readonly unknown[]): Idempotency {
   let id: CommandId | undefined;
   return {
@@ -53,8 +61,9 @@ export function memberChangeIdempotency(key: string, fingerprint: readonly unkno
 }
 
 /**
- * Orders it. Where the request may be repeated it counts once, whatever other requests have set since; one that was refused is decided
- * anew. Call it behind the read barrier. @throws {DepositoError} `precondition-failed`: its key came with something else before
+ * Proposes the command, unless an earlier attempt of the request has succeeded. A retry therefore never undoes later
+ * changes. A refused request is decided again. Call it after the read barrier.
+ * @throws {DepositoError} `precondition-failed`: the idempotency key was used for a different request
  */
 export async function proposeOnce(
   replication: Pick<Replication, "catalog" | "propose">,
@@ -70,7 +79,7 @@ export async function proposeOnce(
   return await (grant === "operator" ? replication.propose(proposal) : proposeAs(grant, replication, proposal));
 }
 
-/** The same where a refusal is an error. */
+/** Like `proposeOnce`, but throws a refusal as an error. */
 export async function proposeSetting(
   replication: Pick<Replication, "catalog" | "propose">,
   command: SettingCommand,

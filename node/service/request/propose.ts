@@ -1,4 +1,7 @@
-/** Every change that a client requests is proposed here, so that the log checks its credentials and the audit log hears of it. */
+/**
+ * The gateway from client requests to the replicated log. Every change that a client requests is proposed here, so that
+ * the log can check its credentials and the audit log records it.
+ */
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import type { Command, FileCommand } from "../../catalog/commands/command-types.ts";
 import type { Outcome } from "../../catalog/model/types.ts";
@@ -9,12 +12,15 @@ import type { Grant } from "./grant.ts";
 
 type Proposer = Pick<Replication, "propose">;
 
-/** The log refuses the command once the grant's secret was replaced. @throws {DepositoError} as `Replication.propose` */
+/**
+ * Proposes on behalf of a client. The log refuses the command if the grant's secret has been replaced.
+ * @throws {DepositoError} as `Replication.propose`
+ */
 export function proposeAs(grant: Grant, target: Proposer, proposal: ProposalRequest): Promise<Outcome> {
   return proposeAudited(grant.onChange, target, { ...proposal, provenBy: grant.provenBy } as ProposalRequest);
 }
 
-/** The same for commands that fit into one entry: an outcome for each. */
+/** Like `proposeAs`, for several commands that fit into one entry. Returns an outcome for each. */
 export async function proposeAllAs(
   grant: Grant,
   batch: Pick<BatchProposer, "proposeBatch">,
@@ -31,7 +37,7 @@ export async function proposeAllAs(
   return results;
 }
 
-/** For a command that has its credentials already, or an operator's, which has none. */
+/** Proposes and audits a command that already carries its credentials, or an operator's command, which has none. */
 export async function proposeAudited(
   onChange: ChangeListener | undefined,
   target: Proposer,
@@ -43,7 +49,7 @@ export async function proposeAudited(
   return result;
 }
 
-/** The same for the commands of several requests, with one promise: `listeners` are theirs, in the same order. */
+/** Like `proposeAudited`, for the commands of several requests. `listeners[i]` belongs to `proposals[i]`. */
 export async function proposeEachAudited(
   listeners: readonly (ChangeListener | undefined)[],
   target: Pick<Replication, "proposeAll">,
@@ -55,11 +61,12 @@ export async function proposeEachAudited(
   return results;
 }
 
-/** Tells the audit log what a command has changed, or may have. */
+/** Reports to the audit log what a command has changed, or may have changed. */
 function reportChanges(onChange: ChangeListener | undefined, command: Command, result: ProposalResult): void {
   if (onChange === undefined) return;
   const isCertain = !(result instanceof DepositoError);
-  // The command may have reached the leader before its client left or its time ran out.
+  // After these two errors the command may still be applied: it may have reached the leader before the timeout or
+  // disconnect.
   if (!isCertain && result.code !== "no-quorum" && result.code !== "upload-aborted") return;
   for (const change of changesOf(command, isCertain ? result : undefined)) onChange(change, isCertain);
 }

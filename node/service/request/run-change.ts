@@ -1,9 +1,12 @@
 /**
- * The path of every change of one file. The coordinator works from its own catalog, which may be stale, and only the log decides:
+ * The control flow shared by all changes to one file, such as a deposit, edit or removal. The coordinator (the node
+ * that received the request) works optimistically from its own catalog, which may be stale. Only the log decides.
  *
  *   read the local catalog ──► prepare (store bytes) ──► propose, with all conditions ──► outcome
  *        ▲     └─ a refusal or a stored response found here may be stale
- *        └────────── read barrier, and once more ◄──┘
+ *        └────────── read barrier, then try again ◄──┘
+ *
+ * The read barrier waits until this node has applied every change that was acknowledged before the request arrived.
  */
 import { DepositoError, type ErrorCode, hasCode } from "../../base/errors.ts";
 import type { CommandOf, Preconditions } from "../../catalog/commands/command-types.ts";
@@ -19,14 +22,14 @@ import type { RequestContext } from "../types.ts";
 import type { StoredResponse } from "./idempotency.ts";
 import { proposeAudited } from "./propose.ts";
 
-/** A change of one file, as it is written into the log. */
+/** A change to one file, as it is written to the log. */
 type ChangeCommand = CommandOf<"deposit" | "edit" | "remove" | "restore">;
 export type ChangeProposal = ChangeCommand & Pick<ProposalRequest, "requester">;
 type ChangeContext = RequestContext & { readonly preconditions: Preconditions };
-/** The answer to a request that was carried out. */
+/** The stored response to a request that succeeded. */
 export type StoredSuccess = Exclude<StoredResponse, { readonly type: "refused" }>;
 
-/** Whether a request may rely on this node's catalog, which may be out of date until the read barrier is passed. */
+/** Tracks whether a request may rely on this node's catalog, which may be stale until the read barrier is passed. */
 export class ReadConsistency {
   #confirm: RequestContext["confirm"];
 
@@ -38,13 +41,16 @@ export class ReadConsistency {
     return this.#confirm === undefined;
   }
 
-  /** Passes the read barrier if that is still to be done. @throws {DepositoError} `unauthenticated`, `no-quorum`, … */
+  /**
+   * Passes the read barrier unless the request already has.
+   * @throws {DepositoError} `unauthenticated`, `no-quorum`, …
+   */
   async confirm(): Promise<void> {
     await this.#confirm?.();
     this.#confirm = undefined;
   }
 
-  /** The log has decided, so this node has applied everything that was acknowledged before the request came. */
+  /** Call this once the log has decided the request's command: that gives the same guarantee as the read barrier. */
   markFresh(): void {
     this.#confirm = undefined;
   }
@@ -53,20 +59,20 @@ export class ReadConsistency {
 export interface ChangeSteps<T> {
   /** Whether to pass the read barrier before the first attempt. */
   readonly needsBarrier?: boolean;
-  /** The response to a retry of a request that was done; undefined if it has to be done again. */
+  /** Builds the response to a retry of a successful request. Returns undefined if the request must run again. */
   readonly replay: (stored: StoredSuccess) => T | undefined | Promise<T | undefined>;
-  /** `stored`: set if it was done before. */
+  /** Runs the request once. `stored` is set if an earlier attempt succeeded, but `replay` returned undefined. */
   readonly attempt: (consistency: ReadConsistency, stored: StoredSuccess | undefined) => Promise<T>;
 }
 
-/** The log has decided another command of the request, so nothing was ordered here. */
+/** The log has already decided another command of the same request, so this attempt has had no effect. */
 export class DecidedElsewhereError extends DepositoError {
   constructor() {
-    super("no-quorum", "another node has carried this request out: ask again");
+    super("no-quorum", "another node has processed the same request concurrently; retry the request");
   }
 }
 
-/** Refusals that a newer catalog may take back. */
+/** Refusals that may be caused by a stale catalog. */
 const staleRefusals: readonly ErrorCode[] = [
   "unauthenticated",
   "precondition-failed",
@@ -76,7 +82,10 @@ const staleRefusals: readonly ErrorCode[] = [
   "not-enough-space",
 ];
 
-/** Does a request, or answers a retry like the first attempt. @throws {DepositoError} what the steps throw, and a stored refusal */
+/**
+ * Runs a change, or replays the stored response if the request is a retry.
+ * @throws {DepositoError} errors of the steps, or a stored refusal
+ */
 export async function runChange<T>(
   { catalog }: Pick<Replication, "catalog">,
   context: ChangeContext,
@@ -84,7 +93,8 @@ export async function runChange<T>(
 ): Promise<T> {
   const { idempotency } = context;
   const consistency = new ReadConsistency(context);
-  // Older releases would store a refusal that came of a stale read, and the ids of a request depend on the cluster's level.
+  // Older releases would store a refusal caused by a stale read, and a request's command ids depend on the cluster's
+  // level.
   if (needsBarrier || (idempotency !== undefined && !hasFeature(readLevel(catalog), "retryStaleRefusals")))
     await consistency.confirm();
   for (;;) {
@@ -96,7 +106,7 @@ export async function runChange<T>(
       try {
         return await attempt(consistency, stored);
       } catch (error) {
-        // It may have been done all the same, here or through another node.
+        // The request may have succeeded despite the error, through this node or another.
         const mayBeDone = hasCode(error, "no-quorum") || hasCode(error, "precondition-failed");
         const storedSince =
           mayBeDone && idempotency?.storedResponse(catalog) && (await readStoredSuccess(catalog, context, consistency));
@@ -106,7 +116,7 @@ export async function runChange<T>(
       }
     } catch (error) {
       const mayBeStale = error instanceof DecidedElsewhereError || staleRefusals.some((code) => hasCode(error, code));
-      // A barrier on the way may have brought a stored response that the first read did not see.
+      // A barrier passed during the attempt may have revealed a stored response that the first read missed.
       const isFinal = idempotency === undefined ? consistency.isFresh : startedFresh;
       if (isFinal || !mayBeStale) throw error;
     }
@@ -114,7 +124,7 @@ export async function runChange<T>(
   }
 }
 
-/** Reads it behind the read barrier. @throws {DepositoError} the stored refusal */
+/** Reads the stored response after passing the read barrier. @throws {DepositoError} the stored refusal */
 async function readStoredSuccess(
   catalog: CatalogView,
   { idempotency, preconditions }: ChangeContext,
@@ -123,7 +133,7 @@ async function readStoredSuccess(
   await consistency.confirm();
   const response = idempotency?.storedResponse(catalog);
   if (response?.type !== "refused") return response;
-  // Only a condition that a coordinator added can have failed, and it did not get to its second attempt.
+  // The client set no precondition, so a coordinator added the one that failed and never made its second attempt.
   if (response.code === "precondition-failed" && isUnconditional(preconditions)) return undefined;
   throw refusalError(response);
 }
@@ -145,8 +155,9 @@ export async function proposeChange(
 }
 
 /**
- * The next command of a request, with its id and credentials.
- * @throws {DepositoError} `no-quorum` if the request was decided meanwhile, since the outcome of this command would never be seen.
+ * Adds the command id and the credentials to the next command of a request.
+ * @throws {DepositoError} `no-quorum` if the request was decided in the meantime, because this command's outcome would
+ * never arrive.
  */
 export function buildProposal(
   catalog: CatalogView,
@@ -168,7 +179,10 @@ export function buildProposal(
   };
 }
 
-/** Takes the result of a proposal. @throws {DepositoError} its error; `no-quorum` if the outcome is another command's. */
+/**
+ * Returns the outcome of a proposal.
+ * @throws {DepositoError} the proposal's error; `no-quorum` if the outcome belongs to another command.
+ */
 export function checkOutcome(
   proposal: ChangeProposal,
   result: ProposalResult,
@@ -176,7 +190,8 @@ export function checkOutcome(
   consistency: ReadConsistency,
 ): Outcome {
   if (result instanceof DepositoError) throw result;
-  // A command with a given id may have been decided long ago, so its outcome says nothing about the present.
+  // A command with an explicit id may have been decided long ago, so its outcome does not prove that the catalog is
+  // fresh.
   if (proposal.requester?.id === undefined && !isStaleRefusal(result, context.preconditions)) consistency.markFresh();
   if (!matchesCommand(result, proposal)) throw new DecidedElsewhereError();
   return result;
@@ -186,14 +201,17 @@ function commandForLevel(level: number, command: ChangeCommand): ChangeCommand {
   return command.type === "remove" || command.type === "restore" ? command : metadataForLevel(level, command);
 }
 
-/** S3 takes away by one change all that it does not say, and names attributes for it that a group may not know yet. */
+/**
+ * Drops the attributes that the cluster's level does not support and that need not be stored. An S3 write names every
+ * attribute that it clears, including ones that the cluster may not know yet.
+ */
 export function metadataForLevel<Metadata extends FileMetadata>(level: number, metadata: Metadata): Metadata {
   return metadata.attributes === undefined
     ? metadata
     : { ...metadata, attributes: withoutUnsupported(metadata.attributes, level) };
 }
 
-/** Whether the log refused what this node took for granted: that the secret is valid, or what stands under the name. */
+/** Whether the log refuted an assumption of this node: that the secret is valid, or which file has the name. */
 function isStaleRefusal(outcome: Outcome, preconditions: Preconditions): boolean {
   if (outcome.type !== "refused") return false;
   return (
@@ -202,8 +220,8 @@ function isStaleRefusal(outcome: Outcome, preconditions: Preconditions): boolean
 }
 
 /**
- * Whether the outcome fits the command. Two nodes may order different commands for one request: only the first is
- * decided, and both get its outcome.
+ * Whether the outcome fits the command. Two nodes may propose different commands for the same request. Only the first
+ * is decided, and both nodes receive its outcome.
  */
 function matchesCommand(outcome: Outcome, command: ChangeCommand): boolean {
   if (outcome.type === "edited")

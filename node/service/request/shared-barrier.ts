@@ -1,33 +1,37 @@
+/**
+ * Lets requests that arrive close together share one read barrier, the wait that makes a local read linearizable:
+ *
+ *   pass ──► collect requests until the tick ends (1 ms on a busy cluster) ──► barrier ──► all continue
+ *
+ * Each barrier wakes two processes, so on a busy machine fewer barriers leave more time for requests.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 
-/** How long requests on a busy group wait to share a barrier, which takes longer anyway. */
+/** How long requests on a busy cluster wait to share a barrier. The barrier itself takes longer than this. */
 const coalesceMs = 1;
 
 export interface SharedBarrierOptions {
   readonly clock: Clock;
-  /** The read barrier of the group, which costs the same messages for one request and for many. */
+  /** The cluster's read barrier. It costs the same messages for one request as for many. */
   readonly barrier: () => Promise<void>;
 }
 
-/**
- * One read barrier for all requests that come close together:
- *
- *   pass ──► gathering ──the turn ends, or a millisecond on a busy group──► barrier ──► all go on
- *
- * Each barrier wakes two processes, which on a busy machine have more time for requests when there are fewer barriers.
- */
 export class SharedBarrier {
   readonly #options: SharedBarrierOptions;
   #pending: Promise<void> | undefined;
   #count = 0;
-  /** The last barrier. */
+  /** How many requests shared the last barrier, and how long it took. */
   #last = { count: 0, tookMs: 0 };
 
   constructor(options: SharedBarrierOptions) {
     this.#options = options;
   }
 
-  /** Resolves when this node has applied everything that was acknowledged before. @throws {DepositoError} `no-quorum`, `too-many-requests` */
+  /**
+   * Resolves when this node has applied everything that was acknowledged before the call.
+   * @throws {DepositoError} `no-quorum`, `too-many-requests`
+   */
   pass(): Promise<void> {
     this.#count += 1;
     this.#pending ??= this.#schedule();
@@ -47,7 +51,7 @@ export class SharedBarrier {
   async #run(): Promise<void> {
     const { clock, barrier } = this.#options;
     const count = this.#count;
-    // Requests from here on may depend on later changes, so they need the next barrier.
+    // Requests that arrive from now on may depend on later changes, so they need the next barrier.
     this.#pending = undefined;
     this.#count = 0;
     const startMs = clock.monotonicMs();

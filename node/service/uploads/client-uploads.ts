@@ -1,9 +1,11 @@
+/** The interface through which the HTTP API uses resumable uploads (tus). `upload-router.ts` implements it. */
+
 import type { UploadId } from "../../base/ids.ts";
 import type { UploadPart, UploadState } from "../../storage/uploads/upload-holder.ts";
 import type { UploadInfo } from "../../storage/uploads/upload-record.ts";
 import type { Grant } from "../request/grant.ts";
 
-/** Uploads in parts, on any node; as `UploadHolder`. */
+/** The operations of `UploadHolder`, but authorised by a grant and available on any node. */
 export interface ClientUploads {
   create(grant: Grant, info: Omit<UploadInfo, "clientId">, signal?: AbortSignal): Promise<UploadState>;
   status(grant: Grant, uploadId: UploadId): Promise<UploadState>;

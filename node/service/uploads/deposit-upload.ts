@@ -1,3 +1,8 @@
+/**
+ * The last step of a resumable upload: once all bytes have arrived, it stores them with an ordinary deposit. It also
+ * recognises when an earlier attempt has already succeeded but its response was lost.
+ */
+
 import { createHash } from "node:crypto";
 import { DepositoError } from "../../base/errors.ts";
 import { type BlobId, newBlobId } from "../../base/ids.ts";
@@ -17,17 +22,17 @@ import type { UploadLease } from "./upload-locks.ts";
 
 export interface DepositUploadOptions extends Pick<ServiceOptions, "clock" | "random"> {
   readonly deposit: (request: DepositRequest) => Promise<DepositResult>;
-  /** What the client may do as of now: behind everything that was acknowledged before. */
+  /** Returns the client's current grant, after passing the read barrier. */
   readonly grantOf: (facts: Pick<UploadInfo, "clientId">, provenBy: SecretFingerprint | undefined) => Promise<Grant>;
-  /** The file of that name, as far as this node has applied. */
+  /** Looks up the upload's target file in this node's catalog. */
   readonly existingFile: (facts: Pick<UploadInfo, "clientId" | "owner" | "name">) => FileRecord | undefined;
-  /** The file that has a blob, whatever its name is by now. */
+  /** Looks up the file that uses a blob, whatever its current name. */
   readonly fileOf: (blobId: BlobId) => FileRecord | undefined;
-  /** Whether a node that is there has its bytes. */
+  /** Whether a reachable node has the file's bytes. */
   readonly hasReadableReplica: (record: FileRecord) => Promise<boolean>;
 }
 
-/** How many attempts are remembered: only the newest can still be undecided. */
+/** How many attempts' blob ids are remembered. Only the most recent attempts can still be undecided. */
 const maxBlobIds = 16;
 const maxDetailLength = 500;
 const transientCodes: ReadonlySet<string> = new Set([
@@ -50,10 +55,10 @@ export function isRetryable(end: UploadResult): boolean {
 }
 
 /**
- * Deposits the bytes of an upload and its last one (none for an empty file). Returns how the upload ends, unless a
- * retry may help.
- * @throws {DepositoError} `blob-damaged`: the bytes that were kept; `upload-aborted`: no client waits for it any more,
- *   and nothing is ordered; `storage-failed`
+ * Deposits the upload's stored bytes followed by `last`, its last byte (empty for an empty file). The result ends the
+ * upload unless it `isRetryable`.
+ * @throws {DepositoError} `blob-damaged`: the stored bytes are damaged; `upload-aborted`: no client is waiting any
+ * more, and nothing was proposed; `storage-failed`
  */
 export async function depositUpload(
   { clock, random, deposit, grantOf, existingFile, fileOf, hasReadableReplica }: DepositUploadOptions,
@@ -68,13 +73,13 @@ export async function depositUpload(
   const { facts, blobIds } = file.record;
   const { key } = facts;
   const blobId = newBlobId(random);
-  // Durable before the deposit is ordered, so that the node recognises its own file after a crash.
+  // The blob id is made durable before the deposit is proposed, so that the node recognises its own file after a crash.
   await file.commit({ touchedAt: clock.wallMs(), blobIds: [...blobIds, blobId].slice(-maxBlobIds) });
-  /** What an earlier attempt has deposited, whose answer was lost. */
+  /** Finds the file deposited by an earlier attempt whose response was lost. */
   const findOwnDeposit = () => blobIds.map(fileOf).find((record) => record !== undefined);
   let lost: FileRecord | undefined;
   try {
-    // Identical bytes need not be stored again, but only if these bytes really came, and not just their digest.
+    // Identical bytes need not be stored again, but the uploaded bytes must really match the declared digest.
     const exists = facts.sha256 !== undefined && existingFile(facts)?.blob.sha256 === facts.sha256;
     const isKnown = exists && (await digestOf(readAll(file, last, signal))) === facts.sha256;
     const grant = await grantOf(facts, provenBy);
@@ -132,7 +137,7 @@ async function digestOf(chunks: AsyncIterable<Uint8Array>): Promise<string> {
   return digest.digest("hex");
 }
 
-/** The end of an earlier attempt whose answer was lost. */
+/** Reconstructs the result of an earlier attempt whose response was lost. */
 function resultOfEarlierAttempt({ version, blob, createdAt, updatedAt }: FileRecord): UploadResult {
   const outcome = createdAt === updatedAt ? "created" : "replaced";
   return { type: "deposited", outcome, version, sha256: blob.sha256 };

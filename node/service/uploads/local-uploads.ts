@@ -1,12 +1,12 @@
 /**
- * The uploads that this node keeps:
+ * Manages the resumable uploads (tus) stored on this node's disk, from creation to deposit or expiry:
  *
- *   create ──► part ──► part ──► … ──► part with the last byte ──► an ordinary deposit ──► end: `deposited` or `refused`
- *               │ synced before its offset is answered              │
- *               └─ broken off: the client goes on after what came   └─ no majority, no room: the last byte again
+ *   create ──► part ──► part ──► … ──► part with the last byte ──► ordinary deposit ──► `deposited` or `refused`
+ *               │ synced before its offset is acknowledged           │
+ *               └─ interrupted: the client resumes at that offset    └─ no quorum or space: resend the last byte
  *
- * The last byte is never kept by itself. So the offset reaches the whole size only when the file is deposited, and a
- * client that missed the answer sends that byte again to get it.
+ * The last byte is never stored with the upload, so the offset reaches the full size only when the file is deposited. A
+ * client that missed the response sends that byte again to get it.
  */
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { newUploadId, type UploadId } from "../../base/ids.ts";
@@ -28,25 +28,27 @@ export interface LocalUploadsOptions
   extends DepositUploadOptions,
     Pick<ServiceOptions, "self" | "logger" | "metrics" | "onFatal"> {
   readonly files: UploadStore;
-  /** An unfinished upload is deleted after so long without a byte, and the result of a finished one after the same time. */
+  /**
+   * An unfinished upload expires after this long without new bytes. The result of a finished one is kept equally long.
+   */
   readonly expiryMs: number;
-  /** Room on this disk. @throws {DepositoError} `not-enough-space` */
+  /** Reserves space on this node's disk. @throws {DepositoError} `not-enough-space` */
   readonly reserve: (bytes: number) => Reservation;
-  /** @throws {DepositoError} `not-enough-space`: the client's quota has no room for the file beside so many bytes of other uploads. */
+  /** @throws {DepositoError} `not-enough-space`: the file plus `otherUploadBytes` exceeds the client's quota. */
   readonly checkQuota: (facts: UploadInfo, otherUploadBytes: number) => void;
 }
 
-/** With the secret that the request was authenticated with; see `Asked`. */
+/** A lease with the fingerprint of the secret that authenticated the request; see `Grant.provenBy`. */
 type AuthenticatedLease = UploadLease & { readonly provenBy: SecretFingerprint | undefined };
 
-/** Keeps the uploads on this node's disk, for its own door and for others. */
+/** Serves requests that this node received, and those that other nodes forward to it. */
 export class LocalUploads implements UploadHolder {
   readonly #options: LocalUploadsOptions;
   readonly #locks: UploadLocks;
   readonly #index = new UploadIndex();
-  /** The uploads that are being deposited, so that a question about them need not wait. */
+  /** The uploads that are being deposited, so that a status request need not wait for their lock. */
   readonly #depositing = new Map<UploadId, UploadState>();
-  /** Those of which a part is being received. */
+  /** The uploads that are receiving a part. */
   readonly #receiving = new Set<UploadId>();
   readonly #loaded: Promise<void>;
   readonly #closing = new AbortController();
@@ -59,19 +61,20 @@ export class LocalUploads implements UploadHolder {
     this.#loaded.catch(options.onFatal);
     const { gauge } = meterOf(options.metrics);
     const unfinished = () => this.#index.unfinished;
-    gauge("deposito_uploads", "Files sent in parts of which more is awaited here", () => unfinished().uploads);
-    gauge("deposito_upload_bytes", "Bytes kept on this disk of files sent in parts", () => unfinished().bytes);
+    gauge("deposito_uploads", "Unfinished resumable uploads stored on this node", () => unfinished().uploads);
+    gauge("deposito_upload_bytes", "Bytes of unfinished resumable uploads on this node", () => unfinished().bytes);
   }
 
   async create(facts: UploadInfo, signal?: AbortSignal, provenBy?: SecretFingerprint): Promise<UploadState> {
     await this.#loaded;
     const { self, random, files, reserve } = this.#options;
     if (Buffer.byteLength(JSON.stringify(facts)) > maxInfoBytes)
-      throw new DepositoError("invalid-header", `Upload-Metadata says more than ${maxInfoBytes} bytes of the file`);
+      throw new DepositoError("invalid-header", `Upload-Metadata exceeds the limit of ${maxInfoBytes} bytes`);
     reserve(facts.sizeBytes).release();
     for (const key of this.#index.toEvict(facts)) await this.#delete(key);
     const uploadId = newUploadId(self, random);
-    // A client that begins a file anew has given up what it had sent of it: that goes first if its quota is full.
+    // A client that restarts a file has abandoned its earlier uploads of that file. They are deleted if its quota is
+    // full.
     await this.#freeQuota(uploadId, facts, this.#index.ofFile(facts));
     return this.#locks.withLock(
       uploadId,
@@ -81,7 +84,7 @@ export class LocalUploads implements UploadHolder {
         this.#track(uploadId, file.record);
         if (facts.sizeBytes > 0) return this.#stateOf(uploadId, file.record);
         const state = await this.#deposit(uploadId, file, new Uint8Array(), { ...lease, provenBy });
-        // There is no last byte to send again: the client begins anew.
+        // An empty file has no last byte to resend, so the client must create a new upload.
         if (state.end !== undefined && isRetryable(state.end))
           await this.#delete({ clientId: facts.clientId, uploadId });
         return state;
@@ -109,16 +112,16 @@ export class LocalUploads implements UploadHolder {
       async (lease) => {
         await using file = await this.#open(uploadId);
         const { offset, sizeBytes, end } = this.#stateOf(uploadId, file.record);
-        // Another request has finished the upload meanwhile: this one gets the same answer.
+        // Another request has finished the upload in the meantime. This request gets the same response.
         if (end !== undefined) return this.#stateOf(uploadId, file.record);
         if (part.offset !== offset)
-          throw new DepositoError("upload-conflict", `the upload stands at offset ${offset}, not at ${part.offset}`);
+          throw new DepositoError("upload-conflict", `the upload is at offset ${offset}, not at ${part.offset}`);
         await this.#freeQuota(uploadId, file.record.facts, []);
-        this.#checkQuota(uploadId, file.record.facts); // at the same moment as it begins to grow
+        this.#checkQuota(uploadId, file.record.facts); // in the same tick in which the upload is marked as receiving
         const reservation = this.#options.reserve(sizeBytes - offset);
         this.#receiving.add(uploadId);
         const activity = () => this.#activity();
-        // If the node is killed during this part, the idle time must not continue from before.
+        // Reset the recorded idle time, so that it does not carry over if the node is killed during this part.
         if (file.record.idleMs !== undefined) await file.commit(activity());
         const last = await receivePart({ file, part, reservation, stop: lease.stop, activity }).finally(() => {
           reservation.release();
@@ -138,14 +141,14 @@ export class LocalUploads implements UploadHolder {
     await this.#locks.withLock(key.uploadId, () => this.#delete(key));
   }
 
-  /** Ends all receiving. A deposit that is under way is decided by the log anyway. */
+  /** Stops all receiving. The log still decides any deposit that is in flight. */
   async close(): Promise<void> {
     this.#closing.abort(new DepositoError("no-quorum", "this node is stopping"));
     this.#cancelRemoval?.();
     await this.#locks.stopAll();
   }
 
-  /** Deposits a complete upload; its answer ends the upload, unless a retry may help. */
+  /** Deposits a complete upload. The result ends the upload, unless a retry may succeed. */
   async #deposit(
     uploadId: UploadId,
     file: UploadFile,
@@ -166,11 +169,11 @@ export class LocalUploads implements UploadHolder {
     } catch (error) {
       lease.cancelled.throwIfAborted();
       if (!hasCode(error, "blob-damaged")) throw error;
-      // In a new file, since the blob of an earlier attempt may link this one.
+      // Start over in a new file, because the blob of an earlier attempt may link to the current one.
       const record = { ...file.record, ...this.#activity(), keptBytes: 0, crc: 0 };
       await this.#options.files.put(uploadId, record);
       this.#track(uploadId, record);
-      throw new DepositoError("upload-conflict", "what was kept of the upload is damaged: send it again", {
+      throw new DepositoError("upload-conflict", "the stored part of the upload is damaged; send it again", {
         cause: error,
       });
     } finally {
@@ -178,7 +181,9 @@ export class LocalUploads implements UploadHolder {
     }
   }
 
-  /** Where the client's quota is full, what was given up goes, and what was begun by keys that are removed. */
+  /**
+   * If the client's quota is full, deletes the `abandoned` uploads and those started by keys that have been removed.
+   */
   async #freeQuota(uploadId: UploadId, facts: UploadInfo, abandoned: readonly UploadKey[]): Promise<void> {
     try {
       return this.#checkQuota(uploadId, facts);
@@ -191,7 +196,10 @@ export class LocalUploads implements UploadHolder {
     this.#checkQuota(uploadId, facts);
   }
 
-  /** Those whose key, or client, was removed: no one can go on with them. @throws {DepositoError} `no-quorum` */
+  /**
+   * Selects the uploads whose key or client was removed, which nobody can resume.
+   * @throws {DepositoError} `no-quorum`
+   */
   async #ofRemovedKeys(uploads: readonly UploadKey[]): Promise<readonly UploadKey[]> {
     const removed = new Set<UploadKey["clientId"]>();
     const check = async (clientId: UploadKey["clientId"]) => {
@@ -258,14 +266,14 @@ export class LocalUploads implements UploadHolder {
     });
   }
 
-  /** Removes uploads that nothing came for since `expiryMs`, and those of whoever was removed. */
+  /** Deletes uploads that have been idle for `expiryMs`, and those of removed keys and clients. */
   async #removeExpired(): Promise<void> {
     const { clock, expiryMs, logger } = this.#options;
     const remove = async (uploads: Iterable<UploadKey>) => {
       for (const key of uploads) {
         if (this.#locks.isLocked(key.uploadId)) continue;
         await this.#locks.withLock(key.uploadId, () => this.#delete(key));
-        logger.debug({ upload: key.uploadId }, "an abandoned upload is removed");
+        logger.debug({ upload: key.uploadId }, "removed an abandoned upload");
       }
     };
     try {
@@ -279,7 +287,7 @@ export class LocalUploads implements UploadHolder {
     this.#removeExpiredLater();
   }
 
-  /** Notes the idle time on disk, so that uploads also expire on a node that is restarted often. */
+  /** Records the idle time on disk, so that uploads expire even on a node that restarts often. */
   async #recordIdle(key: UploadKey): Promise<void> {
     const { uploadId } = key;
     if (this.#locks.isLocked(uploadId)) return;
@@ -300,7 +308,7 @@ function abortCheckOf(signal: AbortSignal | undefined): IsAborted {
 }
 
 function uploadNotFound(uploadId: UploadId): DepositoError {
-  return new DepositoError("upload-not-found", `there is no upload ${uploadId}: begin it anew`);
+  return new DepositoError("upload-not-found", `upload ${uploadId} does not exist; start a new upload`);
 }
 
 const emptyProgress = { keptBytes: 0, crc: 0, blobIds: [], end: undefined } as const;

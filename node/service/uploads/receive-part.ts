@@ -1,3 +1,5 @@
+/** Receives one part of a resumable upload and appends it to the upload's file on this node's disk. */
+
 import { createHash } from "node:crypto";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { freeTransient } from "../../base/transient-buffers.ts";
@@ -6,7 +8,7 @@ import type { UploadFile } from "../../storage/uploads/upload-file.ts";
 import type { UploadPart } from "../../storage/uploads/upload-holder.ts";
 import type { UploadRecord } from "../../storage/uploads/upload-record.ts";
 
-/** The fields of a record that note the last activity. */
+/** The fields of an upload's record that track its last activity. */
 export type Activity = Pick<UploadRecord, "touchedAt" | "idleMs">;
 
 export interface ReceiveOptions {
@@ -14,14 +16,16 @@ export interface ReceiveOptions {
   readonly part: UploadPart;
   readonly reservation: Reservation;
   readonly stop: AbortSignal;
-  /** The activity to note when a part has ended. */
+  /** Returns the activity to record when the part ends. */
   readonly activity: () => Activity;
 }
 
 /**
- * Appends a part to the upload. The last byte of the file is returned instead of written. What arrived is durable at
- * the end, even after a broken connection or an abort of `stop`; a part with a checksum is kept only as a whole.
- * @throws {DepositoError} `checksum-mismatch`, `size-mismatch`, `not-enough-space`, `storage-failed`, and what the bytes end with.
+ * Appends a part to the upload. The file's last byte is returned instead of written. The received bytes are durable
+ * afterwards, even if the connection broke or `stop` was aborted. A part with a checksum is kept only if it is
+ * complete.
+ * @throws {DepositoError} `checksum-mismatch`, `size-mismatch`, `not-enough-space`, `storage-failed`, and errors of the
+ * part's stream.
  */
 export async function receivePart({
   file,
@@ -40,7 +44,7 @@ export async function receivePart({
       digest?.update(chunk);
       remainingBytes -= chunk.length;
       if (remainingBytes < 0)
-        throw new DepositoError("size-mismatch", `the upload was to have ${sizeBytes} bytes; more came`);
+        throw new DepositoError("size-mismatch", `received more than the upload's declared ${sizeBytes} bytes`);
       const written = remainingBytes === 0 && chunk.length > 0 ? chunk.subarray(0, -1) : chunk;
       if (written.length < chunk.length) last = Uint8Array.of(...chunk.subarray(-1));
       reservation.take(written.length);
@@ -50,7 +54,7 @@ export async function receivePart({
     }
     if (stop.aborted && checksum !== undefined) {
       await file.rollBack();
-      last = undefined; // it may have come, and what stood before it is forgotten
+      last = undefined; // the last byte may have arrived, but the bytes before it were rolled back
     } else verifyChecksum(checksum, digest?.digest("base64"));
   } catch (error) {
     if (hasCode(error, "storage-failed")) throw error;
@@ -68,7 +72,7 @@ function verifyChecksum(checksum: UploadPart["checksum"], digest: string | undef
   throw new DepositoError("checksum-mismatch", `the part has ${algorithm} ${digest}, not ${stated}: send it again`);
 }
 
-/** The chunks until their end or an abort of `stop`, which does not wait for the next one. */
+/** Yields the chunks until they end or `stop` is aborted. An abort does not wait for the next chunk. */
 async function* untilAborted(chunks: AsyncIterable<Uint8Array>, stop: AbortSignal): AsyncGenerator<Uint8Array> {
   const iterator = chunks[Symbol.asyncIterator]();
   let wake = (): void => undefined;
@@ -82,6 +86,6 @@ async function* untilAborted(chunks: AsyncIterable<Uint8Array>, stop: AbortSigna
       yield next.value;
     }
   } finally {
-    void iterator.return?.().catch(() => undefined); // its end matters no more
+    void iterator.return?.().catch(() => undefined); // the stream's result is no longer needed
   }
 }

@@ -1,3 +1,8 @@
+/**
+ * An in-memory index of the resumable uploads on this node's disk. `local-uploads.ts` uses it for ownership checks,
+ * quota accounting, the per-key limit and expiry.
+ */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId, UploadId } from "../../base/ids.ts";
 import type { FileName } from "../../catalog/model/names.ts";
@@ -6,9 +11,9 @@ import { ownerOf, type UploadInfo, type UploadRecord } from "../../storage/uploa
 
 interface IndexEntry extends UploadKey {
   readonly owner: ClientId;
-  /** The time of its last bytes, on the monotonic clock. */
+  /** When the upload last received bytes, on the monotonic clock. */
   readonly touchedMs: number;
-  /** For how long it had been idle when its record was written. */
+  /** The idle time stored in the upload's record. */
   readonly recordedIdleMs: number;
   readonly isFinished: boolean;
   readonly keptBytes: number;
@@ -16,15 +21,18 @@ interface IndexEntry extends UploadKey {
   readonly sizeBytes: number;
 }
 
-/** The most uploads by one key, including those that have ended: a stolen one keeps no other from its own. */
+/**
+ * The most uploads per access key, including finished ones. The limit is per key so that a stolen key cannot block
+ * others.
+ */
 const maxPerKey = 1000;
 
-/** The uploads on this node's disk, and since when each is idle. The bytes of all keys of a client count together. */
+/** Groups uploads by owning client, because the bytes of all of a client's keys count towards one quota. */
 export class UploadIndex {
   readonly #all = new Map<UploadId, IndexEntry>();
   readonly #byOwner = new Map<ClientId, Set<UploadId>>();
 
-  /** Notes an upload by its record. */
+  /** Adds or updates an upload from its record. */
   set(uploadId: UploadId, { facts, idleMs = 0, end, keptBytes }: UploadRecord, nowMs: number): void {
     const { clientId, name, sizeBytes } = facts;
     const owner = ownerOf(facts);
@@ -47,26 +55,26 @@ export class UploadIndex {
     if (owned?.size === 0) this.#byOwner.delete(entry.owner);
   }
 
-  /** The number of unfinished uploads, and their bytes here. */
+  /** The number of unfinished uploads, and the bytes they have stored. */
   get unfinished(): { readonly uploads: number; readonly bytes: number } {
     const open = [...this.#all.values()].filter(({ isFinished }) => !isFinished);
     return { uploads: open.length, bytes: open.reduce((sum, { keptBytes }) => sum + keptBytes, 0) };
   }
 
-  /** What other uploads of the same client take here; those that are growing count as whole. */
+  /** The bytes used by the client's other uploads. Those in `growing` count with their full size. */
   otherUploadBytes(uploadId: UploadId, owner: ClientId, growing: ReadonlySet<UploadId>): number {
     const others = this.#ofOwner(owner).filter((entry) => entry.uploadId !== uploadId);
     return others.reduce((sum, entry) => sum + (growing.has(entry.uploadId) ? entry.sizeBytes : entry.keptBytes), 0);
   }
 
-  /** The unfinished uploads of one file, by the same key. */
+  /** The unfinished uploads of the same file by the same key. */
   ofFile(facts: Pick<UploadInfo, "clientId" | "owner" | "name">): readonly UploadKey[] {
     const matches = ({ clientId, name, isFinished }: IndexEntry) =>
       clientId === facts.clientId && name === facts.name && !isFinished;
     return this.#ofOwner(ownerOf(facts)).filter(matches).map(keyOf);
   }
 
-  /** Those that other keys of the same client have begun. */
+  /** The uploads started by other keys of the same client. */
   ofOtherKeys(facts: Pick<UploadInfo, "clientId" | "owner">): readonly UploadKey[] {
     return this.#ofOwner(ownerOf(facts))
       .filter(({ clientId }) => clientId !== facts.clientId)
@@ -82,8 +90,8 @@ export class UploadIndex {
   }
 
   /**
-   * The uploads by a key that must go before it begins another: the one that ended first, if there are too many.
-   * @throws {DepositoError} `too-many-requests` when none has ended.
+   * The uploads to delete before the key starts another. At the limit, this is its oldest finished upload.
+   * @throws {DepositoError} `too-many-requests` if the key is at the limit and none of its uploads has finished.
    */
   toEvict(facts: Pick<UploadInfo, "clientId" | "owner">): readonly UploadKey[] {
     const owned = this.#ofOwner(ownerOf(facts)).filter(({ clientId }) => clientId === facts.clientId);
@@ -92,20 +100,22 @@ export class UploadIndex {
       .filter(({ isFinished }) => isFinished)
       .toSorted((one, other) => one.touchedMs - other.touchedMs);
     if (oldest !== undefined) return [keyOf(oldest)];
-    throw new DepositoError("too-many-requests", `${maxPerKey} uploads are begun already: finish or delete some`);
+    throw new DepositoError("too-many-requests", `${maxPerKey} uploads are already in progress: finish or delete some`);
   }
 
-  /** Since when it is idle. */
+  /** When the upload was last active, on the monotonic clock. */
   touchedMs(key: UploadKey): number | undefined {
     return this.#find(key)?.touchedMs;
   }
 
-  /** Those that have been idle since then; checked one by one, because others may be forgotten meanwhile. */
+  /**
+   * The uploads that have been idle since `atMs`. Evaluated lazily, because entries may be removed during iteration.
+   */
   *idleSince(atMs: number): Generator<UploadKey, void, void> {
     for (const entry of this.#all.values()) if (entry.touchedMs <= atMs) yield keyOf(entry);
   }
 
-  /** Unfinished ones whose idle time is longer than their record says, by `byMs` or more. */
+  /** The unfinished uploads whose idle time exceeds the recorded one by at least `byMs`. */
   *withUnrecordedIdle(nowMs: number, byMs: number): Generator<UploadKey, void, void> {
     for (const entry of this.#all.values())
       if (!entry.isFinished && nowMs - entry.touchedMs - entry.recordedIdleMs >= byMs) yield keyOf(entry);

@@ -1,40 +1,42 @@
+/**
+ * One lock per resumable upload, so that only one request works on it at a time. A new request makes the lock holder
+ * stop receiving and then waits for the lock. Usually both come from the same client, whose broken connection this node
+ * has not noticed yet.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import type { UploadId } from "../../base/ids.ts";
 
-/** The time for bytes of a broken connection to reach the disk. */
+/** How long the bytes of a broken connection get to reach the disk. */
 const drainMs = 200;
 
 interface LockHolder {
   readonly stop: AbortController;
-  /** Asks the present request to stop after a moment; may be called repeatedly. */
+  /** Stops the lock holder's receiving after `drainMs`. Idempotent. */
   readonly requestStop: () => void;
-  /** Resolved when the receiving has ended: what follows may take long, and cannot be stopped. */
+  /** Resolves when receiving has ended. The work that follows may take a long time and cannot be stopped. */
   readonly received: PromiseWithResolvers<void>;
   readonly ended: PromiseWithResolvers<void>;
   readonly cancelled: AbortController;
-  /** For each request that waits for the result, the present one included, whether its client has left. */
+  /** One disconnect check for each request that waits for the result, including the lock holder. */
   readonly waiters: Set<IsAborted>;
 }
 
-/** Whether the client of a request has left. */
+/** Whether the client of a request has disconnected. */
 export type IsAborted = () => boolean;
 
-/** What a request gets with its turn. */
+/** What a request gets while it holds the lock. */
 export interface UploadLease {
-  /** Aborted when another request has waited for a moment. */
+  /** Aborted when another request has waited for `drainMs`. */
   readonly stop: AbortSignal;
-  /** Call this when the receiving has ended, and the rest may take long. */
+  /** Call this when receiving has ended and the remaining work may take a long time. */
   readonly received: () => void;
-  /** Aborted when the upload is removed meanwhile. */
+  /** Aborted if the upload is removed. */
   readonly cancelled: AbortSignal;
-  /** Whether no client waits for the result any more. */
+  /** Whether all clients that waited for the result have disconnected. */
   readonly hasNoClient: IsAborted;
 }
 
-/**
- * One request at a time works on an upload. A later one makes the present one stop receiving, and waits for that:
- * usually it is the same client, whose broken connection this node has not noticed yet.
- */
 export class UploadLocks {
   readonly #clock: Clock;
   readonly #holders = new Map<UploadId, LockHolder>();
@@ -43,7 +45,7 @@ export class UploadLocks {
     this.#clock = clock;
   }
 
-  /** `isAborted`: whether the client that waits for the deposit has left; left out if none waits. */
+  /** `isAborted` reports whether the client that waits for the deposit has disconnected. Omit it if no client waits. */
   async withLock<T>(
     uploadId: UploadId,
     work: (lease: UploadLease) => Promise<T>,
@@ -86,14 +88,14 @@ export class UploadLocks {
     this.#holders.get(uploadId)?.cancelled.abort(reason);
   }
 
-  /** Stops what is being received for the upload; resolves when that has ended, or almost. */
+  /** Stops the upload's receiving, and resolves when it has ended or is about to. */
   async stopReceiving(uploadId: UploadId): Promise<void> {
     const holder = this.#holders.get(uploadId);
     holder?.requestStop();
     await holder?.received.promise;
   }
 
-  /** Stops all receiving at once; resolves when it has ended. */
+  /** Stops the receiving of all uploads immediately, and resolves when it has ended. */
   async stopAll(): Promise<void> {
     const holders = [...this.#holders.values()];
     for (const { stop } of holders) stop.abort();

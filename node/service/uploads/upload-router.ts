@@ -1,3 +1,9 @@
+/**
+ * Routes each request for a resumable upload to the one node that stores the upload, usually the node that created it.
+ * The upload id names that node. While the node is down, the upload is unreachable; once the cluster marks the node as
+ * away, the client is told to start a new upload.
+ */
+
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type ClientId, type NodeId, nodeOfUpload, type UploadId } from "../../base/ids.ts";
 import { isAvailable } from "../../catalog/placement/members.ts";
@@ -13,8 +19,8 @@ import type { ClientUploads } from "./client-uploads.ts";
 export interface UploadRouterOptions extends Pick<ServiceOptions, "self" | "replication" | "peers"> {
   readonly local: UploadHolder;
   /**
-   * The nodes with room for such a file now, best first.
-   * @throws {DepositoError} what its deposit would be refused with already.
+   * Returns the nodes that have space for the file, best first.
+   * @throws {DepositoError} any refusal that its deposit would already get.
    */
   readonly precheck: (grant: Grant, info: UploadInfo & AddOnlyLimit) => readonly NodeId[];
 }
@@ -22,11 +28,6 @@ export interface UploadRouterOptions extends Pick<ServiceOptions, "self" | "repl
 type AddOnlyLimit = Pick<DepositRequest, "sparesFormer">;
 type AllowedUpload = Omit<UploadInfo, "clientId"> & AddOnlyLimit & { readonly grant: Grant };
 
-/**
- * The uploads of the whole group. One node keeps an upload, usually the door that began it; the upload's id names that
- * node, and every other door forwards requests to it. While that node is down the upload is out of reach. Once the
- * group notes the node as away, the client is told to begin anew.
- */
 export class UploadRouter implements ClientUploads {
   readonly #options: UploadRouterOptions;
 
@@ -41,7 +42,7 @@ export class UploadRouter implements ClientUploads {
   async #create({ grant, sparesFormer, ...fields }: AllowedUpload, signal?: AbortSignal): Promise<UploadState> {
     const { self, precheck, replication } = this.#options;
     const { clientId, keyId, provenBy } = grant;
-    // No other key of the client sees it.
+    // The upload is stored under the key's id, so the client's other keys cannot see it.
     const info = { ...fields, clientId: keyId, owner: keyId === clientId ? undefined : clientId };
     const candidates = precheck(grant, { ...info, sparesFormer });
     const hasQuota = readClient(replication.catalog, clientId)?.quotaBytes !== undefined;
@@ -56,7 +57,7 @@ export class UploadRouter implements ClientUploads {
         failure ??= error;
       }
     }
-    throw new DepositoError("not-enough-space", `no node has room for ${info.sizeBytes} bytes`, { cause: failure });
+    throw new DepositoError("not-enough-space", `no node has space for ${info.sizeBytes} bytes`, { cause: failure });
   }
 
   status(grant: Grant, uploadId: UploadId): Promise<UploadState> {
@@ -80,16 +81,16 @@ export class UploadRouter implements ClientUploads {
     const node = nodeOfUpload(uploadId);
     const member = this.#options.replication.members().find(({ id }) => id === node);
     if (member === undefined)
-      throw new DepositoError("upload-not-found", `there is no upload ${uploadId}: begin it anew`);
+      throw new DepositoError("upload-not-found", `upload ${uploadId} does not exist; start a new upload`);
     try {
-      // Also where it is noted as away: it may be back, and this node has not heard of it yet.
+      // Try even a node that is marked as away: it may be back without this node knowing yet.
       return await call(this.#holderOn(node), { clientId: grant.keyId, uploadId });
     } catch (cause) {
       if (!hasCode(cause, "peer-unreachable")) throw redactQuotaError(grant, cause);
       const why = `node ${node}, which has the upload, cannot be reached`;
       if (isAvailable(member))
-        throw new DepositoError("upload-unreachable", `${why}: go on when it is back`, { cause });
-      throw new DepositoError("upload-not-found", `${why}, and is away: begin it anew`, { cause });
+        throw new DepositoError("upload-unreachable", `${why}; resume when it is back`, { cause });
+      throw new DepositoError("upload-not-found", `${why} and is marked as away; start a new upload`, { cause });
     }
   }
 
@@ -98,7 +99,7 @@ export class UploadRouter implements ClientUploads {
   }
 }
 
-/** All uploads of a client with a quota lie with one node, which so knows how much they take together. */
+/** All uploads of a client with a quota go to one node, so that this node knows their total size. */
 function quotaNodeFor(clientId: ClientId, candidates: readonly NodeId[]): NodeId | undefined {
   return candidates.toSorted()[Number.parseInt(clientId.slice(0, 8), 16) % candidates.length];
 }
