@@ -1,7 +1,9 @@
+/** S3 error codes with their HTTP statuses, the `S3Error` class, and the mapping from service errors to S3 errors. */
+
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
 import { addOnlyMessage } from "../../service/request/permissions.ts";
 
-/** S3's codes that this door answers with. SDKs try again what has a status of 500 and above. */
+/** The HTTP status of each S3 error code that this API returns. SDKs retry on a status of 500 or above. */
 const statusByCode = {
   AccessControlListNotSupported: 400,
   AccessDenied: 403,
@@ -69,11 +71,11 @@ const statusByCode = {
 
 export type S3Code = keyof typeof statusByCode;
 
-/** A request that is refused in S3's words. */
+/** Rejects a request with an S3 error code. */
 export class S3Error extends Error {
   override readonly name = "S3Error";
   readonly code: S3Code;
-  /** Elements of the answer besides the usual ones. */
+  /** Extra elements for the XML error response. */
   readonly details: Readonly<Record<string, string>>;
 
   constructor(code: S3Code, message: string, details: Readonly<Record<string, string>> = {}) {
@@ -86,7 +88,10 @@ export class S3Error extends Error {
     return statusByCode[this.code];
   }
 
-  /** For a body that is read by the depot: to it, one that is not what it should be is an expected failure. */
+  /**
+   * Wraps this error so that a body stream can throw it and the service treats it as an expected failure. `toS3Error`
+   * unwraps it.
+   */
   toServiceError(): DepositoError {
     return new DepositoError("digest-mismatch", this.message, { cause: this });
   }
@@ -100,11 +105,11 @@ export function noSuchVersion(): S3Error {
 
 export function invalidBucketName(bucket: string): S3Error {
   const message =
-    "The specified bucket is not valid: a name has 3 to 63 lower-case letters, digits, dots and hyphens, and is no IP address";
+    "The specified bucket is not valid: a name must have 3 to 63 lower-case letters, digits, dots and hyphens, and must not be an IP address";
   return new S3Error("InvalidBucketName", message, { BucketName: bucket });
 }
 
-/** What the depot refuses, in S3's words. What may pass is 503, so that SDKs ask again. */
+/** The S3 code for each service error. Transient errors map to 503, so that SDKs retry. */
 const s3CodeByErrorCode: Partial<Record<ErrorCode, S3Code>> = {
   "invalid-name": "InvalidArgument",
   "invalid-header": "InvalidArgument",
@@ -117,7 +122,7 @@ const s3CodeByErrorCode: Partial<Record<ErrorCode, S3Code>> = {
   "name-taken": "BucketAlreadyExists",
   "limit-reached": "InvalidRequest",
   "file-not-found": "NoSuchKey",
-  // As for an object that S3 has archived: it is there, and no program gets its bytes until somebody does something.
+  // Like an archived object in S3: the object exists, but cannot be read until someone intervenes.
   "file-lost": "InvalidObjectState",
   "upload-timeout": "RequestTimeout",
   "upload-not-found": "NoSuchUpload",
@@ -127,7 +132,7 @@ const s3CodeByErrorCode: Partial<Record<ErrorCode, S3Code>> = {
   "precondition-failed": "PreconditionFailed",
   "file-too-large": "EntityTooLarge",
   "range-not-satisfiable": "InvalidRange",
-  // Of the digests that a client sends, the depot itself checks the one that its signature has.
+  // The service itself verifies only one of the client's digests: the SHA-256 from the signature.
   "digest-mismatch": "XAmzContentSHA256Mismatch",
   "size-mismatch": "IncompleteBody",
   "replicas-out-of-range": "InvalidStorageClass",
@@ -137,14 +142,16 @@ const s3CodeByErrorCode: Partial<Record<ErrorCode, S3Code>> = {
   "not-enough-space": "InsufficientStorage",
 };
 
-/** Undefined for a fault of this node's own, of which a client is told nothing but that it happened. */
+/**
+ * Converts an error to an S3 error. Returns undefined for an internal error, whose details are not shown to clients.
+ */
 export function toS3Error(error: unknown): S3Error | undefined {
   if (error instanceof S3Error) return error;
-  // What was wrong with a body came to the depot as an error of its own kind.
+  // An error in the request body was wrapped by `toServiceError` on its way through the service.
   if (error instanceof DepositoError && error.cause instanceof S3Error) return error.cause;
   if (!(error instanceof DepositoError)) return undefined;
   const code = s3CodeByErrorCode[error.code];
-  // The depot's own words name the tag of the other door.
+  // The service's message quotes the ETag of the HTTP API, which differs from the S3 ETag.
   const isCondition = code === "PreconditionFailed" && error.message !== addOnlyMessage;
   const message = isCondition ? preconditionFailedMessage : error.message;
   return code === undefined ? undefined : new S3Error(code, message);

@@ -1,3 +1,8 @@
+/**
+ * What every S3 operation receives (`S3Options` and `S3Exchange`), and the helpers that operations share: mapping a
+ * bucket and key to a file name, and checking that a bucket exists.
+ */
+
 import { hasCode } from "../../base/errors.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import type { S3Settings } from "../../base/settings.ts";
@@ -13,37 +18,40 @@ import { connectionStateOf } from "../request-context.ts";
 import type { SigningKey } from "./auth/signature-v4.ts";
 import { S3Error } from "./errors.ts";
 
-/** What the operations work with. */
+/** The dependencies and settings of the S3 operations. */
 export interface S3Options extends ApiOptions {
   readonly random: RandomSource;
   readonly httpMetrics: HttpMetrics;
-  /** For objects that come without a class of their own. */
+  /** The replica count of objects that are uploaded without a storage class. */
   readonly defaultReplicas: number;
   readonly settings: S3Settings;
 }
 
-/** One signed request. */
+/** An authenticated S3 request and its response. */
 export interface S3Exchange extends Exchange {
   readonly grant: Grant;
   readonly query: ReadonlyMap<string, string>;
-  /** Empty where the service itself is asked. */
+  /** Empty if the request names no bucket, as in ListBuckets. */
   readonly bucket: string;
-  /** Empty where the bucket itself is asked. */
+  /** Empty if the request addresses the bucket itself. */
   readonly key: string;
-  /** Undefined where nothing of the body can be signed. */
+  /** The key that verifies signed body chunks. Undefined unless the request has a version 4 signature. */
   readonly signing: SigningKey | undefined;
-  /** What the signature says of the body. */
+  /** The payload hash from the signature: the SHA-256 of the body, `UNSIGNED-PAYLOAD` or `STREAMING-…`. */
   readonly payload: string;
-  /** Where it waits for the memory that a long document or answer takes. */
+  /** The queue in which a request waits for the memory that a large document or response needs. */
   readonly largeRequests: RequestQueue;
 }
 
 export type Operation = (options: S3Options, exchange: S3Exchange) => Promise<void>;
 
-/** The bucket that has every file of a client, by its whole name. */
+/** A virtual bucket that contains all of a client's files, keyed by their full names. */
 export const allFilesBucket = "all-files";
 
-/** How a request asks for a change: a client that has left gets none, nor one that signed with a secret that was replaced meanwhile. */
+/**
+ * Builds the context for a write. The write is cancelled if the client disconnects, or if the secret that signed the
+ * request is replaced in the meantime.
+ */
 export function requestContextOf({
   grant,
   response,
@@ -51,28 +59,34 @@ export function requestContextOf({
   return { ...connectionStateOf(response), grant };
 }
 
-/** @throws {S3Error} `AccessDenied`: the request wants the bucket of another client */
+/** Checks the expected-bucket-owner headers. @throws {S3Error} `AccessDenied` if one of them names another client */
 export function requireOwner({ headers }: S3Exchange["request"], { clientId }: Grant): void {
   for (const field of ["x-amz-expected-bucket-owner", "x-amz-source-expected-bucket-owner"])
     if ((headers[field] ?? clientId) !== clientId)
-      throw new S3Error("AccessDenied", `the bucket is not of the client whom ${field} names`);
+      throw new S3Error("AccessDenied", `the bucket does not belong to the client named in ${field}`);
 }
 
-/** What the names of a bucket's files begin with. */
+/** Returns the name prefix that all files of a bucket share. */
 export function prefixOf(bucket: string): string {
   return bucket === allFilesBucket ? "" : `${bucket}/`;
 }
 
 const maxKeyBytes = 1024;
 
-/** @throws {S3Error} `KeyTooLongError`, `InvalidArgument`; {DepositoError} `invalid-name` */
+/**
+ * Returns the file name of an object.
+ * @throws {S3Error} `KeyTooLongError`, `InvalidArgument`; {DepositoError} `invalid-name`
+ */
 export function fileNameOf({ bucket, key }: { readonly bucket: string; readonly key: string }): FileName {
-  if (key === "") throw new S3Error("InvalidArgument", "a key has at least one character");
+  if (key === "") throw new S3Error("InvalidArgument", "the key must not be empty");
   if (Buffer.byteLength(key) > maxKeyBytes) throw new S3Error("KeyTooLongError", "Your key is too long");
   return parseFileName(prefixOf(bucket) + key);
 }
 
-/** The same of an object that is looked for. @throws {DepositoError} `file-not-found`: no object can have such a name */
+/**
+ * Like `fileNameOf`, for looking up an existing object.
+ * @throws {DepositoError} `file-not-found` if the name is invalid, since no object can have it
+ */
 export function lookupNameOf(object: Parameters<typeof fileNameOf>[0]): FileName {
   try {
     return fileNameOf(object);
@@ -82,7 +96,10 @@ export function lookupNameOf(object: Parameters<typeof fileNameOf>[0]): FileName
   }
 }
 
-/** What to answer where a write was refused: S3 tells an `If-Match` of another object from one of none. */
+/**
+ * Returns the error to report for a rejected write. When `If-Match` fails, S3 distinguishes a different ETag
+ * (`PreconditionFailed`) from a missing object (`NoSuchKey`).
+ */
 export async function refineIfMatchError(
   { service }: S3Options,
   exchange: S3Exchange,
@@ -97,14 +114,17 @@ export async function refineIfMatchError(
 
 type BucketRef = Pick<S3Exchange, "grant" | "bucket">;
 
-/** A file of each bucket that was looked for lately: while it is there, so is the bucket. Which file that is may be out of date. */
+/**
+ * One file name for each recently checked bucket. If that file still exists, so does the bucket, which saves a listing.
+ * Entries may be stale.
+ */
 const sampleFileCache = new Map<string, FileName>();
 const maxCachedBuckets = 1000;
 
-/** A bucket exists while it has a row or a file. */
+/** A bucket exists as long as it has a folder row or a file. */
 export async function bucketExists({ service }: S3Options, { grant, bucket }: BucketRef): Promise<boolean> {
   if (bucket === allFilesBucket) return true;
-  // What a key is made for is there, also while it is empty.
+  // The bucket that an access key is restricted to always exists, even if it is empty.
   if (grant.folder.startsWith(prefixOf(bucket))) return true;
   const prefix = prefixOf(bucket);
   if (service.buckets.isConfigured(grant, prefix)) return true;

@@ -1,3 +1,8 @@
+/**
+ * MinIO's extensions to S3 that `mc` and other MinIO clients rely on: health probes, error headers, and metadata in
+ * listings. Also rejects the unsupported extensions with a helpful message.
+ */
+
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import type { Exchange } from "../exchange.ts";
@@ -7,21 +12,22 @@ import { unsupportedSubresource } from "./operations/unsupported.ts";
 import { sendEmpty } from "./response/send.ts";
 import { escapeXml } from "./xml/writer.ts";
 
-// What programs that were made for MinIO ask besides S3.
-
 const probePathPattern = /^\/minio\/health\/(?:live|ready|cluster|cluster\/read)$/;
 const maintenanceQuery = "maintenance=true";
 
 /**
- * Whether `mc ready`, `mc ping` or a load balancer asks how the node is. They never sign it, so no object can be meant: nobody gets one without
- * a signature.
+ * Whether the request is a health probe from `mc ready`, `mc ping` or a load balancer. Probes are never signed, so they
+ * cannot be mistaken for a signed read of an object with the same path.
  */
 export function isHealthProbe({ request: { method, headers }, target: { path, query } }: Exchange): boolean {
   const isPlain = headers.authorization === undefined && (query === "" || query === maintenanceQuery);
   return isPlain && (method === "GET" || method === "HEAD") && probePathPattern.test(path);
 }
 
-/** 200: it is well; 412: the other nodes could not go on without this one, as was asked. */
+/**
+ * Responds with 200 if healthy and 503 if not. With `maintenance=true`, 412 means that stopping this node would cost
+ * the cluster its quorum.
+ */
 export async function handleHealthProbe(
   { service, replication, self }: Pick<S3Options, "service" | "replication" | "self">,
   exchange: Exchange,
@@ -40,34 +46,40 @@ export async function handleHealthProbe(
   sendEmpty(exchange, status, { "x-minio-write-quorum": quorum });
 }
 
-/** `mc watch` and `mc mirror --watch` want a stream of changes, of each kind that they name. @throws {S3Error} `NotImplemented` */
+/**
+ * Rejects the event stream that `mc watch` and `mc mirror --watch` request, with one `events` parameter per event type.
+ * @throws {S3Error} `NotImplemented`
+ */
 export function refuseWatch({ target }: Exchange): void {
   if (/(?:^|&)events=s3(?::|%3A)/i.test(target.query)) throw unsupportedSubresource("GET ?events", "events");
 }
 
-/** What to answer to `mc admin`, which asks a bucket that only MinIO has. */
+/** Replaces the error for an `mc admin` request, whose path looks like a bucket named `minio`, with a helpful one. */
 export function mapAdminApiError({ target }: Exchange, error: unknown): unknown {
   const { code } = toS3Error(error) ?? {};
   if (!target.path.startsWith("/minio/admin/") || (code !== "NoSuchBucket" && code !== "NotImplemented")) return error;
   return new S3Error(
     "NotImplemented",
-    "this is deposito, and not MinIO: use deposito status, deposito client and deposito node in place of mc admin",
+    "the MinIO admin API is not supported: use deposito status, deposito client and deposito node instead of mc admin",
   );
 }
 
-/** Programs of MinIO read here what stands in no body, as that of a HEAD. */
+/** The headers from which MinIO clients read an error when the response has no body, as for HEAD. */
 export function minioErrorHeaders({ code, message }: S3Error): Readonly<Record<string, string>> {
   return { "x-minio-error-code": code, "x-minio-error-desc": message.replace(/[^ -~]/g, "?") };
 }
 
-/** The header fields and tags of an object, as MinIO puts them into its lists: `mc find --metadata`, `--tags` and `mc mirror` go by them. */
+/**
+ * Formats an object's metadata and tags as MinIO includes them in listings. `mc find --metadata`, `mc find --tags` and
+ * `mc mirror` depend on them.
+ */
 export function listedMetadata({
   attributes = {},
   contentType,
 }: Pick<FileRecord, "attributes" | "contentType">): string {
   const { metadata = {}, tags = {} } = attributes;
   const fields = Object.entries(metadata)
-    .filter(([name]) => /^[\w.-]+$/.test(name)) // others cannot name an element
+    .filter(([name]) => /^[\w.-]+$/.test(name)) // other names are not valid as XML element names
     .map(
       ([name, value]) => [canonicalHeaderName(`x-amz-meta-${name}`), Buffer.from(value, "latin1").toString()] as const,
     );
@@ -77,13 +89,16 @@ export function listedMetadata({
   return `<UserMetadata>${elements}</UserMetadata><UserTags>${escapeXml(new URLSearchParams(tags).toString())}</UserTags>`;
 }
 
-/** The tags of an object that is read to be copied to another server: `mc mirror --preserve` asks for them with a directive of MinIO's. */
+/**
+ * Returns an object's tags as a response header if the request has MinIO's `x-amz-tagging-directive: ACCESS`.
+ * `mc mirror --preserve` sends that directive when it copies an object to another server.
+ */
 export function taggingHeader(headers: IncomingHttpHeaders, { tags }: FileAttributes = {}): OutgoingHttpHeaders {
   const isRequested = headers["x-amz-tagging-directive"] === "ACCESS" && tags !== undefined;
   return isRequested ? { "x-amz-tagging": new URLSearchParams(tags).toString() } : {};
 }
 
-/** `X-Amz-Meta-Mtime`, as Go writes the names of header fields. */
+/** Capitalizes a header name as Go does: `X-Amz-Meta-Mtime`. */
 function canonicalHeaderName(name: string): string {
   return name.replace(/(?:^|-)[a-z]/g, (start) => start.toUpperCase());
 }

@@ -1,3 +1,8 @@
+/**
+ * The routing table of the S3 API. Picks the operation for a request from its method, its target (bucket or object) and
+ * its subresource, such as `?acl`.
+ */
+
 import type { IncomingMessage } from "node:http";
 import { invalidBucketName, S3Error } from "./errors.ts";
 import type { Operation, S3Exchange } from "./exchange.ts";
@@ -42,18 +47,18 @@ import { refuseUnsupportedHeaders, unsupportedSubresource } from "./operations/u
 import { findSubresource } from "./request/subresource.ts";
 
 /**
- * Operations by method and subresource: a parameter of the query that asks for another thing than the bucket or the object itself. What is
- * not here is refused; it must never be taken for a plain read or write.
+ * Operations keyed by `<method> <subresource>`. A subresource is a query parameter that addresses something other than
+ * the bucket or object itself. An unlisted one is rejected, so that it is never mistaken for a plain read or write.
  */
 type Operations = Readonly<Record<string, Operation>>;
 
 interface RoutedOperation {
-  /** What metrics call it. */
+  /** The route label in metrics. */
   readonly route: string;
   readonly run: Operation;
 }
 
-/** Headers that `refuseUnsupportedHeaders` refuses everywhere else. */
+/** Headers that only the given route supports. `refuseUnsupportedHeaders` rejects them on other routes. */
 const supportedHeaders: Readonly<Record<string, readonly string[]>> = {
   "s3 DELETE /{bucket}/{key}": ["x-amz-if-match-size", "x-amz-if-match-last-modified-time"],
   "s3 PUT /{bucket}/{key}?uploadId": ["x-amz-copy-source-range"],
@@ -152,7 +157,7 @@ function buildRoutes(path: string, operations: Operations): ReadonlyMap<string, 
   );
 }
 
-/** Of objects, those that take the id of a version. */
+/** The object routes that accept a `versionId`. */
 const versionedRoutes = new Set([
   "GET ",
   "HEAD ",
@@ -166,7 +171,7 @@ const subresources = new Set(
   [...bucketRoutes.keys(), ...objectRoutes.keys()].map((routeKey) => routeKey.split(" ")[1]),
 );
 
-/** Whether a parameter of the query asks for another thing than the bucket or the object itself. */
+/** Whether a query parameter is a subresource that has a route. */
 export function isSubresource(name: string): boolean {
   return subresources.has(name);
 }
@@ -188,7 +193,7 @@ export function routeRequest({
 }: Pick<S3Exchange, "query" | "bucket" | "key"> & {
   readonly request: Pick<IncomingMessage, "method">;
 }): RoutedOperation {
-  // Programs that were told no bucket ask so, and must not take a list of buckets for their object.
+  // Clients that are configured without a bucket send `//key`. They must not mistake the bucket list for their object.
   if (bucket === "" && key !== "") throw invalidBucketName(bucket);
   if (bucket === "") {
     if (method === "GET" || method === "HEAD") return { route: "s3 GET /", run: listBuckets };
@@ -196,7 +201,7 @@ export function routeRequest({
   }
   const subresource = findSubresource(query);
   const routeKey = `${method} ${subresource}`;
-  // What is asked of another version must not happen to this one.
+  // A request for a specific version must not be applied to the current version instead.
   if (key !== "" && (query.get("versionId") ?? "null") !== "null" && !versionedRoutes.has(routeKey))
     throw new S3Error("InvalidArgument", "This operation does not accept a version-id.");
   const operation = (key === "" ? bucketRoutes : objectRoutes).get(routeKey);

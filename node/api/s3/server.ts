@@ -1,3 +1,10 @@
+/**
+ * The entry point of the S3 API: authenticates each request, applies admission limits and runs its operation. It stores
+ * nothing itself, and calls the same service as the HTTP API.
+ *
+ *   request ─► signature check ─► per-client admission ─► operation ─► Service
+ */
+
 import type { Server } from "node:http";
 import express from "express";
 import { DepositoError } from "../../base/errors.ts";
@@ -29,19 +36,13 @@ import { routeRequest } from "./router.ts";
 import { isStsCall, refuseStsCall } from "./sts.ts";
 
 /**
- * Header fields that SDKs move into the query when they make a link. Checksums among them are of the empty body that the SDK had then, and the
- * rest belongs to the signature.
+ * The headers that SDKs move into the query of a presigned URL. Excludes the parameters of the signature itself, and
+ * checksums, which the SDK computed over an empty body when it signed the URL.
  */
 const presignedHeaderPattern =
   /^x-amz-(?!(?:algorithm|credential|date|expires|signedheaders|signature|security-token|content-sha256|checksum-(?:crc|md5|sha|xxhash).*|sdk-.*)$)/i;
 
-/**
- * The door for programs that speak S3, over the same depot as the other one: it keeps nothing itself.
- *
- *   Requests ─► signature ─► a place of its client ─► operation ─► Depot
- *
- * The server does not listen yet.
- */
+/** Creates the S3 server. The caller makes it listen. */
 export function createS3Server(options: S3Options): Server {
   const admission = options.admission ?? createAdmissionControl(options);
   const protocol = new S3Protocol(options, admission);
@@ -56,7 +57,10 @@ class S3Protocol implements Protocol {
   readonly #shares: AdmissionControl;
   readonly #access: ClientAccess;
   readonly #publicHandler: PublicHandler;
-  /** Of signatures that are wrong. Whoever has the right secret gets in, however many of them came from the same address. */
+  /**
+   * Rate-limits wrong signatures per address. A correctly signed request is accepted even from an address over the
+   * limit.
+   */
   readonly #authFailures: AttemptLimit;
 
   constructor(options: S3Options, admission: AdmissionControl) {
@@ -90,7 +94,10 @@ class S3Protocol implements Protocol {
     sendError(this.#options, exchange, mapAdminApiError(exchange, error));
   }
 
-  /** Counts a wrong signature, of a form too, against the address that it came from. @throws `error`, or that there are too many */
+  /**
+   * Counts a wrong signature, including that of a form upload, against the client's address.
+   * @throws `error`, or a rate-limit error if the address has too many failures
+   */
   async #countAuthFailure(error: unknown, { request, response }: Exchange): Promise<never> {
     const isAuthFailure = error instanceof S3Error && /^(?:InvalidAccessKeyId|SignatureDoesNotMatch)$/.test(error.code);
     if (isAuthFailure) await this.#authFailures.count(request, response);
@@ -115,7 +122,7 @@ class S3Protocol implements Protocol {
       return refuseStsCall(exchange);
     }
     if (bucket !== "") response.locals.files = () => [{ name: prefixOf(bucket) + key }];
-    // The same address names another bucket for each client, and another for everyone.
+    // The same URL names a different bucket for each client, and yet another for anonymous readers.
     if (isRead) varyBy(response, "Authorization");
     if (isPublic) return await this.#publicHandler.serve(exchange, address);
     const query = parseQuery(target.query);
@@ -158,11 +165,14 @@ class S3Protocol implements Protocol {
     this.#access.admit(grant, response, async () => {
       const current = await this.#options.service.signer(grant.keyId);
       if (current?.grant.provenBy !== grant.provenBy)
-        throw new DepositoError("unauthenticated", "the secret was replaced meanwhile");
+        throw new DepositoError("unauthenticated", "the secret was replaced during the request");
     });
   }
 
-  /** Passes the read barrier: what was acknowledged before is seen, and a secret that was replaced opens nothing. */
+  /**
+   * Verifies the signature. Looking up the signer passes the read barrier, so the request sees all earlier acknowledged
+   * writes, and a replaced secret is rejected.
+   */
   async #authenticate(signed: SignedRequest): Promise<Pick<S3Exchange, "grant" | "signing" | "payload">> {
     const nowMs = this.#options.clock.wallMs();
     const v2 = parseSignatureV2(signed, nowMs);

@@ -1,24 +1,28 @@
+/**
+ * Builds the canonical request of AWS Signature Version 4: the normalized form of a request that is hashed and signed.
+ */
+
 import { hash } from "node:crypto";
 import type { RequestTarget } from "../../request-target.ts";
 
-/** What is signed of a request besides its header fields. */
+/** The parts of a request that go into the canonical request. */
 export interface CanonicalParts {
   readonly method: string;
   readonly target: RequestTarget;
-  /** Names and values in turn. */
+  /** Alternating names and values. */
   readonly rawHeaders: readonly string[];
-  /** Lower case, in the order of the signature. */
+  /** Lower-case names, in the order in which the signature lists them. */
   readonly signedHeaders: readonly string[];
-  /** What stands for the body. */
+  /** The payload hash, which represents the body. */
   readonly payload: string;
 }
 
-/** Query parameters that carry the signature itself. */
+/** The query parameter that carries the signature, and so cannot be signed. */
 const unsignedParameter = "X-Amz-Signature";
 
 /**
- * The text over which signature version 4 is made. It follows what was sent: no dot segment and no double slash is taken away, since
- * keys have them. Only the writing of each character is made uniform, as clients differ in what they escape.
+ * Returns the canonical request. Dot segments and double slashes stay in the path, since object keys may contain them.
+ * Only the percent-encoding is normalized, because clients differ in what they escape.
  */
 export function canonicalRequest({ method, target, rawHeaders, signedHeaders, payload }: CanonicalParts): string {
   const fields = canonicalHeaders(rawHeaders);
@@ -31,7 +35,7 @@ export function sha256Hex(text: string | Uint8Array): string {
   return hash("sha256", text);
 }
 
-/** The values of each field, by its name in lower case, in their order and without superfluous blanks. */
+/** Maps each lower-case header name to its values, joined in order and with extra spaces removed. */
 function canonicalHeaders(rawHeaders: readonly string[]): ReadonlyMap<string, string> {
   const fields = new Map<string, string>();
   for (let index = 0; index + 1 < rawHeaders.length; index += 2) {
@@ -60,7 +64,7 @@ function canonicalQuery(query: string): string {
   return pairs.map(({ name, value }) => `${name}=${value}`).join("&");
 }
 
-/** Forms send a space as `+`; a plus itself is always escaped in a query. */
+/** Form encoding sends a space as `+`. A literal plus is always escaped in a query. */
 function escapePlusAsSpace(text: string): string {
   return text.replaceAll("+", "%20");
 }
@@ -69,7 +73,7 @@ const unreserved = /^[A-Za-z0-9._~-]$/;
 const isUnreserved = (character: string): boolean => unreserved.test(character);
 const isPathCharacter = (character: string): boolean => character === "/" || isUnreserved(character);
 
-/** Escapes what signature version 4 wants escaped, and nothing else; what was escaped and need not be, `%2F` apart, is written plainly. */
+/** Escapes exactly the characters that Signature Version 4 requires. Needless escapes are decoded, except for `%2F`. */
 function normalizeEscapes(text: string, isPlain: (character: string) => boolean): string {
   if (/^[A-Za-z0-9._~/-]*$/.test(text) && (isPlain("/") || !text.includes("/"))) return text;
   return text.replace(/%([0-9a-fA-F]{2})|[^%]|%/g, (match, digits: string | undefined) => {

@@ -1,6 +1,6 @@
 /**
- * The least that a key needs for an operation with a document. It is checked before the document is read, so that a key without the right
- * costs no parsing. The depot still decides each change.
+ * The minimum permissions that an access key needs for S3 operations with a request document. They are checked before
+ * the document is read, so that an unauthorized request costs no parsing. The service still authorizes each change.
  */
 
 import { requireBucketWrite } from "../../../service/folders/buckets.ts";
@@ -14,7 +14,7 @@ export const requireAddObject: RightsCheck = (request) => requireDeposit(request
 
 export const requireChangeObject: RightsCheck = (request) => requireWrite(request.grant, lookupNameOf(request));
 
-/** For a document that names objects: each of them is checked later. */
+/** For a document that lists objects. Each object is checked individually later. */
 export const requireAnyWrite: RightsCheck = ({ grant }) => {
   if (!grant.may("add")) throw forbidden("only read");
 };

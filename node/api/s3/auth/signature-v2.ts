@@ -1,3 +1,8 @@
+/**
+ * Parses and verifies AWS Signature Version 2, which boto3 uses for presigned URLs by default and `s3cmd signurl`
+ * always uses. This version signs neither the host nor the body.
+ */
+
 import { createHmac } from "node:crypto";
 import { isMetadataHeader } from "../../headers/file-metadata.ts";
 import { parseHttpDate } from "../../headers/http-date.ts";
@@ -5,13 +10,13 @@ import { S3Error } from "../errors.ts";
 import { findSubresource } from "../request/subresource.ts";
 import { type SignedRequest, signaturesMatch, unsignedPayload } from "./signature-v4.ts";
 
-// Signature version 2: boto3 makes its links so unless told otherwise, and `s3cmd signurl` always. It covers neither the host nor the bytes.
-
-/** What a request says of such a signature; nothing of it is proved yet. */
+/** A parsed version 2 signature that has not been verified yet. */
 export interface SignatureV2 {
   readonly accessKey: string;
   readonly signature: string;
-  /** What may have been signed as its date: programs that send `x-amz-date` sign their `Date`, or nothing in its place. */
+  /**
+   * Candidates for the signed date. A client that sends `x-amz-date` signs either its `Date` header or an empty string.
+   */
   readonly dates: readonly string[];
   readonly payload: string;
 }
@@ -19,25 +24,28 @@ export interface SignatureV2 {
 const maxSkewMs = 15 * 60_000;
 const presignedParameters = ["AWSAccessKeyId", "Signature", "Expires"] as const;
 
-/** Undefined: there is none of version 2. @throws {S3Error} it is malformed, or of another time */
+/**
+ * Returns undefined if the request has no version 2 signature.
+ * @throws {S3Error} if the signature is malformed or expired, or the clocks differ too much
+ */
 export function parseSignatureV2({ request, query }: SignedRequest, nowMs: number): SignatureV2 | undefined {
   const { headers } = request;
   const field = headers.authorization;
   const isPresigned = query.has("AWSAccessKeyId") && query.has("Signature");
   if (!isPresigned && field?.startsWith("AWS ") !== true) return undefined;
   if (isPresigned && field !== undefined)
-    throw new S3Error("InvalidArgument", "only one of the header and the query may carry a signature");
+    throw new S3Error("InvalidArgument", "send the signature in the header or in the query, not in both");
   const unsigned = Object.keys(headers).find(isMetadataHeader);
   if (unsigned !== undefined)
     throw new S3Error(
       "AccessDenied",
-      `signature version 2 leaves out ${unsigned}: use version 4, or x-amz-storage-class`,
+      `signature version 2 does not cover ${unsigned}: use version 4, or x-amz-storage-class`,
     );
   const payload = String(headers["x-amz-content-sha256"] ?? unsignedPayload);
   if (isPresigned) return { ...parsePresigned(query, nowMs), payload };
   const [, accessKey, signature] = /^AWS ([^: ]+):([^: ]+)$/.exec(field ?? "") ?? [];
   if (accessKey === undefined || signature === undefined)
-    throw new S3Error("InvalidArgument", "the Authorization header must be like AWS <client id>:<signature>");
+    throw new S3Error("InvalidArgument", "the Authorization header must have the form AWS <client id>:<signature>");
   const amzDate = headers["x-amz-date"];
   checkClockSkew(String(amzDate ?? headers.date ?? ""), nowMs);
   return { accessKey, signature, dates: [headers.date ?? "", ...(amzDate === undefined ? [] : [""])], payload };
@@ -45,8 +53,7 @@ export function parseSignatureV2({ request, query }: SignedRequest, nowMs: numbe
 
 function parsePresigned(query: ReadonlyMap<string, string>, nowMs: number): Omit<SignatureV2, "payload"> {
   const [accessKey = "", signature = "", expires = ""] = presignedParameters.map((name) => query.get(name));
-  if (!/^\d{1,12}$/.test(expires))
-    throw new S3Error("AccessDenied", "a link says in Expires until which second it holds");
+  if (!/^\d{1,12}$/.test(expires)) throw new S3Error("AccessDenied", "Expires must be a Unix time in seconds");
   if (Number(expires) * 1000 < nowMs) throw new S3Error("AccessDenied", "this link has expired");
   return { accessKey, signature, dates: [expires] };
 }
@@ -65,33 +72,34 @@ function checkClockSkew(date: string, nowMs: number): void {
 const compactDatePattern = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/;
 
 /**
- * Holds the signature against the one that `secret` makes.
- * @throws {S3Error} `SignatureDoesNotMatch`, with what was signed here; `AccessDenied`: what the request would change is not signed
+ * Checks the signature against the one computed from `secret`.
+ * @throws {S3Error} `SignatureDoesNotMatch`, with the string that the server signed; `AccessDenied` if the signature
+ * does not cover the subresource that the request changes
  */
 export function verifySignatureV2(parsed: SignatureV2, signed: SignedRequest, secret: string): void {
   const { request, query } = signed;
   const subresource = findSubresource(query);
   const isRead = request.method === "GET" || request.method === "HEAD";
   if (subresource !== "" && !isRead && !signedParameters.has(subresource))
-    throw new S3Error("AccessDenied", `signature version 2 leaves out ?${subresource}: sign with version 4`);
-  // boto3 signs a bucket with a slash behind it, and sends none.
+    throw new S3Error("AccessDenied", `signature version 2 does not cover ?${subresource}: sign with version 4`);
+  // boto3 signs a bucket path with a trailing slash, but sends it without one.
   const isBucket = signed.bucketOfHost === undefined && /^\/[^/]+$/.test(signed.target.path);
   const texts = (isBucket ? ["", "/"] : [""]).flatMap((pathSuffix) =>
     parsed.dates.map((date) => stringToSign(signed, date, pathSuffix)),
   );
-  // Header fields are here a character for each byte. Python signs the UTF-8 of these.
+  // Node decodes headers as Latin-1, one character per byte. Python signs the UTF-8 encoding of those characters.
   const candidates = texts.flatMap((text) => [Buffer.from(text, "latin1"), Buffer.from(text)]);
   const isValid = (text: Uint8Array) =>
     signaturesMatch(parsed.signature, createHmac("sha1", secret).update(text).digest("base64"));
   if (candidates.some(isValid)) return;
-  throw new S3Error(
-    "SignatureDoesNotMatch",
-    "check the secret key: the signature is not the one that this secret and this request make",
-    { AWSAccessKeyId: parsed.accessKey, StringToSign: texts[0] ?? "", SignatureProvided: parsed.signature },
-  );
+  throw new S3Error("SignatureDoesNotMatch", "the signature does not match: check the secret key", {
+    AWSAccessKeyId: parsed.accessKey,
+    StringToSign: texts[0] ?? "",
+    SignatureProvided: parsed.signature,
+  });
 }
 
-/** Parameters that are signed, as botocore has them. */
+/** The query parameters that the signature covers, as listed in botocore. */
 const signedParameters: ReadonlySet<string> = new Set(
   (
     "accelerate acl analytics cors defaultObjectAcl delete inventory lifecycle location logging metrics notification object-lock partNumber " +
@@ -107,15 +115,15 @@ function stringToSign(
   pathSuffix: string,
 ): string {
   const { method = "", headers } = request;
-  // Links carry in their query what was signed as header fields.
+  // A presigned URL carries its signed headers in the query.
   const fields = new Map(
     [...query].map(([name, value]) => [name.toLowerCase(), Buffer.from(value).toString("latin1")]),
   );
   for (const [name, value] of Object.entries(headers)) {
     const text = String(value).trim();
-    // Only one of two would be signed, and the other could have an effect.
+    // Only one of the two values would be signed, and the unsigned one could take effect.
     if (name.startsWith("x-amz-") && (fields.get(name) ?? text) !== text)
-      throw new S3Error("SignatureDoesNotMatch", `${name} is one thing in the query, and another as a header field`);
+      throw new S3Error("SignatureDoesNotMatch", `${name} has different values in the query and in the header`);
     fields.set(name, text);
   }
   const amzHeaders = [...fields].filter(([name]) => name.startsWith("x-amz-")).sort(byName);

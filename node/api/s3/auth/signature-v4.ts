@@ -1,3 +1,8 @@
+/**
+ * Parses and verifies AWS Signature Version 4, in the Authorization header or in a presigned URL. Also computes the
+ * signatures of body chunks, trailers and POST policies.
+ */
+
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { isMetadataHeader } from "../../headers/file-metadata.ts";
@@ -6,13 +11,13 @@ import { S3Error } from "../errors.ts";
 import { headerValue } from "../request/header-value.ts";
 import { canonicalRequest, sha256Hex } from "./canonical-request.ts";
 
-/** What a signature is for: `<date>/<region>/s3/aws4_request`. */
+/** The credential scope: `<date>/<region>/s3/aws4_request`. */
 export interface Scope {
   readonly date: string;
   readonly region: string;
 }
 
-/** What a request says of its signature; nothing of it is proved yet. */
+/** A parsed version 4 signature that has not been verified yet. */
 export interface SignatureV4 {
   readonly accessKey: string;
   readonly scope: Scope;
@@ -20,27 +25,29 @@ export interface SignatureV4 {
   readonly signedAt: string;
   readonly signedHeaders: readonly string[];
   readonly signature: string;
-  /** What stands for the body: its sha256, or how it proves itself. */
+  /** The payload hash: the SHA-256 of the body, `UNSIGNED-PAYLOAD` or `STREAMING-…`. */
   readonly payload: string;
 }
 
-/** What further signatures of the same request are made with: those of its chunks. */
+/** What is needed to verify the chunk signatures of a request. */
 export interface SigningKey {
   readonly key: Uint8Array;
   readonly signedAt: string;
   readonly scope: Scope;
-  /** The signature of the request itself, which the first chunk goes on from. */
+  /** The signature of the request itself, from which the chain of chunk signatures starts. */
   readonly seed: string;
 }
 
-/** A request, as far as its signature goes. */
+/** The parts of a request that signature verification needs. */
 export interface SignedRequest {
   readonly request: Pick<IncomingMessage, "method" | "headers" | "rawHeaders">;
   readonly target: RequestTarget;
   readonly query: ReadonlyMap<string, string>;
-  /** Hosts that may have been signed; left out: the one that came. */
+  /** The hosts that the client may have signed. Defaults to the Host header. */
   readonly hosts?: readonly string[];
-  /** Where the host names the bucket; for version 2, which signs the bucket and not the host. */
+  /**
+   * The bucket of a virtual-hosted-style request. Version 2 needs it, because it signs the bucket instead of the host.
+   */
   readonly bucketOfHost?: string | undefined;
 }
 
@@ -50,14 +57,14 @@ const maxPresignedSeconds = 7 * 24 * 3600;
 export const unsignedPayload = "UNSIGNED-PAYLOAD";
 
 /**
- * Reads the signature of a request, in its header or its query. Undefined: there is none.
- * @throws {S3Error} it is malformed, of another time, or leaves out what must be signed.
+ * Parses the signature from the Authorization header or the query. Returns undefined if there is none.
+ * @throws {S3Error} if the signature is malformed or expired, omits a required header, or the clocks differ too much
  */
 export function parseSignatureV4({ request, query }: SignedRequest, nowMs: number): SignatureV4 | undefined {
   const field = request.headers.authorization;
   const isPresigned = query.has("X-Amz-Algorithm") || query.has("X-Amz-Signature");
   if (field !== undefined && isPresigned)
-    throw new S3Error("InvalidArgument", "only one of the header and the query may carry a signature");
+    throw new S3Error("InvalidArgument", "send the signature in the header or in the query, not in both");
   if (field === undefined && !isPresigned) return undefined;
   const parsed =
     field === undefined
@@ -75,7 +82,7 @@ const authorizationPatterns = {
 
 function parseAuthorizationHeader(field: string, headers: IncomingMessage["headers"], nowMs: number): SignatureV4 {
   const refuse = (reason: string) => new S3Error("AuthorizationHeaderMalformed", `the Authorization header ${reason}`);
-  if (!field.startsWith(`${algorithm} `)) throw refuse(`must begin with ${algorithm}, or with AWS and a blank`);
+  if (!field.startsWith(`${algorithm} `)) throw refuse(`must begin with ${algorithm}, or with AWS and a space`);
   const partOf = (name: keyof typeof authorizationPatterns) => {
     const value = authorizationPatterns[name].exec(field)?.[1];
     if (value === undefined) throw refuse(`has no ${name}`);
@@ -83,7 +90,7 @@ function parseAuthorizationHeader(field: string, headers: IncomingMessage["heade
   };
   const signedAt = headerValue(headers["x-amz-date"]) ?? compactDate(headers.date);
   if (signedAt === undefined) throw new S3Error("AccessDenied", "a signed request needs a valid x-amz-date or Date");
-  // Without a body, curl before version 8 leaves it out, and MinIO takes that.
+  // curl before version 8 omits this header if there is no body, and MinIO accepts that.
   const payload = headerValue(headers["x-amz-content-sha256"]) ?? emptySha256;
   const parsed = {
     ...parseCredential(partOf("Credential"), refuse),
@@ -118,7 +125,7 @@ function parsePresigned(
   if (method !== algorithm) throw refuse(`must be ${algorithm}`);
   const seconds = /^\d{1,6}$/.test(expires) ? Number(expires) : 0;
   if (seconds < 1 || seconds > maxPresignedSeconds)
-    throw new S3Error("AccessDenied", `a link holds for 1 to ${maxPresignedSeconds} seconds (X-Amz-Expires)`);
+    throw new S3Error("AccessDenied", `X-Amz-Expires must be 1 to ${maxPresignedSeconds} seconds`);
   const parsed = {
     ...parseCredential(credential, refuse),
     signedAt,
@@ -140,7 +147,7 @@ export function parseCredential(
   return { accessKey, scope: { date, region } };
 }
 
-/** How long a signature holds from the moment it was made. */
+/** How long a signature is valid after it was created. */
 interface Validity {
   readonly lifetimeMs: number;
   readonly isPresigned: boolean;
@@ -153,8 +160,8 @@ function checkValidity(
   { lifetimeMs, isPresigned }: Validity,
 ): void {
   const signedMs = /^\d{8}T\d{6}Z$/.test(signedAt) ? Date.parse(expandCompactTime(signedAt)) : Number.NaN;
-  if (Number.isNaN(signedMs)) throw refuse("has a time that is none; it should be like 20261220T101500Z");
-  if (!signedAt.startsWith(scope.date)) throw refuse("has a credential of another day than its time");
+  if (Number.isNaN(signedMs)) throw refuse("has an invalid time; expected the form 20261220T101500Z");
+  if (!signedAt.startsWith(scope.date)) throw refuse("has a credential date that differs from the request date");
   const ageMs = nowMs - signedMs;
   if (ageMs >= -maxSkewMs && ageMs <= lifetimeMs) return;
   if (isPresigned && ageMs > lifetimeMs) throw new S3Error("AccessDenied", "this link has expired");
@@ -164,26 +171,28 @@ function checkValidity(
   });
 }
 
-/** `20261220T101500Z` as `Date.parse` takes it. */
+/** Converts `20261220T101500Z` to the ISO form that `Date.parse` accepts. */
 function expandCompactTime(time: string): string {
   const [date, hour] = [`${time.slice(0, 4)}-${time.slice(4, 6)}-${time.slice(6, 8)}`, time.slice(8, 11)];
   return `${date}${hour}:${time.slice(11, 13)}:${time.slice(13)}`;
 }
 
 /**
- * A field that is not signed could be changed on the way; only what stands for the body is signed in any case. CloudFront adds an id of its own.
+ * Requires the signature to cover Host and the `x-amz-*` and metadata headers, which could otherwise be changed in
+ * transit. Two are exempt: `x-amz-content-sha256` is always signed as the payload hash, and CloudFront adds
+ * `x-amz-cf-id` after signing.
  */
 function requireSigned(signedHeaders: readonly string[], headers: IncomingMessage["headers"]): void {
   const required = Object.keys(headers).filter(
     (name) => /^(?:host|x-amz-(?!(?:content-sha256|cf-id)$).*)$/.test(name) || isMetadataHeader(name),
   );
   const unsigned = required.filter((name) => !signedHeaders.includes(name));
-  if (unsigned.length > 0) throw new S3Error("AccessDenied", `the signature leaves out ${unsigned.join(", ")}`);
+  if (unsigned.length > 0) throw new S3Error("AccessDenied", `the signature does not cover ${unsigned.join(", ")}`);
 }
 
 /**
- * Holds the signature against the one that `secret` makes.
- * @throws {S3Error} `SignatureDoesNotMatch`, with what was signed here.
+ * Checks the signature against the one computed from `secret`.
+ * @throws {S3Error} `SignatureDoesNotMatch`, with the canonical request and the string that the server signed
  */
 export function verifySignatureV4(parsed: SignatureV4, signed: SignedRequest, secret: string): SigningKey {
   const { request, target } = signed;
@@ -195,14 +204,14 @@ export function verifySignatureV4(parsed: SignatureV4, signed: SignedRequest, se
     signaturesMatch(parsed.signature, mac(key, stringToSign(signedAt, scope, text)));
   for (const rawHeaders of headerVariants(signed, signedHeaders)) {
     const canonical = canonicalOf(rawHeaders);
-    // Header fields are here a character for each byte. Python sends them so, too, and signs their UTF-8.
+    // Node decodes headers as Latin-1, one character per byte. Python also sends Latin-1, but signs the UTF-8 encoding.
     if (isValid(Buffer.from(canonical, "latin1")) || isValid(canonical))
       return { key, signedAt, scope, seed: parsed.signature };
   }
   const canonical = canonicalOf(request.rawHeaders);
   throw new S3Error(
     "SignatureDoesNotMatch",
-    `check the secret key, and that no proxy changes Host, which is ${request.headers.host} here: the signature is not the one that this secret and this request make`,
+    `the signature does not match: check the secret key, and that no proxy changes Host, which is ${request.headers.host} here`,
     {
       AWSAccessKeyId: parsed.accessKey,
       StringToSign: stringToSign(signedAt, scope, canonical),
@@ -212,10 +221,10 @@ export function verifySignatureV4(parsed: SignatureV4, signed: SignedRequest, se
   );
 }
 
-/** What programs sign, `identity` first; the field may have been left out on the way. */
+/** The Accept-Encoding values that clients sign, `identity` first. A proxy may have changed or removed the header. */
 const acceptEncodings = ["identity", "gzip", "gzip, deflate", "gzip, deflate, br", ""];
 
-/** The header fields as they came, and as they may have been before a proxy changed Host and Accept-Encoding. */
+/** Yields the headers as received, then as they may have been before a proxy changed Host or Accept-Encoding. */
 function* headerVariants(
   { request, hosts }: SignedRequest,
   signedHeaders: readonly string[],
@@ -240,7 +249,7 @@ function stringToSign(signedAt: string, scope: Scope, canonical: string | Buffer
 
 const emptySha256 = sha256Hex("");
 
-/** The signature of a chunk, which goes on from the one before. */
+/** Returns the signature of a chunk, chained to the previous signature. */
 export function signChunk({ key, signedAt, scope }: SigningKey, previousSignature: string, sha256: string): string {
   return mac(
     key,
@@ -248,7 +257,7 @@ export function signChunk({ key, signedAt, scope }: SigningKey, previousSignatur
   );
 }
 
-/** The signature of the fields behind the last chunk. */
+/** Returns the signature of the trailer, the headers that follow the last chunk. */
 export function signTrailer({ key, signedAt, scope }: SigningKey, previousSignature: string, fields: string): string {
   return mac(
     key,
@@ -256,7 +265,7 @@ export function signTrailer({ key, signedAt, scope }: SigningKey, previousSignat
   );
 }
 
-/** The signature of a form's policy, which is signed as it came. */
+/** Returns the signature of a POST policy, which is signed exactly as sent. */
 export function signPolicy(secret: string, scope: Scope, policy: string): string {
   return mac(signingKey(secret, scope), policy);
 }
@@ -265,7 +274,7 @@ function mac(key: Uint8Array, text: string): string {
   return createHmac("sha256", key).update(text).digest("hex");
 }
 
-/** Compares in a time that does not tell how much of it is right. */
+/** Compares in constant time, so that timing does not reveal how much of a signature is correct. */
 export function signaturesMatch(provided: string, expected: string): boolean {
   const [one, other] = [Buffer.from(provided), Buffer.from(expected)];
   return one.length === other.length && timingSafeEqual(one, other);
@@ -275,7 +284,7 @@ function scopeText({ date, region }: Scope): string {
   return `${date}/${region}/s3/aws4_request`;
 }
 
-/** Those of the last clients: each holds for a day, and takes four rounds to make. */
+/** Recently derived signing keys. Each is valid for a day and takes four HMAC rounds to derive. */
 const signingKeyCache = new Map<string, Uint8Array>();
 const maxCachedSigningKeys = 1000;
 
@@ -290,7 +299,7 @@ export function signingKey(secret: string, { date, region }: Scope): Uint8Array 
   return key;
 }
 
-/** The `Date` field, as `x-amz-date` would say it. S3 wants it in that very form. */
+/** Converts a `Date` header to the format of `x-amz-date`, which the string to sign requires. */
 function compactDate(date = ""): string | undefined {
   if (/^\d{8}T\d{6}Z$/.test(date)) return date;
   const ms = Date.parse(date);

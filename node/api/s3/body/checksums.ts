@@ -1,3 +1,8 @@
+/**
+ * Parses and formats S3 checksums (`x-amz-checksum-*` and `Content-MD5`), and packs the part checksums that are stored
+ * with a multipart object.
+ */
+
 import type { RunningChecksum } from "../../../base/hash/digests.ts";
 import { maxAttributeLength } from "../../../catalog/model/limits.ts";
 import { type Checksum, checksumAlgorithms, type FileAttributes } from "../../../catalog/model/types.ts";
@@ -17,12 +22,15 @@ const digestBytes: Readonly<Record<ChecksumAlgorithm, number>> = {
   md5: 16,
 };
 
-/** That of all bytes that went through `running`. */
+/** Returns the checksum of all bytes that were fed to `running`. */
 export function fullObjectChecksum(algorithm: ChecksumAlgorithm, running: RunningChecksum): Checksum {
   return { algorithm, value: running.digest().toString("base64"), of: "bytes" };
 }
 
-/** The checksums of parts as they are kept with their object; undefined: a part has none, or they are too many. */
+/**
+ * Packs part checksums into the attribute stored with their object. Returns undefined if a part has no checksum, or if
+ * the result is too long for an attribute.
+ */
 export function joinPartChecksums(checksums: readonly (Checksum | undefined)[]): string | undefined {
   if (checksums.includes(undefined)) return undefined;
   const joined = Buffer.concat(checksums.map((checksum) => Buffer.from(checksum?.value ?? "", "base64")));
@@ -30,40 +38,40 @@ export function joinPartChecksums(checksums: readonly (Checksum | undefined)[]):
   return text.length > maxAttributeLength ? undefined : text;
 }
 
-/** That of one part, by its number from 1. */
+/** Returns the stored checksum of one part. Parts are numbered from 1. */
 export function partChecksum({ checksum, partChecksums }: FileAttributes, part: number): string | undefined {
   if (checksum === undefined || partChecksums === undefined) return undefined;
   const sizeBytes = digestBytes[checksum.algorithm];
   return Buffer.from(partChecksums, "base64").toString("base64", (part - 1) * sizeBytes, part * sizeBytes);
 }
 
-/** The header field that carries it. */
+/** Returns the name of the header that carries a checksum. */
 export function checksumHeader(algorithm: ChecksumAlgorithm): string {
   return `x-amz-checksum-${algorithm}`;
 }
 
-/** The element of an XML answer that carries it. */
+/** Returns the name of the XML element that carries a checksum. */
 export function checksumElement(algorithm: ChecksumAlgorithm): string {
   return `Checksum${algorithm.toUpperCase()}`;
 }
 
-/** What an XML answer tells of the checksum of an object. */
+/** Returns the XML elements that describe an object's checksum. */
 export function checksumElements(checksum: Checksum | undefined): Readonly<Record<string, string>> {
   if (checksum === undefined) return {};
   const { algorithm, value, of } = checksum;
   return { [checksumElement(algorithm)]: value, ChecksumType: of === "bytes" ? "FULL_OBJECT" : "COMPOSITE" };
 }
 
-/** @throws {S3Error} `BadDigest`: it is not the Base64 of as many bytes as such a checksum has. */
+/** @throws {S3Error} `BadDigest` unless `text` is the Base64 of a digest of the algorithm's length */
 export function parseDigest(algorithm: ChecksumAlgorithm, text: string): string {
   if (isDigest(algorithm, text)) return text;
   throw new S3Error("BadDigest", `Value for ${checksumHeader(algorithm)} header is invalid.`);
 }
 
-/** `Content-MD5`. @throws {S3Error} `InvalidDigest` */
+/** Validates a `Content-MD5` header. @throws {S3Error} `InvalidDigest` */
 export function parseContentMd5(text: string): string {
   if (isDigest("md5", text)) return text;
-  throw new S3Error("InvalidDigest", "the Content-MD5 is not the Base64 of an MD5");
+  throw new S3Error("InvalidDigest", "Content-MD5 must be a Base64-encoded MD5 digest");
 }
 
 function isDigest(algorithm: ChecksumAlgorithm, text: string): boolean {
@@ -75,5 +83,8 @@ function isDigest(algorithm: ChecksumAlgorithm, text: string): boolean {
 export function parseAlgorithm(text: string): ChecksumAlgorithm {
   const found = checksumAlgorithms.find((algorithm) => algorithm === text.toLowerCase());
   if (found !== undefined) return found;
-  throw new S3Error("InvalidRequest", `the checksum must be one of ${checksumAlgorithms.join(", ").toUpperCase()}`);
+  throw new S3Error(
+    "InvalidRequest",
+    `the checksum algorithm must be one of ${checksumAlgorithms.join(", ").toUpperCase()}`,
+  );
 }

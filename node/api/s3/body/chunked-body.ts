@@ -1,30 +1,36 @@
+/**
+ * Decodes the `aws-chunked` encoding, in which SDKs stream uploads, and verifies the signatures of its chunks and
+ * trailer. `ObjectBody` uses it.
+ */
+
 import { createHash } from "node:crypto";
 import { type SigningKey, signaturesMatch, signChunk, signTrailer } from "../auth/signature-v4.ts";
 import { S3Error } from "../errors.ts";
 
-/** How a body in S3's own chunks (`aws-chunked`) is to be read. */
+/** An `aws-chunked` body and the options for decoding it. */
 export interface ChunkedBody {
   readonly bytes: AsyncIterable<Uint8Array>;
-  /** Chunks are signed with it; left out: they are not signed. */
+  /** The key that signed the chunks. Undefined if they are unsigned. */
   readonly signing: SigningKey | undefined;
-  /** Whether fields follow the last chunk. */
+  /** Whether trailing headers follow the last chunk. */
   readonly hasTrailer: boolean;
-  /** `x-amz-decoded-content-length`; undefined: it was not said. */
+  /** The value of `x-amz-decoded-content-length`, if the client sent it. */
   readonly decodedBytes: number | undefined;
-  /** Called with the fields behind the last chunk, before the last bytes count as read. */
+  /** Receives the trailing headers before the decoded stream ends. */
   readonly onTrailer: (fields: ReadonlyMap<string, string>) => void;
 }
 
 const maxLineBytes = 8 * 1024;
-/** SDKs send a checksum and a signature there, and all lines are held in memory. */
+/** Bounds the trailer, which is held in memory. SDKs send only a checksum and a signature in it. */
 const maxTrailerLines = 32;
 
 /**
- * The bytes of a body without the chunks around them:
+ * Yields the payload of a body without its chunk framing:
  *
  *   <size>[;chunk-signature=…]\r\n <bytes> \r\n  …  0[;chunk-signature=…]\r\n [<field>:<value>\r\n …] \r\n
  *
- * They are handed on as they come. It ends well only where every signature, the length and the trailer are right.
+ * Bytes are yielded as they arrive. The stream ends without an error only if every signature, the length and the
+ * trailer are valid.
  * @throws {S3Error} `SignatureDoesNotMatch`, `IncompleteBody`, `InvalidRequest`
  */
 export async function* decodeChunks(body: ChunkedBody): AsyncGenerator<Uint8Array, void, void> {
@@ -48,7 +54,8 @@ export async function* decodeChunks(body: ChunkedBody): AsyncGenerator<Uint8Arra
       signature = expected;
     }
     if (sizeBytes === 0) break;
-    if ((await reader.readLine()) !== "") throw new S3Error("InvalidRequest", "a chunk is longer than it says");
+    if ((await reader.readLine()) !== "")
+      throw new S3Error("InvalidRequest", "a chunk is longer than its declared size");
   }
   if (receivedBytes !== (body.decodedBytes ?? receivedBytes)) throw lengthMismatch(receivedBytes, body);
   await readTrailer(reader, body, signature);
@@ -60,7 +67,7 @@ function parseChunkHeader(line: string): { readonly sizeBytes: number; readonly 
   return { sizeBytes: Number.parseInt(size, 16), chunkSignature };
 }
 
-/** Whether a body begins like one in chunks; `bytes` is the whole body again. */
+/** Checks whether a body starts with a chunk header. The returned `bytes` replays the whole body. */
 export async function detectChunkFraming(
   body: AsyncIterable<Uint8Array>,
 ): Promise<{ readonly isFramed: boolean; readonly bytes: AsyncIterable<Uint8Array> }> {
@@ -88,7 +95,7 @@ async function* prependHead(
   }
 }
 
-/** Extensions that are not known say nothing of the bytes (RFC 9112 §7.1.1). */
+/** Unknown chunk extensions are ignored (RFC 9112 §7.1.1). */
 const chunkHeaderPattern = /^([0-9a-fA-F]{1,13})(?:;chunk-signature=([0-9a-f]{64})|;.*)?$/;
 const maxChunkHeaderLength = 100;
 
@@ -98,10 +105,10 @@ async function readTrailer(reader: BufferedReader, { signing, hasTrailer, onTrai
   for (let line = await reader.readLineOrEnd(); line !== undefined; line = await reader.readLineOrEnd()) {
     if (++lineCount > maxTrailerLines)
       throw new S3Error("InvalidRequest", `more than ${maxTrailerLines} lines follow the last chunk`);
-    // Between the fields and their signature some SDKs send an empty line.
+    // Some SDKs send an empty line between the trailing headers and their signature.
     if (line === "") continue;
     const colon = line.indexOf(":");
-    if (colon === -1) throw new S3Error("InvalidRequest", "what follows the last chunk is no header field");
+    if (colon === -1) throw new S3Error("InvalidRequest", "a line after the last chunk is not a valid header");
     fields.set(line.slice(0, colon).trim().toLowerCase(), line.slice(colon + 1).trim());
   }
   if (!hasTrailer) return;
@@ -109,19 +116,19 @@ async function readTrailer(reader: BufferedReader, { signing, hasTrailer, onTrai
   fields.delete("x-amz-trailer-signature");
   const text = [...fields].map(([name, value]) => `${name}:${value}\n`).join("");
   if (signing !== undefined && !signaturesMatch(provided ?? "", signTrailer(signing, signature, text)))
-    throw signatureMismatch("what follows the last chunk");
+    throw signatureMismatch("the trailer");
   onTrailer(fields);
 }
 
 function signatureMismatch(what: string): S3Error {
-  return new S3Error("SignatureDoesNotMatch", `the signature of ${what} is not right`);
+  return new S3Error("SignatureDoesNotMatch", `the signature of ${what} does not match`);
 }
 
 function lengthMismatch(receivedBytes: number, { decodedBytes }: ChunkedBody): S3Error {
-  return new S3Error("IncompleteBody", `${decodedBytes} bytes were announced, and ${receivedBytes} came`);
+  return new S3Error("IncompleteBody", `expected ${decodedBytes} bytes, received ${receivedBytes}`);
 }
 
-/** Reads lines and bytes from pieces of any size. */
+/** Reads lines and bytes from a stream of buffers of any size. */
 class BufferedReader {
   readonly #source: AsyncIterator<Uint8Array>;
   #buffered: Uint8Array = emptyBuffer;
@@ -130,11 +137,11 @@ class BufferedReader {
     this.#source = pieces[Symbol.asyncIterator]();
   }
 
-  /** Up to `maxBytes`, at least one. */
+  /** Reads between 1 and `maxBytes` bytes. */
   async readUpTo(maxBytes: number): Promise<Uint8Array> {
     if (this.#buffered.byteLength === 0 && !(await this.#fill())) throw truncatedBody();
     const piece = this.#buffered.subarray(0, maxBytes);
-    // What takes all of a buffer may give its memory back.
+    // Keep no view of a fully consumed buffer, because the consumer may free its memory.
     this.#buffered =
       piece.byteLength === this.#buffered.byteLength ? emptyBuffer : this.#buffered.subarray(piece.byteLength);
     return piece;
@@ -146,7 +153,7 @@ class BufferedReader {
     return line;
   }
 
-  /** Undefined at the end of the body. */
+  /** Returns undefined at the end of the body. */
   async readLineOrEnd(): Promise<string | undefined> {
     let line: Buffer = Buffer.alloc(0);
     for (;;) {

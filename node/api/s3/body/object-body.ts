@@ -1,3 +1,8 @@
+/**
+ * The body of an S3 upload as a stream for the service. Removes any `aws-chunked` framing, verifies the checksums that
+ * the client declared, and computes the ETag.
+ */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { type DigestAlgorithm, type Digests, RunningDigests } from "../../../base/hash/digests.ts";
 import { parseSha256, type Sha256 } from "../../../base/ids.ts";
@@ -10,29 +15,29 @@ import { headerValue } from "../request/header-value.ts";
 import { type ChecksumAlgorithm, checksumHeader, parseAlgorithm, parseContentMd5, parseDigest } from "./checksums.ts";
 import { decodeChunks, detectChunkFraming } from "./chunked-body.ts";
 
-/** What the header fields of an upload say of its bytes. */
+/** What the headers of an upload declare about its body. */
 interface DeclaredBody {
-  /** The size without the chunks around it; undefined: it was not said. */
+  /** The size without chunk framing, if the client declared it. */
   readonly sizeBytes: number | undefined;
   readonly md5: string | undefined;
-  /** Undefined with `algorithm` given: it follows behind the bytes, or is to be made here. */
+  /** If this is undefined but `algorithm` is set, the checksum comes in the trailer or the server is to compute it. */
   readonly checksum: string | undefined;
   readonly algorithm: ChecksumAlgorithm | undefined;
   readonly sha256: Sha256 | undefined;
-  /** Undefined: the body is the bytes. */
+  /** Undefined if the signature declares no chunk framing. */
   readonly framing: Framing | undefined;
 }
 
 export interface ObjectBodyOptions {
   readonly headers: NodeJS.Dict<string | string[]>;
-  /** What the signature says of the body. */
+  /** The payload hash from the signature. */
   readonly payload: string;
-  /** Undefined where nothing of the body itself is signed. */
+  /** The key that verifies signed chunks. Undefined if the request cannot have any. */
   readonly signing: SigningKey | undefined;
   readonly bytes: Body;
 }
 
-/** S3's own chunks around the bytes (`aws-chunked`). */
+/** The variant of `aws-chunked` framing. */
 interface Framing {
   readonly isSigned: boolean;
   readonly hasTrailer: boolean;
@@ -45,8 +50,9 @@ const framings: ReadonlyMap<string, Framing> = new Map([
 ]);
 
 /**
- * The bytes of an upload, out of whatever wrapping the client chose. The last of them is handed on only when every signature, length and
- * checksum but `sha256` was found right: what reads to the end may go by that, unless it has taken over the digests.
+ * The decoded bytes of an upload. The last piece is held back until every signature, length and checksum except
+ * `sha256` has been verified, so a consumer that reaches the end has valid data. A consumer that calls
+ * `delegateDigests` must trigger the checksum verification itself.
  */
 export class ObjectBody implements Body {
   readonly #options: ObjectBodyOptions;
@@ -56,7 +62,7 @@ export class ObjectBody implements Body {
   #trailer: ReadonlyMap<string, string> = new Map();
   #computedAttributes: Pick<FileAttributes, "s3Tag" | "checksum"> | undefined;
 
-  /** @throws {S3Error} what the header fields say cannot be. */
+  /** @throws {S3Error} if the headers that describe the body are invalid */
   constructor(options: ObjectBodyOptions) {
     this.#options = options;
     this.#declared = parseBodyHeaders(options);
@@ -69,19 +75,19 @@ export class ObjectBody implements Body {
   }
 
   /**
-   * What was signed of the bytes; undefined: nothing, or they are signed in chunks. Who reads them holds them against it, since the depot
-   * computes the same for every file.
+   * The signed SHA-256 of the body. Undefined if the body is unsigned or signed in chunks. The consumer must verify it,
+   * since the service computes the SHA-256 of every file anyway.
    */
   get sha256(): Sha256 | undefined {
     return this.#declared.sha256;
   }
 
-  /** Of the checksum that comes with it, or is to be made; undefined: none. */
+  /** The algorithm of the checksum that the client sent or requested, if any. */
   get algorithm(): ChecksumAlgorithm | undefined {
     return this.#declared.algorithm;
   }
 
-  /** What its object has of the bytes; known once all were read. */
+  /** The ETag and checksum to store with the object. Available once the whole body has been read. */
   get computedAttributes(): Pick<FileAttributes, "s3Tag" | "checksum"> {
     if (this.#computedAttributes === undefined) throw new Error("the body was not read to its end");
     return this.#computedAttributes;
@@ -132,12 +138,15 @@ export class ObjectBody implements Body {
     this.#trailer = fields;
   };
 
-  /** Some programs frame a body and do not sign it so, others call one framed that is not: its first line shows it. */
+  /**
+   * Decides from the first line whether the body is framed. Some clients frame a body without declaring that in the
+   * signature, and others label an unframed body `aws-chunked`.
+   */
   async *#decodeIfFramed(): AsyncGenerator<Uint8Array, void, void> {
     const { bytes, isFramed } = await detectChunkFraming(this.#options.bytes);
     if (!isFramed) return yield* bytes;
     if (this.#declared.sha256 !== undefined)
-      throw new S3Error("InvalidRequest", "x-amz-content-sha256 of a body in aws-chunked must be STREAMING-…");
+      throw new S3Error("InvalidRequest", "x-amz-content-sha256 must be STREAMING-… for an aws-chunked body");
     const decodedBytes = this.#declared.sizeBytes;
     yield* decodeChunks({ bytes, signing: undefined, hasTrailer: true, decodedBytes, onTrailer: this.#onTrailer });
   }
@@ -173,7 +182,10 @@ function base64Of(hex: string): string {
   return Buffer.from(hex, "hex").toString("base64");
 }
 
-/** What else a request states of its body, frames included; `Content-MD5` is of the object alone. */
+/**
+ * Returns the HTTP digests of the raw body, framing included. Omits `Content-MD5`, which covers only the decoded
+ * object.
+ */
 export function extraDigests(headers: IncomingHttpHeaders): readonly DeclaredDigest[] {
   return declaredDigests({ ...headers, "content-md5": undefined });
 }
@@ -182,7 +194,7 @@ export function badDigest(field: string): S3Error {
   return new S3Error("BadDigest", `The ${field} you specified did not match the calculated checksum.`);
 }
 
-/** Whether header fields call the body framed (`aws-chunked`), whatever its signature says. */
+/** Whether the headers declare `aws-chunked` framing, regardless of the payload hash. */
 function claimsAwsChunked({ headers }: ObjectBodyOptions): boolean {
   const codings = headerValue(headers["content-encoding"]) ?? "";
   return /\baws-chunked\b/i.test(codings) || headers["x-amz-decoded-content-length"] !== undefined;
@@ -192,7 +204,7 @@ function parseBodyHeaders(options: ObjectBodyOptions): DeclaredBody {
   const { headers, payload } = options;
   const framing = framings.get(payload);
   if (framing === undefined && payload.startsWith("STREAMING-"))
-    throw new S3Error("InvalidArgument", `x-amz-content-sha256 may not be ${payload}`);
+    throw new S3Error("InvalidArgument", `x-amz-content-sha256 value ${payload} is not supported`);
   const isSigned = framing === undefined && payload !== unsignedPayload;
   const sha256 = isSigned ? parseSha256(payload) : undefined;
   if (isSigned && sha256 === undefined)
@@ -201,7 +213,8 @@ function parseBodyHeaders(options: ObjectBodyOptions): DeclaredBody {
   const mayBeFramed = framing !== undefined || claimsAwsChunked(options);
   const sizeHeader = mayBeFramed ? "x-amz-decoded-content-length" : "content-length";
   const size = headerValue(headers[sizeHeader]);
-  if (size !== undefined && !/^\d{1,15}$/.test(size)) throw new S3Error("InvalidArgument", `${sizeHeader} is no size`);
+  if (size !== undefined && !/^\d{1,15}$/.test(size))
+    throw new S3Error("InvalidArgument", `${sizeHeader} must be a non-negative integer`);
   const isSizeRequired = mayBeFramed ? framing !== undefined : headers["transfer-encoding"] === undefined;
   if (size === undefined && isSizeRequired)
     throw new S3Error("MissingContentLength", `You must provide the ${sizeHeader} HTTP header.`);
@@ -217,8 +230,10 @@ function parseBodyHeaders(options: ObjectBodyOptions): DeclaredBody {
 const checksumHeaderPattern = /^x-amz-checksum-(?!(?:algorithm|mode|type)$)(.*)$/;
 
 /**
- * One checksum may come in a field of its own, behind the bytes, or as no more than the wish that the node makes it.
- * @throws {S3Error} `InvalidRequest`: there are several, or one that is not made here and so would not be checked.
+ * Parses the single checksum of an upload. The client may send it in a header, announce it for the trailer, or name
+ * only an algorithm for the server to compute.
+ * @throws {S3Error} `InvalidRequest` if there are several checksums, or if the algorithm is unsupported and so could
+ * not be verified
  */
 function parseChecksumHeaders(headers: ObjectBodyOptions["headers"]): Pick<DeclaredBody, "checksum" | "algorithm"> {
   const algorithm = declaredAlgorithm(headers);
@@ -235,7 +250,10 @@ function parseChecksumHeaders(headers: ObjectBodyOptions["headers"]): Pick<Decla
   return { algorithm: wanted === undefined ? undefined : parseAlgorithm(wanted), checksum: undefined };
 }
 
-/** That of the checksum in a header field of its own. @throws {S3Error} `InvalidRequest`, as above */
+/**
+ * Returns the algorithm of the `x-amz-checksum-<algorithm>` header, if there is one.
+ * @throws {S3Error} `InvalidRequest` if there are several, or if the algorithm is unsupported
+ */
 export function declaredAlgorithm(headers: ObjectBodyOptions["headers"]): ChecksumAlgorithm | undefined {
   const [named, ...more] = Object.keys(headers).flatMap((name) => checksumHeaderPattern.exec(name)?.[1] ?? []);
   if (more.length > 0) throw new S3Error("InvalidRequest", "Expecting a single x-amz-checksum- header.");

@@ -1,3 +1,5 @@
+/** S3's PostObject: a browser uploads a file from an HTML form, authorized by a signed policy in that form. */
+
 import { createHmac } from "node:crypto";
 import type { OutgoingHttpHeaders } from "node:http";
 import type { Grant } from "../../../service/request/grant.ts";
@@ -23,12 +25,12 @@ import { xmlDocumentWithoutNamespace } from "../xml/writer.ts";
 import { checkFields, type PostPolicy, parsePostPolicy } from "./post-policy.ts";
 import { type Form, readForm } from "./read-form.ts";
 
-/** Whether a browser sends a form to a bucket. */
+/** Whether the request posts a multipart form to a bucket. */
 export function isFormUpload({ method, headers }: Exchange["request"], key: string): boolean {
   return method === "POST" && key === "" && /^multipart\/form-data\b/i.test(headers["content-type"] ?? "");
 }
 
-/** PostObject: a form that a page shows brings a file, as far as the policy in it allows. `admit` is told who signed that. */
+/** Stores the form's file if the policy allows it. Calls `admit` with the grant of the policy's signer. */
 export async function postObject(
   options: S3Options,
   exchange: Exchange,
@@ -68,7 +70,7 @@ export async function postObject(
   const tagging = fields.get("tagging");
   const tagged = tagging === undefined ? {} : { tags: parseTagSet(parseXml(tagging, taggingDocument).TagSet) };
   const file = watchCredentials(enforceSizeRange(form, policy), response);
-  // The form around it says how long it is.
+  // Content-Length covers the whole form, so the size of the file is unknown.
   const framing = { ...headers, "content-length": undefined, "transfer-encoding": "chunked" };
   const body = new ObjectBody({ headers: framing, payload: unsignedPayload, signing: undefined, bytes: file });
   const { record } = await options.service.deposit({
@@ -89,12 +91,12 @@ export async function postObject(
   sendPostResponse(exchange, { bucket, key, tag: etagOf(record), version }, fields);
 }
 
-/** What a form says in place of a header field. */
+/** Matches the form fields that act as request headers. */
 const formHeaderNames = {
   test: (name: string) => /^(?:cache-control|content-.*|expires|x-amz-.*)$/.test(name) || isMetadataHeader(name),
 };
 
-/** Who signed the policy, by either version of signatures: older pages have the first. */
+/** Verifies the policy's signature and returns the signer's grant. Accepts version 4, and version 2 for older pages. */
 async function authenticateForm(
   options: S3Options,
   fields: ReadonlyMap<string, string>,
@@ -114,11 +116,14 @@ async function authenticateForm(
       ? createHmac("sha1", signer.secret).update(policy).digest("base64")
       : signPolicy(signer.secret, parsed.scope, policy);
   if (!signaturesMatch(signature, expected))
-    throw new S3Error("SignatureDoesNotMatch", "the signature is not the one that this secret and this policy make");
+    throw new S3Error("SignatureDoesNotMatch", "the signature of the policy does not match: check the secret key");
   return signer.grant;
 }
 
-/** A form is read before it is known who signed it, so its body does not look at the credentials as others do. */
+/**
+ * Checks that the credentials stay valid during the upload. Other request bodies do this themselves, but a form's body
+ * is opened before its signer is known.
+ */
 async function* watchCredentials(
   file: AsyncIterable<Uint8Array>,
   { locals: { access } }: ApiResponse,

@@ -1,10 +1,12 @@
+/** Parses the policy of a PostObject form upload, and checks the form's fields against its conditions. */
+
 import { z } from "zod";
 import { S3Error } from "../errors.ts";
 import { parseStrictJson } from "../request/strict-json.ts";
 
-/** What the owner of a bucket lets a form do; signed, and carried by the form itself. */
+/** What a bucket's owner allows a form to upload. The owner signs the policy, and the form carries it. */
 export interface PostPolicy {
-  /** What each field of the form must be, by its name in lower case. */
+  /** The conditions on form fields. Field names are in lower case. */
   readonly conditions: readonly Condition[];
   readonly minBytes: number;
   readonly maxBytes: number;
@@ -18,18 +20,18 @@ interface Condition {
 
 const isoTime = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z$/;
 
-// Not lists or objects: as text, an empty list would be the prefix of everything.
+// Arrays and objects are rejected: an empty array would convert to "", which is a prefix of every value.
 const scalar = z.union([z.string(), z.number(), z.boolean()]).transform(String);
 const conditionSchema = z.union([z.tuple([scalar, scalar, scalar]), z.record(z.string(), scalar)], {
-  error: "a condition is a list of three texts or numbers, or an object of such values",
+  error: "a condition must be an array of three strings or numbers, or an object with such values",
 });
 const policySchema = z.strictObject({ expiration: z.string(), conditions: z.array(conditionSchema) });
 
-/** Fields that carry the proof or the file, or what its bytes are held against, and need no condition. */
+/** Fields that need no condition: the file, its checksums, the policy and its signature, and `x-ignore-*`. */
 const exemptFields =
   /^(?:file|policy|signature|awsaccesskeyid|x-amz-signature|x-ignore-.*|content-md5|x-amz-checksum-.*)$/;
 
-/** @throws {S3Error} `InvalidPolicyDocument`; `AccessDenied`: it has expired */
+/** @throws {S3Error} `InvalidPolicyDocument`; `AccessDenied` if the policy has expired */
 export function parsePostPolicy(encoded: string, nowMs: number): PostPolicy {
   const { data, error } = policySchema.safeParse(
     parseStrictJson(Buffer.from(encoded, "base64").toString(), invalidPolicy),
@@ -38,7 +40,7 @@ export function parsePostPolicy(encoded: string, nowMs: number): PostPolicy {
     throw invalidPolicy(`${error.issues[0]?.path.join(".") || "the policy"}: ${error.issues[0]?.message}`);
   const { expiration, conditions } = data;
   const expiresMs = isoTime.test(expiration) ? Date.parse(expiration) : Number.NaN;
-  if (Number.isNaN(expiresMs)) throw invalidPolicy("its expiration is no time");
+  if (Number.isNaN(expiresMs)) throw invalidPolicy("expiration must be an ISO 8601 time in UTC");
   if (nowMs > expiresMs) throw new S3Error("AccessDenied", "Invalid according to Policy: Policy expired.");
   let [minBytes, maxBytes] = [0, Number.POSITIVE_INFINITY];
   const parsed: Condition[] = [];
@@ -53,7 +55,8 @@ export function parsePostPolicy(encoded: string, nowMs: number): PostPolicy {
 
 function parseSize(value: string): number {
   const size = Number(value);
-  if (!Number.isSafeInteger(size) || size < 0) throw invalidPolicy("a content-length-range has a size that is none");
+  if (!Number.isSafeInteger(size) || size < 0)
+    throw invalidPolicy("the limits of content-length-range must be non-negative integers");
   return size;
 }
 
@@ -62,7 +65,7 @@ function parseCondition(condition: z.infer<typeof conditionSchema>): readonly Co
     const [operator, field, value] = condition;
     const name = operator.toLowerCase();
     if ((name !== "eq" && name !== "starts-with") || !field.startsWith("$"))
-      throw invalidPolicy("a condition is neither eq nor starts-with of a $field");
+      throw invalidPolicy("a condition must apply eq or starts-with to a $field");
     return [{ operator: name, field: field.slice(1).toLowerCase(), value }];
   }
   if (Object.keys(condition).length === 0) throw invalidPolicy("a condition is empty");
@@ -73,7 +76,7 @@ function invalidPolicy(reason: string): S3Error {
   return new S3Error("InvalidPolicyDocument", `Invalid Policy: ${reason}`);
 }
 
-/** @throws {S3Error} `AccessDenied`: a field is another than the policy wants, or one of which it says nothing */
+/** @throws {S3Error} `AccessDenied` if a field violates a condition, or if no condition covers it */
 export function checkFields({ conditions }: PostPolicy, fields: ReadonlyMap<string, string>): void {
   for (const { field, operator, value } of conditions) {
     const actual = fields.get(field);

@@ -1,28 +1,36 @@
+/** Parses the `multipart/form-data` body of a PostObject upload: buffers the fields, and streams the file. */
+
 import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { Busboy, type BusboyFileStream, type BusboyHeaders, type BusboyInstance } from "@fastify/busboy";
 import { S3Error } from "../errors.ts";
 
-/** A form up to its file, which comes last: fields behind it are not taken. */
+/** A form parsed up to its file. Fields after the file are ignored. */
 export interface Form {
-  /** By their names in lower case. */
+  /** Keyed by lower-case name. */
   readonly fields: ReadonlyMap<string, string>;
-  /** Without its folder. */
+  /** The name of the file, without its directory. */
   readonly fileName: string;
-  /** What the browser says of the file; no policy speaks of it. */
+  /** The media type that the browser sent with the file. The policy does not apply to it. */
   readonly fileType: string | undefined;
   readonly file: AsyncIterable<Uint8Array>;
 }
 
-/** Of all fields together: they are held in memory before it is known who sends them. */
+/** Limits the total size of the fields, which are held in memory before the sender is authenticated. */
 const maxFieldsBytes = 64 * 1024;
-/** The parser passes over much without a word, such as text before the first field. This leaves room for all that it takes. */
+/**
+ * The parser silently skips some input, such as text before the first field. This bounds that input, and still fits all
+ * the fields that the parser accepts.
+ */
 const maxBytesBeforeFile = 2 * 1024 * 1024;
-/** Fields may name the file many times. No system has longer names. */
+/** Fields may repeat the name many times through `${filename}`. No file system allows longer names. */
 const maxFileNameLength = 1024;
 const limits = { fields: 100, fieldSize: maxFieldsBytes, fieldNameSize: 256, files: 1, headerSize: 16 * 1024 };
 
-/** Reads a form up to its file. @throws {S3Error} `MalformedPOSTRequest`, `InvalidArgument`; what `bytes` fails with */
+/**
+ * Reads a form up to the start of its file.
+ * @throws {S3Error} `MalformedPOSTRequest`, `InvalidArgument`; any error from `bytes`
+ */
 export function readForm(request: Pick<IncomingMessage, "headers">, bytes: AsyncIterable<Uint8Array>): Promise<Form> {
   const fields = new Map<string, string>();
   let fieldsBytes = 0;
@@ -41,25 +49,26 @@ export function readForm(request: Pick<IncomingMessage, "headers">, bytes: Async
     const count = (chunk: Uint8Array) => {
       readBytes += chunk.byteLength;
       if (readBytes <= maxBytesBeforeFile) return;
-      malformed(new Error(`its file does not begin within ${maxBytesBeforeFile} bytes`));
+      malformed(new Error(`the file does not start within the first ${maxBytesBeforeFile} bytes`));
       source.destroy();
     };
     parser.on("field", (name, value) => {
       fields.set(name.toLowerCase(), value);
       fieldsBytes += Buffer.byteLength(value);
       if (fieldsBytes < maxFieldsBytes) return;
-      malformed(new Error(`its fields have more than ${maxFieldsBytes} bytes`));
+      malformed(new Error(`the fields exceed ${maxFieldsBytes} bytes`));
       source.destroy();
     });
     parser.on("file", (_, file: BusboyFileStream, sentName: string | undefined, __, fileType) => {
       source.off("data", count);
       const fileName = sentName ?? "";
-      // A connection that breaks must end the file, too, and not look like its end.
+      // A broken connection must fail the file stream, and not look like the end of the file.
       source.on("error", (error) => file.destroy(error));
-      // The parser tells of a form that ends early, and then ends the file as if it were whole. It may not be read yet.
+      // If the form is truncated, the parser emits an error and then ends the file as if it were complete. The consumer
+      // may not have started reading by then.
       file.on("error", () => file.destroy(truncatedForm()));
       if (fileName.length <= maxFileNameLength) return resolve({ fields, fileName, fileType, file });
-      malformed(new Error(`the name of its file has more than ${maxFileNameLength} characters`));
+      malformed(new Error(`the file name exceeds ${maxFileNameLength} characters`));
       source.destroy();
     });
     parser.on("finish", () =>

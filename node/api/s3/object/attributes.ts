@@ -1,3 +1,8 @@
+/**
+ * Converts between S3 headers and file metadata: content headers, user metadata (`x-amz-meta-*`), tags, and the storage
+ * class, which selects the replica count.
+ */
+
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { explicitMediaType } from "../../../base/media-type.ts";
 import type { S3Settings } from "../../../base/settings.ts";
@@ -14,14 +19,17 @@ const maxMetadataBytes = 2048;
 const maxTags = 10;
 const maxBucketTags = 50;
 const metadataPrefix = "x-amz-meta-";
-/** What the name of a header field is made of (RFC 9110 §5.6.2); forms and links can bring other names. */
+/**
+ * The characters of a header name (RFC 9110 §5.6.2). Forms and presigned URLs can supply names with other characters.
+ */
 const headerNamePattern = /^[\w!#$%&'*+.^`|~-]*$/;
 
 const stored = Object.entries(storedHeaders) as [keyof typeof storedHeaders, string][];
 
 /**
- * Header fields out of a form or a query, as if they had come as such: each byte of their UTF-8 is a character.
- * @throws {S3Error} `InvalidArgument`: no header field can have such a text.
+ * Converts the form fields or query parameters that match `names` to headers as Node would deliver them, with one
+ * character per UTF-8 byte.
+ * @throws {S3Error} `InvalidArgument` if a value is not allowed in a header
  */
 export function toHeaders(
   pairs: Iterable<readonly [name: string, value: string]>,
@@ -31,15 +39,15 @@ export function toHeaders(
   return Object.fromEntries(fields.map(([name, value]) => [name.toLowerCase(), toHeaderValue(name, value)]));
 }
 
-/** The same for one of them. @throws likewise */
+/** Converts one value for `toHeaders`. @throws {S3Error} `InvalidArgument` */
 export function toHeaderValue(name: string, value: string): string {
   if (/[^\t\x20-\x7e\x80-\u{10ffff}]/u.test(value))
-    throw new S3Error("InvalidArgument", `${name} has characters that no header field takes`);
+    throw new S3Error("InvalidArgument", `${name} contains characters that are not allowed in a header`);
   return Buffer.from(value).toString("latin1");
 }
 
 /**
- * What a request says of its object.
+ * Parses the metadata of a new object from the request headers.
  * @throws {S3Error} `MetadataTooLarge`, `InvalidTag`, `InvalidStorageClass`, `InvalidArgument`, `InvalidRequest`
  */
 export function parseObjectMetadata(headers: IncomingHttpHeaders, settings: S3Settings): FileMetadata {
@@ -69,12 +77,12 @@ function parseAttributes(headers: IncomingHttpHeaders): FileAttributes {
   };
 }
 
-/** The log would refuse it too, but only after all bytes were sent. */
+/** Fails early. The log would also reject the value, but only after the whole body was uploaded. */
 function requireMaxLength(field: string, text: string, maxBytes: number): void {
-  if (text.length > maxBytes) throw new S3Error("InvalidRequest", `${field} may have ${maxBytes} bytes at most`);
+  if (text.length > maxBytes) throw new S3Error("InvalidRequest", `${field} must not exceed ${maxBytes} bytes`);
 }
 
-/** `aws-chunked` says how the request was sent, and nothing of the object. */
+/** `aws-chunked` describes how the request was sent, not the object, so it is not stored. */
 function stripAwsChunked(field: string): string | undefined {
   if (!/aws-chunked/i.test(field)) return field || undefined;
   const codings = field.split(",").map((coding) => coding.trim());
@@ -91,7 +99,7 @@ function parseUserMetadata(headers: IncomingHttpHeaders): Readonly<Record<string
   if (invalid !== undefined)
     throw new S3Error(
       "InvalidArgument",
-      `${metadataPrefix}${invalid[0]} has characters that no name of a header field takes`,
+      `${metadataPrefix}${invalid[0]} contains characters that are not allowed in a header name`,
     );
   const sizeBytes = fields.reduce((sum, [name, value]) => sum + name.length + value.length, 0);
   if (sizeBytes > maxMetadataBytes)
@@ -108,16 +116,18 @@ export function checkTags(
   target: "object" | "bucket" = "object",
 ): Readonly<Record<string, string>> {
   const max = target === "object" ? maxTags : maxBucketTags;
-  if (tags.length > max) throw new S3Error("InvalidTag", `there may be ${max} tags for each ${target} at most`);
+  if (tags.length > max) throw new S3Error("InvalidTag", `at most ${max} tags are allowed per ${target}`);
   if (new Set(tags.map(([name]) => name)).size !== tags.length)
     throw new S3Error("InvalidTag", "Cannot provide multiple Tags with the same key");
   for (const [name, value] of tags)
     if (name === "" || name.length > 128 || value.length > 256)
-      throw new S3Error("InvalidTag", "a tag has a key of 1 to 128 characters and a value of up to 256");
+      throw new S3Error("InvalidTag", "a tag must have a key of 1 to 128 characters and a value of up to 256");
   return Object.fromEntries(tags);
 }
 
-/** Puts them, as `parseAttributes` read them, into the answer to a reader; `checksum` is that of the bytes that it gets. */
+/**
+ * Adds an object's user metadata, tag count and checksum to response headers. `checksum` covers the bytes being sent.
+ */
 export function addAttributeHeaders(
   headers: OutgoingHttpHeaders,
   attributes: FileAttributes,
@@ -125,7 +135,7 @@ export function addAttributeHeaders(
 ): void {
   const { metadata = {}, tags = {} } = attributes;
   let missingCount = 0;
-  // Former releases kept any name; S3 counts those that it cannot send.
+  // Earlier releases stored any name. Like S3, report how many entries cannot be sent as headers.
   for (const name in metadata)
     if (headerNamePattern.test(name)) headers[metadataPrefix + name] = metadata[name];
     else headers["x-amz-missing-meta"] = ++missingCount;
@@ -136,7 +146,10 @@ export function addAttributeHeaders(
   headers["x-amz-checksum-type"] = checksum.of === "bytes" ? "FULL_OBJECT" : "COMPOSITE";
 }
 
-/** The count that a class asks for; undefined: the usual one. @throws {S3Error} `InvalidStorageClass` */
+/**
+ * Returns the replica count of a storage class, or undefined for the default count.
+ * @throws {S3Error} `InvalidStorageClass`
+ */
 export function replicasOfClass(name: string, { storageClasses }: S3Settings): number | undefined {
   if (Object.hasOwn(storageClasses, name)) return storageClasses[name];
   return name === "" || name === "STANDARD" ? undefined : parseReplicaCount(/^REPLICAS_(.*)$/.exec(name)?.[1] ?? "");
@@ -144,7 +157,6 @@ export function replicasOfClass(name: string, { storageClasses }: S3Settings): n
 
 function parseReplicaCount(text: string): number {
   if (/^\d{1,3}$/.test(text)) return Number(text);
-  const message =
-    "The storage class you specified is not valid: STANDARD or REPLICAS_<n> says how many replicas there are";
+  const message = "The storage class you specified is not valid: use STANDARD, or REPLICAS_<n> for n replicas";
   throw new S3Error("InvalidStorageClass", message);
 }

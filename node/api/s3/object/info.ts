@@ -1,19 +1,21 @@
+/** Derives the values by which S3 responses describe an object: ETag, storage class, owner and URL. */
+
 import type { Request } from "express";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import { s3Tag } from "../../../catalog/model/preconditions.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 
-/** The tag of an object as XML and header fields have it, without the quotes around it. */
+/** Returns an object's S3 ETag without the surrounding quotes. */
 export function etagOf(record: Pick<FileRecord, "attributes" | "blob">): string {
   return s3Tag(record).slice(1, -1);
 }
 
-/** The class that says how many replicas an object has. */
+/** Returns the storage class that corresponds to an object's replica count. */
 export function storageClassOf({ replicas }: Pick<FileMetadata, "replicas">, defaultReplicas: number): string {
   return replicas === undefined || replicas === defaultReplicas ? "STANDARD" : `REPLICAS_${replicas}`;
 }
 
-/** Who is named as owner wherever S3 wants one. */
+/** Returns the `Owner` element of S3 responses. */
 export function ownerOf({ clientId }: Pick<FileRecord, "clientId">): {
   readonly ID: string;
   readonly DisplayName: string;
@@ -21,7 +23,10 @@ export function ownerOf({ clientId }: Pick<FileRecord, "clientId">): {
   return { ID: clientId, DisplayName: clientId };
 }
 
-/** Where an object is, as the client or the proxy before this node knows it; `path` is percent-encoded. Programs hand it on as a link. */
+/**
+ * Returns an object's absolute URL, with the host that the client or proxy requested, since clients pass it on as a
+ * link. `path` must be percent-encoded.
+ */
 export function objectUrl({ protocol, headers }: Pick<Request, "protocol" | "headers">, path: string): string {
   return `${protocol}://${headers.host}${path}`;
 }

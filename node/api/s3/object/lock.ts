@@ -1,3 +1,5 @@
+/** S3 Object Lock: parses, validates and formats the headers for retention and legal hold. */
+
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { isTime } from "../../../../client/wire.ts";
 import type { FileName } from "../../../catalog/model/names.ts";
@@ -14,20 +16,20 @@ const untilHeader = "x-amz-object-lock-retain-until-date";
 const holdHeader = "x-amz-object-lock-legal-hold";
 const modes = { GOVERNANCE: "governance", COMPLIANCE: "compliance" } as const;
 
-export const eventHoldAdvice = "set a legal hold, and a retention before you release it";
+export const eventHoldAdvice = "set a legal hold, then set a retention before you release the hold";
 
-/** Undefined where it is none. */
+/** Returns undefined unless `text` is `GOVERNANCE` or `COMPLIANCE`. */
 export function parseLockMode(text: string | undefined): Retention["mode"] | undefined {
   return text !== undefined && Object.hasOwn(modes, text) ? modes[text as keyof typeof modes] : undefined;
 }
 
-/** ISO 8601, with a zone. */
+/** Parses an ISO 8601 time that includes a time zone. */
 export function parseIsoTime(text = ""): WallMs | undefined {
   const hasZone = /^\d{4}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d{1,9})?)?(?:Z|[+-]\d\d:?\d\d)$/.test(text);
   return hasZone && isTime(text) ? Date.parse(text) : undefined;
 }
 
-/** What the header fields of a new object say of its lock. @throws {S3Error} `InvalidArgument` */
+/** Parses the lock headers of a new object. @throws {S3Error} `InvalidArgument` */
 export function parseLockHeaders(headers: IncomingHttpHeaders): Lock {
   const text = (field: string) => (headers[field] === undefined ? undefined : String(headers[field]));
   const [modeText, untilText, hold] = [text(modeHeader), text(untilHeader), text(holdHeader)?.toUpperCase()];
@@ -43,13 +45,19 @@ export function parseLockHeaders(headers: IncomingHttpHeaders): Lock {
   return { ...held, retention: { mode, until } };
 }
 
-/** Before an object is written whose header fields lock it. @throws {S3Error} as `parseLockHeaders` and `requireObjectLock` */
+/**
+ * Validates any lock headers before an object is written.
+ * @throws {S3Error} as `parseLockHeaders` and `requireObjectLock` do
+ */
 export function checkLockHeaders(options: S3Options, object: ObjectRef, headers: IncomingHttpHeaders): void {
   const lock = parseLockHeaders(headers);
   if (lock.retention !== undefined || lock.isHeld === true) requireObjectLock(options, object, lock.retention);
 }
 
-/** @throws {S3Error} `InvalidRequest`: nothing can be locked there; `InvalidArgument`: the retention would be over already */
+/**
+ * @throws {S3Error} `InvalidRequest` if Object Lock is not enabled for the object; `InvalidArgument` if the retention
+ * has already expired
+ */
 export function requireObjectLock(options: S3Options, object: ObjectRef, retention?: Retention): void {
   if (lockRules(options, object).hasLocks !== true)
     throw new S3Error("InvalidRequest", "Bucket is missing Object Lock Configuration");
@@ -57,18 +65,18 @@ export function requireObjectLock(options: S3Options, object: ObjectRef, retenti
     throw new S3Error("InvalidArgument", "The retain until date must be in the future!");
 }
 
-/** What holds for an object, or for the bucket where no key is named. */
+/** Returns the folder rules that apply to an object, or to the bucket if the key is empty. */
 export function lockRules({ service }: S3Options, { grant, bucket, key }: ObjectRef): Rules {
   return service.rules.of({ clientId: grant.clientId, name: (prefixOf(bucket) + key) as FileName });
 }
 
-/** Of a retention of the mode `governance`: whoever may write may, where the request says so. */
+/** Whether the request bypasses governance-mode retention. That takes the bypass header and write permission. */
 export function bypassesGovernance({ grant, request }: Pick<S3Exchange, "grant" | "request">): true | undefined {
   const isRequested = String(request.headers["x-amz-bypass-governance-retention"]).toLowerCase() === "true";
   return isRequested && grant.may("write") ? true : undefined;
 }
 
-/** As the answers to readers tell it. */
+/** Returns the response headers that report an object's lock. */
 export function lockHeaders({ retention, isHeld }: Lock): OutgoingHttpHeaders {
   return {
     ...(retention && {

@@ -1,3 +1,8 @@
+/**
+ * Versioning helpers that the S3 object operations share: reading or editing the version that `?versionId` selects,
+ * finding delete markers, and setting `x-amz-version-id`.
+ */
+
 import type { OutgoingHttpHeaders } from "node:http";
 import { hasCode } from "../../../base/errors.ts";
 import { type BlobId, newBlobId } from "../../../base/ids.ts";
@@ -14,14 +19,17 @@ import { idempotentContext, isSdkRetry } from "../request/idempotency.ts";
 
 const versionIdHeader = "x-amz-version-id";
 
-/** @throws {S3Error} `InvalidArgument`: no version ever had such an id */
+/** @throws {S3Error} `InvalidArgument` if the id is malformed */
 export function requireVersionId(text: string): VersionId {
   const id = parseVersionId(text);
   if (id === undefined) throw new S3Error("InvalidArgument", "Invalid version id specified");
   return id;
 }
 
-/** The version that a request names; undefined: the object as it is, also where it never had versions. */
+/**
+ * Returns the version id in the request, or undefined for the current object. The id `null` also means the current
+ * object if versioning was never enabled.
+ */
 export function requestedVersionId(
   { service }: S3Options,
   { grant, bucket, key, query }: S3Exchange,
@@ -32,15 +40,15 @@ export function requestedVersionId(
   return isUnversioned ? undefined : versionId;
 }
 
-/** What is known of the object, or of the version, that a request is about. @throws as `retrieveVersion` */
+/** Returns the record of the requested object or version. @throws as `retrieveVersion` does */
 export async function requestedRecord(options: S3Options, exchange: S3Exchange): Promise<FileRecord> {
   const versionId = requestedVersionId(options, exchange);
   return (await retrieveVersion(options, exchange, lookupNameOf(exchange), versionId)).record;
 }
 
 /**
- * Changes what is said of it, where the request's own conditions hold.
- * @throws as `retrieveVersion`; {S3Error} `PreconditionFailed`; {DepositoError} `forbidden`
+ * Changes attributes of the requested object or version, if the request's preconditions hold.
+ * @throws as `retrieveVersion` does; {S3Error} `PreconditionFailed`; {DepositoError} `forbidden`
  */
 export async function editRequestedVersion(
   options: S3Options,
@@ -76,7 +84,7 @@ function notAllowedOnDeleteMarker(): S3Error {
   return new S3Error("MethodNotAllowed", "The specified method is not allowed against this resource.");
 }
 
-/** Nothing where versions were never switched on. */
+/** Returns the `x-amz-version-id` header, or no header if versioning was never enabled. */
 export function versionIdHeaders(
   { service }: S3Options,
   { grant }: Pick<S3Exchange, "grant">,
@@ -87,8 +95,9 @@ export function versionIdHeaders(
 }
 
 /**
- * Makes a new object whose answer may have to begin before it is there: the id of its version is chosen before.
- * @throws what `create` throws; {S3Error} `ServiceUnavailable`: another attempt has made it, and the answer has begun with the wrong id
+ * Creates an object, choosing its version id in advance because the response may start before the object exists.
+ * @throws any error from `create`; {S3Error} `ServiceUnavailable` if another attempt created the object and the
+ * response has already started with the wrong id
  */
 export async function createVersion(
   options: S3Options,
@@ -109,12 +118,16 @@ export async function createVersion(
   }
 }
 
-/** Says which version was made, in an answer that may have begun. @throws likewise */
+/**
+ * Sets `x-amz-version-id` to the version that was created.
+ * @throws {S3Error} `ServiceUnavailable` if the response has already started with a different id
+ */
 export function setVersionIdHeader(options: S3Options, exchange: S3Exchange, record: FileRecord): void {
   const { response } = exchange;
   const { [versionIdHeader]: id } = versionIdHeaders(options, exchange, record);
   if (response.getHeader(versionIdHeader) === id) return;
-  if (response.headersSent) throw new S3Error("ServiceUnavailable", "another attempt has made this object: ask again");
+  if (response.headersSent)
+    throw new S3Error("ServiceUnavailable", "another attempt has created this object; retry the request");
   if (id === undefined) response.removeHeader(versionIdHeader);
   else response.setHeader(versionIdHeader, id);
 }
@@ -124,8 +137,9 @@ export function deleteMarkerHeaders(id: string): Readonly<Record<string, string>
 }
 
 /**
- * The object, or the version of it that is asked for.
- * @throws {DepositoError} `file-not-found`; {S3Error} `NoSuchVersion`, `MethodNotAllowed`: it is a delete marker
+ * Retrieves the given version of an object, or the current object if `versionId` is undefined.
+ * @throws {DepositoError} `file-not-found`; {S3Error} `NoSuchVersion`; `MethodNotAllowed` if the version is a delete
+ * marker
  */
 export async function retrieveVersion(
   { service }: S3Options,
@@ -142,7 +156,10 @@ export async function retrieveVersion(
   throw notAllowedOnDeleteMarker();
 }
 
-/** The delete marker that stands for an object now, or that a repeated request has left. Undefined: there is none. */
+/**
+ * Returns the id of the object's current delete marker, if any. For a retried write, returns the newest marker even if
+ * versions follow it, since an earlier attempt may have left it.
+ */
 export async function findDeleteMarker({ service }: S3Options, exchange: S3Exchange): Promise<string | undefined> {
   const { grant, bucket, key, request } = exchange;
   const { s3 } = service.versions;
@@ -153,7 +170,7 @@ export async function findDeleteMarker({ service }: S3Options, exchange: S3Excha
   );
 }
 
-/** Undefined: there is no such file. */
+/** Runs `action`, and returns undefined if it fails with `file-not-found`. */
 export async function ignoreNotFound<T>(action: () => Promise<T>): Promise<T | undefined> {
   try {
     return await action();

@@ -1,30 +1,36 @@
+/**
+ * Converts between S3 bucket policies and the publication settings of a folder. The only supported policies are those
+ * that allow anonymous reading and listing.
+ */
+
 import { z } from "zod";
 import { maxNameBytes } from "../../../catalog/model/names.ts";
 import type { Publication } from "../../../catalog/tables/publications.ts";
 import { S3Error } from "../errors.ts";
 import { parseStrictJson } from "../request/strict-json.ts";
 
-/** What a bucket policy lets everyone do; nothing else can be said by one. */
+/** What a bucket policy allows anonymous users to do. */
 export interface PolicyPermissions {
-  /** As `PublicationSettings` has them. */
+  /** Same format as in `PublicationSettings`. */
   readonly reads: readonly string[];
   readonly lists: readonly string[];
 }
 
-/** One value or a list. Never an empty list: every check of its values would pass. */
+/** Accepts one value or a list. Rejects an empty list, which would pass every check on its values. */
 function oneOrMore<Value>(value: z.ZodType<Value>): z.ZodType<readonly Value[]> {
   return z.preprocess((input) => (Array.isArray(input) ? input : [input]), z.array(value).min(1));
 }
 
 const texts = oneOrMore(z.string().max(maxNameBytes));
-const conditionKeys = z.record(z.string(), texts).refine((keys) => Object.keys(keys).length > 0, "it is empty");
+const conditionKeys = z.record(z.string(), texts).refine((keys) => Object.keys(keys).length > 0, "must not be empty");
 const statementSchema = z.strictObject({
   Sid: z.string().optional(),
   Effect: z.literal("Allow"),
   Principal: z.union(
     [z.string().transform((name) => [name]), z.strictObject({ AWS: texts }).transform(({ AWS }) => AWS)],
     {
-      error: 'it must be "*" or {"AWS": "*"}, which mean everyone. For anyone else, add a key (deposito key add)',
+      error:
+        'must be "*" or {"AWS": "*"}, which mean everyone. To give access to a specific user, add a key (deposito key add)',
     },
   ),
   Action: texts,
@@ -39,10 +45,10 @@ const policySchema = z.strictObject({
 const effectsSchema = z.object({ Statement: oneOrMore(z.object({ Effect: z.string() })) });
 type Statement = z.infer<typeof statementSchema>;
 
-/** @throws {S3Error} `MalformedPolicy`; `NotImplemented`: it says what cannot be done */
+/** @throws {S3Error} `MalformedPolicy`; `NotImplemented` if the policy uses an unsupported feature */
 export function parseBucketPolicy(text: string, bucket: string): PolicyPermissions {
   const json = parseStrictJson(text, (reason) => new S3Error("MalformedPolicy", `The policy is not valid: ${reason}`));
-  // Before any other fault of the statement, whose correction would be in vain.
+  // Report a Deny first: fixing other errors in such a statement would be wasted effort.
   if (effectsSchema.safeParse(json).data?.Statement.some(({ Effect }) => Effect === "Deny") === true)
     throw unsupportedRestriction("Deny", "Narrow each Allow to the prefixes that everyone may read");
   const { data, error } = policySchema.safeParse(json);
@@ -69,23 +75,23 @@ function parseStatement({ Principal, Action, Resource, Condition = {} }: Stateme
     if (action === "s3:GetObject") permissions.reads.push(...objectPatterns);
     else if (action === "s3:ListBucket" && patterns.includes(undefined)) permissions.lists.push(...prefixes);
     else if (action !== "s3:GetBucketLocation" && action !== "s3:ListBucket")
-      throw notSupported(`the Action ${action}`, "everyone may have s3:GetObject and s3:ListBucket");
+      throw notSupported(`the Action ${action}`, "a policy can allow s3:GetObject and s3:ListBucket");
   }
   return permissions;
 }
 
-/** The names of objects in the bucket; undefined: the bucket itself. */
+/** Returns the key pattern of a resource ARN, or undefined if the ARN names the bucket itself. */
 function patternOf(resource: string, bucket: string): string | undefined {
   const [, path = ""] = /^arn:aws:s3:[^:]*:[^:]*:(.+)$/.exec(resource) ?? [];
   if (path === bucket) return undefined;
   const pattern = path.startsWith(`${bucket}/`) ? path.slice(bucket.length + 1) : path === `${bucket}*` ? "*" : "";
   if (pattern === "") throw new S3Error("MalformedPolicy", `Policy has invalid resource: ${resource}`);
   if (pattern.split("*").length > 2 || pattern.includes("?") || pattern.includes("${"))
-    throw notSupported(`the Resource ${resource}`, "it may have one *, and no other wildcard");
+    throw notSupported(`the Resource ${resource}`, "use at most one * and no other wildcard");
   return pattern;
 }
 
-/** What the listed names may begin with: mc's way of making a folder public. */
+/** Returns the prefixes that a condition allows to be listed. `mc` uses such a condition to make a folder public. */
 function prefixesOf(condition: NonNullable<Statement["Condition"]>, actions: readonly string[]): readonly string[] {
   const conditions = Object.entries(condition).flatMap(([operator, keys]) =>
     Object.entries(keys).map(([key, values]) => ({ operator, key, values })),
@@ -98,13 +104,13 @@ function prefixesOf(condition: NonNullable<Statement["Condition"]>, actions: rea
   if (conditions.length === 1 && isPrefix && !prefixes.some((prefix) => /[*?]/.test(prefix))) return prefixes;
   throw unsupportedRestriction(
     `The Condition ${operator} ${key}`,
-    "The only one is a single StringEquals or StringLike s3:prefix, for lists. For limited access, use a key or a presigned link",
+    "The only supported condition is a single StringEquals or StringLike on s3:prefix, for listing. For limited access, use a key or a presigned link",
   );
 }
 
-/** The obvious way to get such a policy accepted is the dangerous one. */
+/** The error warns against the obvious fix, removing the restriction, because that could expose data. */
 function unsupportedRestriction(what: string, advice: string): S3Error {
-  const warning = "Do not just remove it: the rest of the policy could then open to everyone what it protects";
+  const warning = "Do not just remove it: the rest of the policy could then make the protected objects public";
   return new S3Error(
     "NotImplemented",
     `${what} is not supported, and the policy was not applied. ${warning}. ${advice}.`,
@@ -112,17 +118,17 @@ function unsupportedRestriction(what: string, advice: string): S3Error {
 }
 
 function notSupported(what: string, reason: string): S3Error {
-  return new S3Error("NotImplemented", `${what} is not there: ${reason}`);
+  return new S3Error("NotImplemented", `${what} is not supported: ${reason}`);
 }
 
-/** The same in S3's words, for a folder that was published by another door. */
+/** Formats publication settings as a bucket policy, for a folder that was published through the HTTP API. */
 export function formatBucketPolicy(
   bucket: string,
   { reads = [], lists = [] }: Pick<Publication, "reads" | "lists">,
 ): string {
   const arn = `arn:aws:s3:::${bucket}`;
   const common = { Effect: "Allow", Principal: "*" };
-  // Without the first action `mc anonymous` says that nobody may read.
+  // Without s3:GetBucketLocation, `mc anonymous` reports the bucket as private.
   const listStatement = lists.includes("")
     ? { Action: ["s3:GetBucketLocation", "s3:ListBucket"] }
     : { Action: "s3:ListBucket", Condition: { StringEquals: { "s3:prefix": lists } } };

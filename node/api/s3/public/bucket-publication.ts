@@ -1,3 +1,8 @@
+/**
+ * Reads and changes a bucket's publication, the settings that give anonymous users access to it. The S3 policy, ACL and
+ * website operations share these functions.
+ */
+
 import type { PublicBlock } from "../../../catalog/folders/folder.ts";
 import {
   type PublicationChange,
@@ -13,7 +18,7 @@ import { idempotentBucketContext } from "../request/idempotency.ts";
 
 type BucketRequest = Pick<S3Exchange, "grant" | "bucket" | "response">;
 
-/** What everyone may do in a bucket; undefined: nothing. */
+/** Returns the bucket's publication settings, or undefined if the bucket is not published. */
 export function publicationOf(
   { service }: S3Options,
   { grant, bucket }: Pick<BucketRequest, "grant" | "bucket">,
@@ -21,7 +26,10 @@ export function publicationOf(
   return service.buckets.row(grant, prefixOf(bucket))?.publication;
 }
 
-/** Changes that. A bucket becomes public by its own name, where it has no other. @throws {DepositoError} `forbidden`, `name-taken` */
+/**
+ * Changes the publication settings. A bucket that has no public name yet is published under its own name.
+ * @throws {DepositoError} `forbidden`, `name-taken`
+ */
 export async function changePublication(
   options: S3Options,
   request: BucketRequest,
@@ -34,13 +42,13 @@ export async function changePublication(
   if (!isPublic && onlyRemoves) return;
   const name = parsePublicName(bucket);
   if (bucket === allFilesBucket)
-    throw new S3Error("InvalidRequest", `${allFilesBucket} cannot be public: name one bucket`);
+    throw new S3Error("InvalidRequest", `${allFilesBucket} cannot be public: publish a specific bucket`);
   if (name === undefined) throw invalidBucketName(bucket);
   const named = isPublic ? change : { ...change, name };
   await options.service.publications.set(grant, prefixOf(bucket), named, context);
 }
 
-/** The same for a request that says just that. */
+/** Like `changePublication`, but safe against SDK retries. For requests that change nothing else. */
 export function changePublicationIdempotently(
   options: S3Options,
   exchange: S3Exchange,
@@ -49,8 +57,8 @@ export function changePublicationIdempotently(
   return changePublication(options, exchange, change, idempotentBucketContext(exchange, change));
 }
 
-/** @throws {S3Error} `AccessDenied`: the bucket's settings forbid to make something public so */
+/** @throws {S3Error} `AccessDenied` if the bucket's public access block has the setting `block` */
 export function requireUnblocked(options: S3Options, request: BucketRequest, block: PublicBlock): void {
   if (bucketSettingsOf(options, request).blocks?.includes(block) === true)
-    throw new S3Error("AccessDenied", `Access Denied: the bucket has ${block}`);
+    throw new S3Error("AccessDenied", `Access Denied: the bucket has ${block} enabled`);
 }

@@ -1,3 +1,11 @@
+/**
+ * Serves unsigned reads of published folders on the S3 port: files, listings, and the index and error pages of
+ * websites. A private file is indistinguishable from a missing one.
+ *
+ *   /<public name>/<name in the folder>
+ *   <public name>.<domain>/<name in the folder>     (gives the folder its own origin)
+ */
+
 import { hasCode } from "../../../base/errors.ts";
 import { matchesPublicReads, mayList, type PublicAccess } from "../../../catalog/folders/public-access.ts";
 import { parseFileName } from "../../../catalog/model/names.ts";
@@ -22,7 +30,7 @@ import { isSubresource } from "../router.ts";
 import { isUnsigned, parseS3Parameters, wantsList } from "./public-query.ts";
 import { sendPublicFile } from "./send-public-file.ts";
 
-/** What everyone may ask of a bucket, by method and subresource. */
+/** The bucket operations that are open to anonymous users, keyed by method and subresource. */
 const bucketOperations: Readonly<Record<string, Operation>> = {
   "GET ": listObjects,
   "GET list-type": listObjectsV2,
@@ -30,11 +38,6 @@ const bucketOperations: Readonly<Record<string, Operation>> = {
   "HEAD ": headBucket,
 };
 
-/**
- * Shows the files that clients have published to those who sign nothing. What is not public looks like what is not there.
- *
- *   /<public name>/<name in the folder>     or <public name>.<domain>/<name in the folder>, an origin of its own
- */
 export class PublicHandler {
   readonly #options: S3Options;
   readonly #shares: AdmissionControl;
@@ -72,14 +75,14 @@ export class PublicHandler {
       return await this.#list(s3Exchange, access, bucketOperations[`${request.method} ${subresource}`]);
     if (subresource !== "" || (query.get("versionId") ?? "null") !== "null") throw notPublic();
     refuseOverrides(query);
-    // A cache may keep the page for others, so only a proxy that is trusted may name the host in another field.
+    // A shared cache may store the page, so only a trusted proxy may override the host with X-Forwarded-Host.
     const { bucketOfHost } = parseAddress(target, { host: request.hostname }, this.#options.settings.domains);
     await this.#serveFile(s3Exchange, access, bucketOfHost !== undefined);
   }
 
   /**
-   * The answer to what a browser asks before an unsigned read; undefined: no rules are known for it, or it is to be signed, and may be for
-   * another client's bucket of this name.
+   * Returns the response headers for the CORS preflight of an unsigned read. Returns undefined if no CORS rules are
+   * known, or if the read will be signed and so may address another client's bucket of the same name.
    */
   async preflight(exchange: Exchange, address: Address): Promise<Readonly<Record<string, string>> | undefined> {
     const { request, response } = exchange;
@@ -124,7 +127,7 @@ export class PublicHandler {
     await operation(this.#options, exchange);
   }
 
-  /** A file; of a folder its index page, where there is one. */
+  /** Serves a file. For a folder, serves its index page if it has one. */
   async #serveFile(exchange: S3Exchange, access: PublicAccess, hasOwnOrigin: boolean): Promise<void> {
     const { key, target, request } = exchange;
     const { indexPage, errorPage } = access;
@@ -137,25 +140,25 @@ export class PublicHandler {
     const page = indexPage === undefined ? undefined : await this.#find(exchange, folder + indexPage);
     if (page !== undefined) {
       if (target.path.endsWith("/") || request.method === "HEAD") return await send(page);
-      // The links in the page begin at its folder.
+      // Redirect to add the trailing slash, so that relative links in the page resolve against its folder.
       const location = `./${target.path.slice(target.path.lastIndexOf("/") + 1)}/`;
       return sendEmpty(exchange, 302, { Location: target.query === "" ? location : `${location}?${target.query}` });
     }
     if (file !== undefined) return await send(file);
     const missing = errorPage === undefined ? undefined : await this.#find(exchange, errorPage);
     if (missing !== undefined) return await send(missing, true);
-    // Who may read or list all names learns nothing by that.
+    // Report NoSuchKey only if the reader could have read or listed this name, so that the error reveals nothing new.
     const mayRevealMissing =
       matchesPublicReads(access, key) || (mayList(access, key) && !(await this.#exists(exchange)));
     throw mayRevealMissing ? new S3Error("NoSuchKey", "The specified key does not exist.", { Key: key }) : notPublic();
   }
 
-  /** Also a file that only its client may read. */
+  /** Whether the file exists, even if it is private. */
   async #exists({ grant, key }: S3Exchange): Promise<boolean> {
     return (await this.#find({ grant: grant.ofClient() }, grant.folder + key)) !== undefined;
   }
 
-  /** Undefined: there is none, or not everyone may read it. */
+  /** Returns undefined if the file does not exist or the grant may not read it. */
   async #find({ grant }: Pick<S3Exchange, "grant">, key: string): Promise<Retrieval | undefined> {
     try {
       return await this.#options.service.retrieve(grant, parseFileName(grant.folder + key));
@@ -167,7 +170,7 @@ export class PublicHandler {
 }
 
 function notPublic(): S3Error {
-  return new S3Error("AccessDenied", "Access Denied: the request is not signed, and this is not public");
+  return new S3Error("AccessDenied", "Access Denied: the request is not signed, and the resource is not public");
 }
 
 function refuseOverrides(query: ReadonlyMap<string, string>): void {

@@ -1,15 +1,15 @@
 /**
- * The query of an unsigned request belongs to the page that it opens, and may hold anything: `?location=Lisbon`, repeated
- * names, a bare `%`. Only what an S3 client would send is read.
+ * Detects unsigned requests and extracts the S3 parameters from their query. The query of a public web page may contain
+ * anything (`?location=Lisbon`, repeated names, a bare `%`), so only what an S3 client would send is parsed.
  */
 import type { Exchange } from "../../exchange.ts";
 import { parseQuery } from "../../request-target.ts";
 import { isResponseOverride } from "../operations/object/get-object.ts";
 import { isSubresource } from "../router.ts";
 
-/** Parameters of a list that no page is likely to have. */
+/** Listing parameters that a web page is unlikely to use. */
 const listOnlyParameters = ["list-type", "delimiter", "max-keys", "encoding-type", "continuation-token", "start-after"];
-/** Those that are everyday words too. */
+/** Listing parameters that are also everyday words, which a web page might use. */
 const ambiguousParameters = ["prefix", "marker"];
 const valueParameters: ReadonlySet<string> = new Set([
   ...listOnlyParameters,
@@ -27,7 +27,10 @@ export function isUnsigned({ request, target }: Pick<Exchange, "request" | "targ
   return !hasVersion2 && !query.has("X-Amz-Algorithm") && !query.has("X-Amz-Signature");
 }
 
-/** S3's own parameters in a query. @throws {DepositoError} `invalid-query`: one of these is repeated or malformed */
+/**
+ * Returns only the S3 parameters of a query.
+ * @throws {DepositoError} `invalid-query` if one of them is repeated or malformed
+ */
 export function parseS3Parameters(query: string): ReadonlyMap<string, string> {
   const pairs = query.split("&").filter((pair) => [...new URLSearchParams(pair)].some(isS3Parameter));
   return parseQuery(pairs.join("&"));
@@ -39,8 +42,8 @@ function isS3Parameter([name, value]: readonly [string, string]): boolean {
 }
 
 /**
- * Whether a request for the root of a website wants a list. Where listing is forbidden, an S3 client must be refused: it
- * could take the index page for an empty list.
+ * Whether a request for the root of a website is a listing. If listing is forbidden, an S3 client must get an error,
+ * because it could mistake the index page for an empty list.
  */
 export function wantsList(query: ReadonlyMap<string, string>, isListable: boolean): boolean {
   const has = (name: string): boolean => query.has(name);

@@ -1,3 +1,8 @@
+/**
+ * Sends a published file to an anonymous reader, with headers that are safe for browsers. `PublicHandler` calls it once
+ * it has found the file.
+ */
+
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import type { Retrieval } from "../../../service/types.ts";
 import { linkSecurityPolicyOf } from "../../headers/browser-display.ts";
@@ -9,15 +14,15 @@ import { requestIdHeader } from "../response/send.ts";
 
 export interface PublicFile {
   readonly retrieval: Retrieval;
-  /** Whether no other client's pages have this origin. */
+  /** Whether the file is served from an origin that no other client's pages share. */
   readonly hasOwnOrigin: boolean;
-  /** Whether it stands for a file that is missing. */
+  /** Whether the file is the error page, sent in place of a missing file. */
   readonly isErrorPage?: boolean;
-  /** By the monotonic clock. */
+  /** When serving started, on the monotonic clock. */
   readonly startMs: number;
 }
 
-/** Answers GET and HEAD of a public file. @throws {S3Error} `PreconditionFailed`, `InvalidRange` */
+/** Responds to a GET or HEAD of a public file. @throws {S3Error} `PreconditionFailed`, `InvalidRange` */
 export async function sendPublicFile(options: S3Options, exchange: S3Exchange, file: PublicFile): Promise<void> {
   const { retrieval, isErrorPage = false, startMs } = file;
   const { record } = retrieval;
@@ -35,7 +40,7 @@ export async function sendPublicFile(options: S3Options, exchange: S3Exchange, f
   await sendFile(options, options.httpMetrics, exchange, { retrieval, bytes, headers, startMs });
 }
 
-/** What concerns its readers; its metadata, tags and count are for the client. */
+/** The headers for anonymous readers. User metadata, tags and the replica count are shown only to the owner. */
 function publicHeaders(record: FileRecord, { hasOwnOrigin }: PublicFile) {
   const { contentType } = record;
   return {

@@ -1,22 +1,27 @@
+/**
+ * Determines the bucket and key of an S3 request from its host and path. Supports path-style and virtual-hosted-style
+ * URLs, also behind a proxy.
+ */
+
 import type { IncomingHttpHeaders } from "node:http";
 import type { Exchange } from "../../exchange.ts";
 import { percentDecode, type RequestTarget } from "../../request-target.ts";
 import { varyBy } from "../../response.ts";
 
-/** What a request is about, by the host that its client asked. */
+/** The bucket and key that a request addresses. */
 export interface Address {
   readonly bucket: string;
   readonly key: string;
-  /** Where the bucket is named by the host, and not by the path. */
+  /** The bucket, if the host names it rather than the path. */
   readonly bucketOfHost: string | undefined;
-  /** As the client may have signed it, the likeliest first: proxies send on another one. */
+  /** The hosts that the client may have signed, most likely first. A proxy may have rewritten the Host header. */
   readonly hosts: readonly string[];
 }
 
 /**
- * Which bucket and which key a request is about: `/<bucket>/<key>`, or `/<key>` where the host is `<bucket>.<domain>`.
- * Believes `X-Forwarded-Host` from any peer, so it is for requests whose signature proves the host.
- * @throws {DepositoError} `invalid-name`: the path is no percent-encoded UTF-8.
+ * Parses `/<bucket>/<key>`, or `/<key>` if the host is `<bucket>.<domain>`. Trusts `X-Forwarded-Host` from any peer, so
+ * use it for requests whose signature covers the host.
+ * @throws {DepositoError} `invalid-name` if the path is not percent-encoded UTF-8
  */
 export function parseAddress(
   { path }: Pick<RequestTarget, "path">,
@@ -31,7 +36,7 @@ export function parseAddress(
   const bucketOfHost = bucketFromHost(usesForwardedHost ? forwarded : host, domains);
   const ports = [/:\d+$/.exec(host)?.[0], `:${String(forwardedPort)}`].filter((port) => /^:\d+$/.test(port ?? ""));
   const domainHosts = domains.flatMap((domain) => ["", ...ports].map((port) => `${domain}${port ?? ""}`));
-  // Another host may stand in the signature only where it leads to the same object.
+  // Accept a different host in the signature only if it addresses the same object.
   const others = [forwarded, ...domainHosts].filter((candidate) => candidate !== "" && candidate !== host);
   const hosts = [host, ...others].filter((candidate) => bucketFromHost(candidate, domains) === bucketOfHost);
   const decoded = percentDecode(path.slice(1), "invalid-name");
@@ -42,19 +47,19 @@ export function parseAddress(
 }
 
 /**
- * The same for a request without a signature, whose answer a cache may give to others. Express takes `request.host` from
- * `X-Forwarded-Host` only if the peer is in `trustedProxies`.
- * @throws likewise
+ * Like `parseAddress`, for an unsigned request, whose response a cache may serve to others. Express takes
+ * `request.host` from `X-Forwarded-Host` only if the peer is in `trustedProxies`.
+ * @throws as `parseAddress` does
  */
 export function parseUnsignedAddress({ request, response, target }: Exchange, domains: readonly string[]): Address {
-  // A trusted proxy may pass on what its client sent.
+  // Even a trusted proxy may forward the value that its client sent.
   if (domains.length > 0) varyBy(response, "X-Forwarded-Host");
   return parseAddress(target, { host: request.headers.host, "x-forwarded-host": request.host }, domains);
 }
 
 function bucketFromHost(host: string, domains: readonly string[]): string | undefined {
   const name = host.replace(/:\d+$/, "").toLowerCase();
-  // One domain may lie below another.
+  // One domain may be a subdomain of another, so the longest match wins.
   const [domain] = domains
     .filter((candidate) => `.${name}`.endsWith(`.${candidate}`))
     .sort((one, other) => other.length - one.length);

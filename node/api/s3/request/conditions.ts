@@ -1,3 +1,8 @@
+/**
+ * Evaluates the conditional headers (`If-Match` and the like) of S3 reads, and converts those of writes into
+ * preconditions that the catalog checks.
+ */
+
 import type { IncomingHttpHeaders } from "node:http";
 import type { Preconditions } from "../../../catalog/commands/command-types.ts";
 import { fileTag, recordTag } from "../../../catalog/model/preconditions.ts";
@@ -10,7 +15,7 @@ import { fileNameOf, type S3Exchange, type S3Options } from "../exchange.ts";
 import { etagOf } from "../object/info.ts";
 import { isSdkRetry } from "./idempotency.ts";
 
-/** Some clients leave the quotes out. */
+/** Adds the quotes around ETags that some clients omit. */
 function quoted(value: string | undefined): string | undefined {
   if (value === undefined || value.trim() === "*" || value.includes('"')) return value;
   return value
@@ -19,12 +24,12 @@ function quoted(value: string | undefined): string | undefined {
     .join(",");
 }
 
-/** The header fields of a request, with the quotes that some clients leave out. */
+/** Returns the headers with the ETags in `If-Match` and `If-None-Match` quoted. */
 function withQuotes(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   return { ...headers, "if-match": quoted(headers["if-match"]), "if-none-match": quoted(headers["if-none-match"]) };
 }
 
-/** Whether a reader gets the object. @throws {S3Error} `PreconditionFailed`, `NotModified` */
+/** Returns normally if the object should be sent. @throws {S3Error} `PreconditionFailed`, `NotModified` */
 export function checkReadConditions(
   headers: IncomingHttpHeaders,
   record: FileRecord,
@@ -42,13 +47,13 @@ export function checkReadConditions(
   }
 }
 
-/** Either tag stands for the object: S3's, and that of the other door. */
+/** Returns both ETags that identify an object: the S3 one and that of the HTTP API. */
 export function etagsOf(record: FileRecord): readonly string[] {
   return [`"${etagOf(record)}"`, fileTag(record.blob.sha256)];
 }
 
 /**
- * The preconditions of a write, which the log decides.
+ * Returns the preconditions of a write. They are evaluated when its log entry is applied.
  * @throws {DepositoError} `invalid-header`, `precondition-failed`
  */
 export async function writeConditions(
@@ -67,7 +72,8 @@ export async function writeConditions(
 }
 
 /**
- * The same for a change that brings no bytes: what holds of `record` is bound to its version, also as the source of a copy onto itself.
+ * Returns the preconditions of a metadata-only change. Checks the conditions against `record`, then pins the change to
+ * that record's version. Copy-source conditions also pin it, for a copy of an object onto itself.
  * @throws {S3Error} `PreconditionFailed`
  */
 export function editConditions(headers: IncomingHttpHeaders, record: FileRecord, nowMs: number): Preconditions {

@@ -1,3 +1,5 @@
+/** Parses the `x-amz-copy-source` header, which names the source object of CopyObject and UploadPartCopy. */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { percentDecode } from "../../request-target.ts";
 import { S3Error } from "../errors.ts";
@@ -13,27 +15,27 @@ interface CopySource {
 }
 
 /**
- * The object that `x-amz-copy-source` names. Amazon reads `+` as a space and MinIO as a plus, and programs rely on
- * either, so the reading that names an existing object counts.
- * @throws {S3Error} `InvalidArgument`: the field is malformed, or both readings name an object
+ * Returns the source object. Amazon reads `+` as a space and MinIO reads it as a plus. Clients rely on both, so the
+ * interpretation that names an existing object wins.
+ * @throws {S3Error} `InvalidArgument` if the header is malformed, or if both interpretations name an existing object
  */
 export async function resolveCopySource(options: S3Options, exchange: S3Exchange): Promise<CopySource> {
   const [path = "", versionId] = String(exchange.request.headers["x-amz-copy-source"]).split(versionIdSeparator);
   const withPlus = parseSource(path, versionId);
-  // A program that writes a space in another way does not mean one by `+`.
+  // A client that encodes spaces in another way means a literal plus by `+`.
   if (!path.includes("+") || / |%20/.test(path)) return withPlus;
   const withSpace = parseSource(path.replaceAll("+", " "), versionId);
   if (/%2b/i.test(path)) return withSpace;
   if (!(await exists(options, exchange, withSpace))) return withPlus;
   if (!(await exists(options, exchange, withPlus))) return withSpace;
-  // A wrong guess loses data: a move deletes its source next.
+  // A wrong guess could lose data, because a move deletes its source after the copy.
   throw new S3Error(
     "InvalidArgument",
     `x-amz-copy-source may mean "${withSpace.key}" or "${withPlus.key}", and both exist. Send a space as %20 and a plus as %2B.`,
   );
 }
 
-/** Whether the source of a copy is a version with a given id. */
+/** Whether the copy source includes a version id. */
 export function hasSourceVersionId(headers: IncomingHttpHeaders): boolean {
   return String(headers["x-amz-copy-source"]).includes(versionIdSeparator);
 }

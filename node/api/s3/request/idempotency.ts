@@ -1,3 +1,8 @@
+/**
+ * Makes S3 writes idempotent across SDK retries. Derives an idempotency key from `amz-sdk-invocation-id`, which SDKs
+ * repeat on every attempt of a call, and puts it into the request context for the service.
+ */
+
 import { parseSha256 } from "../../../base/ids.ts";
 import { type FileName, parseFileName } from "../../../catalog/model/names.ts";
 import type { BatchContext } from "../../../service/batch/types.ts";
@@ -11,20 +16,20 @@ const maxInvocationIdLength = 255;
 
 type Invocation = Pick<S3Exchange, "grant" | "request" | "response" | "query" | "payload">;
 
-/** What a request changes. */
+/** The change that a request makes. */
 interface Change {
   readonly name: FileName;
   readonly operation: RequestIdentity["operation"];
-  /** What its document says of this file, since it may come unsigned. */
+  /** The values that the request document sets for this file. Part of the key, since the body may be unsigned. */
   readonly fingerprint?: unknown;
-  /** Whether its body is the file: then other bytes make another request of it. */
+  /** Set if the body is the file's content. A different body then counts as a different request. */
   readonly isIdentifiedByBytes?: true;
 }
 
 /**
- * How a request asks for a change of one file. SDKs send the same `amz-sdk-invocation-id` with each attempt of a call: it counts once, whatever
- * came in between, at every node. The id alone proves nothing, because processes that were forked draw the same ones: the client must say that it
- * tries again, and all else must be the same.
+ * Builds the context for a change to one file. A retried call takes effect only once, on any node and regardless of
+ * writes in between. The invocation id alone is not enough, because forked processes generate the same ids: the client
+ * must also mark the request as a retry, and the rest of the request must be identical.
  */
 export function idempotentContext(
   exchange: Invocation,
@@ -43,7 +48,7 @@ export function idempotentContext(
   return { ...requestContextOf(exchange), idempotency };
 }
 
-/** The same for what a bucket is to be like. `said`: the change. */
+/** Like `idempotentContext`, for a change to a bucket's settings. `fingerprint` describes the change. */
 export function idempotentBucketContext(
   exchange: Invocation & Pick<S3Exchange, "bucket">,
   fingerprint: unknown,
@@ -51,14 +56,14 @@ export function idempotentBucketContext(
   return idempotentContext(exchange, { name: parseFileName(`${exchange.bucket}/`), operation: "set", fingerprint });
 }
 
-/** The same for changes of many files, of which the document says `said`. */
+/** Like `idempotentContext`, for a change to many files. `fingerprint` describes the request document. */
 export function idempotentBatchContext(exchange: Invocation, fingerprint: unknown): BatchContext {
   const { grant, response } = exchange;
   const call = idempotencyKeyOf(exchange, fingerprint) ?? { grant, key: response.locals.requestId };
   return { ...requestContextOf(exchange), idempotency: new BatchIdempotency(call) };
 }
 
-/** Undefined: the client names no calls. */
+/** Returns undefined if the client sent no usable invocation id. */
 function idempotencyKeyOf(exchange: Invocation, fingerprint: unknown): BatchRequestIdentity | undefined {
   const { grant, request } = exchange;
   const id = String(request.headers["amz-sdk-invocation-id"] ?? "");
@@ -67,14 +72,17 @@ function idempotencyKeyOf(exchange: Invocation, fingerprint: unknown): BatchRequ
   return { grant, key, attempt: isSdkRetry(exchange) ? "later" : "first" };
 }
 
-/** `attempt=2; max=3`, sometimes with a `ttl` in front. */
+/**
+ * Whether the SDK marks the request as a retry. `amz-sdk-request` looks like `attempt=2; max=3`, sometimes preceded by
+ * a `ttl`.
+ */
 export function isSdkRetry({ request }: Pick<S3Exchange, "request">): boolean {
   const { "amz-sdk-invocation-id": id, "amz-sdk-request": attemptHeader } = request.headers;
   const [, attempt] = /(?:^|[; ])attempt=(\d{1,9})(?:;|$)/.exec(String(attemptHeader ?? "")) ?? [];
   return id !== undefined && Number(attempt ?? 1) > 1;
 }
 
-/** Fields that say what is wanted. The others differ from attempt to attempt, or are of the way that a request came. */
+/** Headers that define the request. The others vary between attempts, or depend on the proxies that it passed. */
 const stableHeaderPattern =
   /^(?:x-amz-(?!(?:date|security-token|user-agent|cf-id)$).*|if-.*|content-(?!length$).*|cache-control|expires)$/;
 const signatureParameter = /^(?:x-amz-.*|AWSAccessKeyId|Signature|Expires)$/i;

@@ -1,23 +1,28 @@
+/** Parses the query parameters that S3's list operations share: page sizes, `encoding-type` and continuation tokens. */
+
 import { createEscaping, type Escaping } from "../../document-writer.ts";
 import { S3Error } from "../errors.ts";
 import { escapeXml } from "../xml/writer.ts";
 
-/** A number that a query says of its page. @throws {S3Error} `InvalidArgument` */
+/** Parses a numeric parameter such as `max-keys`. @throws {S3Error} `InvalidArgument` */
 export function parseNumberParam(query: ReadonlyMap<string, string>, name: string, fallback: number): number {
   const text = query.get(name) || String(fallback);
-  if (!/^\d{1,10}$/.test(text)) throw new S3Error("InvalidArgument", `${name} must be a number from 0 on`);
+  if (!/^\d{1,10}$/.test(text)) throw new S3Error("InvalidArgument", `${name} must be a non-negative integer`);
   return Number(text);
 }
 
-/** How a list writes names: as they are, or escaped for clients whose XML takes less than names may have. */
+/**
+ * How a listing writes names: unchanged, or URL-encoded for clients whose XML parser rejects characters that names may
+ * contain.
+ */
 export interface NameEncoding {
   readonly encode: (name: string) => string;
-  /** The same, and escaped for XML. */
+  /** Applies `encode` and XML escaping. */
   readonly escaping: Escaping;
   readonly encodingType: string | undefined;
 }
 
-/** The byte EF begins, among others, the characters that XML does not allow. */
+/** The UTF-8 of U+FFFE and U+FFFF, which XML forbids, starts with the byte 0xEF, as do some valid characters. */
 const plain = { encode: (name: string) => name, escaping: createEscaping(/[^&<>"\x00-\x08\x0b-\x1f\xef]/, escapeXml) };
 const url = { encode: escapeName, escaping: createEscaping(/[A-Za-z0-9._~/-]/, escapeName) };
 
@@ -35,12 +40,12 @@ function escapeName(name: string): string {
     .replace(/[!'()*]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
 }
 
-/** Where the next page goes on, as a text that says nothing to clients. */
+/** Encodes the name at which a listing continues as an opaque token. */
 export function encodeContinuationToken(name: string): string {
   return Buffer.from(name).toString("base64url");
 }
 
-/** @throws {S3Error} `InvalidArgument`: it is not from `encodeContinuationToken` */
+/** @throws {S3Error} `InvalidArgument` if `encodeContinuationToken` did not produce the token */
 export function decodeContinuationToken(token: string): string {
   const name = Buffer.from(token, "base64url").toString("utf8");
   if (token === "" || encodeContinuationToken(name) !== token)

@@ -1,9 +1,12 @@
-/** In valid JSON: a string, with the colon behind it if it is a name, or a brace. */
+/** A strict JSON parser for bucket policies and POST policies, in which no field may be silently dropped. */
+
+/** In valid JSON, matches a brace or a string. If the string is a field name, also captures its colon. */
 const token = /("(?:[^"\\]|\\.)*")(\s*:)?|[{}]/g;
 
 /**
- * `JSON.parse` for policies, of which no field may get lost: of a repeated name it keeps only the last value, and zod skips `__proto__`.
- * @throws what `makeError` makes of the reason
+ * Like `JSON.parse`, but rejects duplicate field names, of which `JSON.parse` keeps only the last, and `__proto__`,
+ * which zod skips.
+ * @throws the error that `makeError` returns
  */
 export function parseStrictJson(text: string, makeError: (reason: string) => Error): unknown {
   let value: unknown;

@@ -1,19 +1,21 @@
+/** The default CORS headers of the S3 API, which apply unless a bucket has its own CORS rules. */
+
 import type { IncomingMessage } from "node:http";
 import type { ApiResponse } from "../../exchange.ts";
 import { varyBy } from "../../response.ts";
 
 /**
- * Pages of every origin may ask: what lets them in is a signature, which no browser adds by itself. So there is nothing here that a foreign page
- * could do in somebody's name.
+ * Allows every origin. This is safe because access requires a signature, which browsers never add automatically, so a
+ * foreign page cannot act on a user's behalf.
  */
 export function setCorsHeaders({ headers }: IncomingMessage, response: ApiResponse): void {
-  // What a picture's element got, no script could read later.
+  // Without Vary, a response cached for an <img> would lack the CORS headers when a script requests the URL later.
   if (headers.origin === undefined) return varyBy(response, "Origin");
   response.setHeader("Access-Control-Allow-Origin", "*");
   response.setHeader("Access-Control-Expose-Headers", "*, ETag, x-amz-request-id, x-amz-version-id");
 }
 
-/** What a browser asks before it sends a request of a page; it is never signed. */
+/** Whether the request is a CORS preflight. Preflights are never signed. */
 export function isPreflight({ method, headers }: IncomingMessage): boolean {
   return method === "OPTIONS" && headers.origin !== undefined && headers["access-control-request-method"] !== undefined;
 }

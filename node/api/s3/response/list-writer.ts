@@ -1,3 +1,8 @@
+/**
+ * Writes the XML responses of ListObjects and ListObjectVersions. For speed, it copies fields from the encoded catalog
+ * rows into the output without decoding them.
+ */
+
 import { originalNameBytes } from "../../../catalog/model/names.ts";
 import { modifiedAtOf } from "../../../catalog/model/record-updates.ts";
 import { checksumAlgorithms, type FileRecord } from "../../../catalog/model/types.ts";
@@ -16,19 +21,19 @@ interface ListEnvelope {
 }
 interface ObjectFormat {
   readonly withMetadata: boolean;
-  /** Where the key begins in the UTF-8 of a name. */
+  /** The byte offset of the key in the UTF-8 of a file name. */
   readonly keyOffset: number;
   readonly escaping: Escaping;
   readonly defaultReplicas: number;
 }
 export interface ObjectList extends ListEnvelope, ObjectFormat {
   readonly objects: readonly FileRecord[];
-  /** The last fields of each object. */
+  /** Elements to append to each object. */
   readonly extraFields: XmlFields;
 }
-/** One line of a list of versions. */
+/** One entry of a version listing. */
 export type VersionListEntry = {
-  /** Its last fields. */
+  /** Elements to append to this entry. */
   readonly extraFields: XmlFields;
 } & (
   | { readonly element: "Version"; readonly record: FileRecord }
@@ -38,7 +43,7 @@ export interface VersionList extends ListEnvelope, ObjectFormat {
   readonly entries: readonly VersionListEntry[];
 }
 
-/** The size of a usual object, or more. */
+/** A generous estimate of the XML size of a typical entry. */
 const estimatedEntryBytes = 512;
 
 const xml = (text: string): Buffer => Buffer.from(text);
@@ -53,7 +58,7 @@ const afterTagWith = new Map(
   ]),
 );
 
-/** Writes a list of objects. For speed, their fields are copied from their rows without being decoded. */
+/** Returns the XML of an object listing. */
 export function writeObjectList({ root, before, after, objects, extraFields, ...format }: ObjectList): Buffer {
   const list = new DocumentWriter(estimatedEntryBytes * objects.length + 4096, format.escaping);
   const writer = new ObjectWriter(list, format);
@@ -69,7 +74,7 @@ export function writeObjectList({ root, before, after, objects, extraFields, ...
   return list.written;
 }
 
-/** The same of versions and delete markers. */
+/** Returns the XML of a listing of versions and delete markers. */
 export function writeVersionList({ root, before, after, entries, ...format }: VersionList): Buffer {
   const list = new DocumentWriter(estimatedEntryBytes * entries.length + 4096, format.escaping);
   const writer = new ObjectWriter(list, format);
@@ -99,7 +104,7 @@ class ObjectWriter {
     this.#list.text({ bytes, from: from + this.#format.keyOffset, to });
   }
 
-  /** Everything behind the beginning of the key. */
+  /** Writes an object's elements, starting after the opening `<Key>` tag. */
   write(file: ListedFile): void {
     const list = this.#list;
     const { bytes, from, to } = originalNameBytes(file.rawName);
@@ -126,7 +131,7 @@ class ObjectWriter {
   }
 }
 
-/** Writes what `tagOf` returns. */
+/** Writes the same ETag that `etagOf` returns. */
 function writeEtag(list: DocumentWriter, { rawS3Tag, rawSha256 }: ListedFile): void {
   if (rawS3Tag !== undefined) return list.text(rawS3Tag);
   const { bytes, from } = rawSha256;

@@ -1,3 +1,5 @@
+/** Sends the S3 XML error response for a failed request, logs unexpected errors, and reports fatal ones to the node. */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { InvariantError } from "../../../base/invariant.ts";
@@ -13,7 +15,7 @@ import { requestIdHeader } from "./send.ts";
 
 const xmlType = "application/xml";
 
-/** What is said of a request that could not be parsed. */
+/** Formats the error response for a request that could not be parsed as HTTP. */
 export const describeRefusal: FormatRawError = (code, detail, requestId) => {
   const failure = toS3Error(new DepositoError(code, detail)) ?? internalError();
   const fields = { Code: failure.code, Message: failure.message, RequestId: requestId, HostId: requestId };
@@ -24,17 +26,17 @@ function internalError(): S3Error {
   return new S3Error("InternalError", "We encountered an internal error. Please try again.");
 }
 
-/** The header field whose condition the log has refused; undefined for any other error. */
+/** Returns the name of the conditional header that the catalog rejected, or undefined for any other error. */
 function failedCondition(error: unknown, headers: IncomingHttpHeaders): string | undefined {
   if (!hasCode(error, "precondition-failed")) return undefined;
   if (error.message === addOnlyMessage) return "If-None-Match";
   const [header] = /^If-(?:None-)?Match/.exec(error.message) ?? [];
   const wasSent = header !== undefined && header.toLowerCase() in headers;
-  // The log gets a date as one of the other two conditions.
+  // If-Unmodified-Since reaches the log converted to If-Match or If-None-Match.
   return !wasSent && "if-unmodified-since" in headers ? "If-Unmodified-Since" : header;
 }
 
-/** Answers every error of a request in S3's words. */
+/** Responds to any error in S3's format, or closes the connection if the response has already started. */
 export function sendError(
   { logger, onFatal }: Pick<S3Options, "logger" | "onFatal">,
   exchange: Exchange,
@@ -48,12 +50,12 @@ export function sendError(
   if (s3Error === undefined && !isClientGone)
     logger.error({ requestId, method: request.method, err: error }, "a request failed");
   if (response.headersSent || isClientGone) {
-    // What was begun must not look finished, and a client that is gone needs no answer.
+    // A partial response must not look complete, and a disconnected client needs no response.
     if (s3Error !== undefined && !isClientGone)
-      logger.warn({ requestId, method: request.method, err: error }, "an answer that had begun was broken off");
+      logger.warn({ requestId, method: request.method, err: error }, "aborted a response that had already started");
     response.destroy();
   } else {
-    // A cache would keep what a 304 says, and a client reads no body there.
+    // A 304 gets no error body: clients do not read one, and a cache would store its Content-Type.
     const hasBody = request.method !== "HEAD" && failure.status !== 304;
     const details = { Condition: failedCondition(error, request.headers), ...failure.details };
     const fields = { Code: failure.code, Message: failure.message, ...details, Resource: target.path };

@@ -1,21 +1,26 @@
+/**
+ * Sends the successful responses of S3 operations: XML documents, empty responses, and slow responses with keep-alive
+ * bytes.
+ */
+
 import type { OutgoingHttpHeaders } from "node:http";
 import type { Exchange } from "../../exchange.ts";
 import { send } from "../../response.ts";
 import { respondWithKeepAlive } from "../../transfer/slow-response.ts";
 import { type XmlFields, xmlDeclaration, xmlDocument } from "../xml/writer.ts";
 
-/** Which request an answer is for, as SDKs look for it. */
+/** Returns the request id header that SDKs expect on every response. */
 export function requestIdHeader({ response }: Pick<Exchange, "response">): OutgoingHttpHeaders {
   return { "x-amz-request-id": response.locals.requestId };
 }
 
-/** Answers with a document of S3's. */
+/** Responds with an S3 XML document. */
 export function sendXml(exchange: Exchange, root: string, fields: XmlFields, headers: OutgoingHttpHeaders = {}): void {
-  // As bytes, since a long text would be gone through twice.
+  // Encode once here: a string body would be scanned twice, to measure it and to send it.
   sendXmlBytes(exchange, Buffer.from(xmlDocument(root, fields)), headers);
 }
 
-/** The same for a document that is written already. */
+/** Responds with an XML document that is already serialized. */
 export function sendXmlBytes(exchange: Exchange, body: Uint8Array, headers: OutgoingHttpHeaders = {}): void {
   send(exchange, {
     status: 200,
@@ -24,13 +29,16 @@ export function sendXmlBytes(exchange: Exchange, body: Uint8Array, headers: Outg
   });
 }
 
-/** Answers without a body. */
+/** Responds without a body. */
 export function sendEmpty(exchange: Exchange, status: number, headers: OutgoingHttpHeaders = {}): void {
   const length = status === 204 || status === 304 ? {} : { "Content-Length": 0 };
   send(exchange, { status, headers: { ...requestIdHeader(exchange), ...headers, ...length }, body: undefined });
 }
 
-/** Answers with the document that `work` comes to, however long that takes. @throws what `work` fails with */
+/**
+ * Responds with the document that `work` resolves to, and keeps the connection alive until then.
+ * @throws any error from `work`
+ */
 export function sendXmlWithKeepAlive(
   exchange: Exchange,
   root: string,

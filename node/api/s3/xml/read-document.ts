@@ -1,3 +1,8 @@
+/**
+ * Reads the document in the body of an S3 request, as XML or as plain text. Checks permissions first, limits size and
+ * memory use, and verifies the signed digests.
+ */
+
 import { createHash } from "node:crypto";
 import { freeTransient } from "../../../base/transient-buffers.ts";
 import { UploadBody } from "../../transfer/upload-body.ts";
@@ -10,7 +15,7 @@ import type { DocumentShape, Parsed } from "./shape.ts";
 
 const maxDocumentBytes = 4 * 1024 * 1024;
 
-/** A shorter document waits for no memory. */
+/** A document up to this size does not wait for a memory reservation. */
 const smallDocumentBytes = 64 * 1024;
 
 export function hasBody({ headers }: S3Exchange["request"]): boolean {
@@ -18,8 +23,8 @@ export function hasBody({ headers }: S3Exchange["request"]): boolean {
 }
 
 /**
- * The XML of a request. Rights are checked before any of it is read, and its shape while it arrives.
- * @throws what `requireRights`, `xmlReader` and the body fail with
+ * Parses the request's XML. Permissions are checked before the body is read, and the shape is checked as it arrives.
+ * @throws any error from `requireRights`, `xmlReader` or the body
  */
 export async function readDocument<S extends DocumentShape>(
   options: S3Options,
@@ -39,7 +44,10 @@ export async function readDocument<S extends DocumentShape>(
   return reader.end();
 }
 
-/** The text that a request brings where S3 takes no XML. @throws likewise */
+/**
+ * Reads a body that is not XML, such as a bucket policy.
+ * @throws any error from `requireRights` or the body; {S3Error} `InvalidRequest` if the text is too long
+ */
 export async function readText(
   options: S3Options,
   exchange: S3Exchange,
@@ -56,13 +64,16 @@ export async function readText(
   return text;
 }
 
-/** What a long document takes: it is there as it came, as text, and parsed. */
+/** Estimates the memory for a large document, which is held as raw bytes, as text and in parsed form. */
 function estimateMemoryBytes({ headers }: S3Exchange["request"]): number {
   const declaredBytes = headers["transfer-encoding"] === undefined ? Number(headers["content-length"] ?? 0) : Infinity;
   return declaredBytes <= smallDocumentBytes ? 0 : 4 * Math.min(declaredBytes, maxDocumentBytes);
 }
 
-/** Its text in pieces of 64 KiB at most, none where the request has no body. It ends well only where the whole document is what was signed. */
+/**
+ * Yields the body as text in pieces of at most 64 KiB, or nothing if there is no body. Ends without an error only if
+ * the whole document matches what was signed.
+ */
 async function* streamText({ config, clock }: S3Options, exchange: S3Exchange): AsyncGenerator<string, void, void> {
   const { request, response, payload, signing, query } = exchange;
   const isEmpty = request.headers["content-length"] === undefined && request.headers["transfer-encoding"] === undefined;
@@ -79,7 +90,7 @@ async function* streamText({ config, clock }: S3Options, exchange: S3Exchange): 
       tooLarge: () => new S3Error("MalformedXML", "the document is larger than 4 MiB").toServiceError(),
     },
   });
-  // What completes an upload says the checksum of its object, and not of the document.
+  // In CompleteMultipartUpload, the checksum headers describe the object, not this document.
   const isObjectChecksum = (name: string) => query.has("uploadId") && name.startsWith("x-amz-checksum-");
   const headers = Object.fromEntries(Object.entries(request.headers).filter(([name]) => !isObjectChecksum(name)));
   const body = new ObjectBody({ headers, payload, signing, bytes });
@@ -92,7 +103,7 @@ async function* streamText({ config, clock }: S3Options, exchange: S3Exchange): 
     yield text;
   }
   if (body.sha256 !== undefined && body.sha256 !== sha256.digest("hex"))
-    throw new S3Error("XAmzContentSHA256Mismatch", "the document is not the one whose sha256 was signed");
+    throw new S3Error("XAmzContentSHA256Mismatch", "the document does not match the signed x-amz-content-sha256");
   yield decodeOrThrow(() => utf8.decode());
 }
 

@@ -1,13 +1,18 @@
+/**
+ * A streaming parser for the XML documents of S3 requests. It validates each document against a shape (see shape.ts)
+ * while parsing, and returns a typed object.
+ */
+
 import { SaxesParser } from "saxes";
 import { S3Error } from "../errors.ts";
 import type { DocumentShape, Parsed, Shape } from "./shape.ts";
 
-/** Clients send two or three: namespaces, and the type of a grantee. */
+/** Clients send two or three attributes: namespaces, and the type of a grantee. */
 const maxAttributes = 8;
-/** Messages quote names from the document, which can be as long as the document. */
+/** Error messages quote element names, which could be as long as the whole document. */
 const maxMessageLength = 200;
 
-/** An element whose end tag has not come yet. */
+/** An element whose end tag has not been read yet. */
 interface OpenElement {
   readonly name: string;
   readonly shape: Shape;
@@ -20,7 +25,7 @@ export interface XmlReader<Result> {
   end(): Result;
 }
 
-/** @throws as `xmlReader` */
+/** Parses a complete document. @throws as `xmlReader` does */
 export function parseXml<S extends DocumentShape>(document: string, shape: S): Parsed<S> {
   const reader = xmlReader(shape);
   reader.write(document);
@@ -28,9 +33,9 @@ export function parseXml<S extends DocumentShape>(document: string, shape: S): P
 }
 
 /**
- * Reads a document in pieces, and stops at the first element that `shape` does not allow. Namespaces are ignored. There is no DOCTYPE, and
- * so no entities but XML's own.
- * @throws {S3Error} `MalformedXML`, `NotImplemented`, or the code of a list that is too long
+ * Creates a reader that takes a document in pieces and fails at the first element that `shape` does not allow.
+ * Namespaces are ignored. A DOCTYPE is rejected, so only XML's predefined entities exist.
+ * @throws {S3Error} `MalformedXML`, `NotImplemented`, or the `code` of a list that has too many items
  */
 export function xmlReader<S extends DocumentShape>(shape: S): XmlReader<Parsed<S>> {
   const open: OpenElement[] = [];

@@ -1,6 +1,7 @@
 /**
- * What an XML document of a request may contain. A document can only be read through its shape, and `Parsed` has only what the shape
- * declares, so no element can be accepted and then overlooked. Every element is optional: operations say what is missing, with S3's codes.
+ * Shapes: schemas that declare what the XML document of an S3 request may contain. A document can be read only through
+ * its shape, so no undeclared element is accepted and then ignored. Every element is optional, and each operation
+ * reports missing ones with S3's error codes.
  */
 import type { S3Code } from "../errors.ts";
 
@@ -45,7 +46,7 @@ export type Parsed<S> = S extends Text
         ? { readonly [Name in keyof Members]?: Parsed<Members[Name]> }
         : undefined;
 
-/** Text without child elements. The usual limit is well above S3's longest value, a key of 1,024 bytes. */
+/** Text without child elements. The default limit is well above S3's longest value, a key of 1,024 bytes. */
 export function text(maxLength = 4096): Text {
   return { type: "text", maxLength };
 }
@@ -58,12 +59,15 @@ export function group<S extends Children>(children: S): Group<S> {
   return { type: "group", children };
 }
 
-/** An element that may be repeated. One too many is refused with `code`. */
+/** An element that may be repeated. More than `maxCount` items are rejected with `code`. */
 export function list<S extends Shape>(item: S, maxCount: number, code: S3Code = "MalformedXML"): List<S> {
   return { type: "list", item, maxCount, code };
 }
 
-/** A feature of S3 or MinIO that is refused with `advice`, unless the element has one of the `defaults`, which ask for nothing. */
+/**
+ * An element for an unsupported S3 or MinIO feature. It is rejected with `advice` unless its text is one of the
+ * `defaults`, which leave the feature off.
+ */
 export function unsupported(advice: string, defaults: readonly string[] = [""]): Unsupported {
   return { type: "unsupported", advice, defaults };
 }

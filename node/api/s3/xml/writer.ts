@@ -1,4 +1,6 @@
-/** The content of an element: text, elements by name, or a list for an element that comes several times. */
+/** Serializes plain objects to the XML documents of S3 responses, and escapes text for XML. */
+
+/** The content of an element: text, child elements by name, or an array for a repeated element. */
 export type XmlContent = string | number | boolean | undefined | XmlFields | readonly (string | number | XmlFields)[];
 export interface XmlFields {
   readonly [name: string]: XmlContent;
@@ -7,12 +9,12 @@ export interface XmlFields {
 export const xmlDeclaration = '<?xml version="1.0" encoding="UTF-8"?>\n';
 const namespace = "http://s3.amazonaws.com/doc/2006-03-01/";
 
-/** A document of S3's. What is undefined is left out. */
+/** Returns a document in the S3 namespace. Undefined fields are omitted. */
 export function xmlDocument(root: string, fields: XmlFields): string {
   return `${xmlBegin(root, fields)}${xmlEnd(root, {})}`;
 }
 
-/** The same up to an element that is written in another way; `xmlEnd` goes on behind it. */
+/** Returns the start of a document, for callers that write further elements themselves. `xmlEnd` finishes it. */
 export function xmlBegin(root: string, fields: XmlFields): string {
   return `${xmlDeclaration}<${root} xmlns="${namespace}">${elements(fields)}`;
 }
@@ -22,8 +24,8 @@ export function xmlEnd(root: string, fields: XmlFields): string {
 }
 
 /**
- * An error and the answer to a form have no namespace: clients look for their elements by their bare names. They can be read whatever text of
- * the request they repeat.
+ * Returns an error or a PostObject response. These have no namespace, because clients look up their elements by bare
+ * name. Characters that XML forbids become U+FFFD, so the document parses whatever request text it quotes.
  */
 export function xmlDocumentWithoutNamespace(root: "Error" | "PostResponse", fields: XmlFields): string {
   return `${xmlDeclaration}<${root}>${elements(fields).replace(/&#x(?!d;)[0-9a-f]+;/g, "\ufffd")}</${root}>`;
@@ -39,7 +41,7 @@ function elements(fields: XmlFields): string {
   return text;
 }
 
-/** `name` may have attributes behind it. */
+/** `name` may be followed by XML attributes. */
 function element(name: string, content: string | number | boolean | XmlFields): string {
   const end = name.indexOf(" ");
   const tag = end === -1 ? name : name.slice(0, end);
@@ -55,8 +57,9 @@ const special = /[&<>"\r\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/;
 const everySpecial = new RegExp(special, "g");
 
 /**
- * Control characters become references, as with S3. Parsers take only `&#xd;` of these, and most refuse the document for another one: better
- * than a wrong name, from which a program would go on. With `encoding-type=url` all can be read.
+ * Escapes text for XML. Control characters become character references, as in S3. Of these, parsers accept only
+ * `&#xd;`, and most reject a document with any other. That is safer than an altered name, which a client would go on to
+ * use. With `encoding-type=url`, every name can be read.
  */
 export function escapeXml(text: string): string {
   return special.test(text)
