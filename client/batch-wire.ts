@@ -1,3 +1,8 @@
+/**
+ * JSON schemas of the HTTP API's bulk operations: archive uploads, archive downloads and batches of changes. They
+ * extend the schemas in `wire.ts`.
+ */
+
 import { z } from "zod";
 import {
   depositOutcome,
@@ -9,11 +14,9 @@ import {
   problemDocument,
 } from "./wire.ts";
 
-// The JSON of requests about many files, beside `wire.ts`.
-
 const name = fileRecord.shape.name;
 
-/** One file of many that was refused; the others are not concerned. */
+/** The result for a file that was refused in a bulk request. The other files are unaffected. */
 export const refusedFile = z
   .object({ name, outcome: z.literal("refused"), problem: problemDocument })
   .meta({ id: "RefusedFile" });
@@ -21,17 +24,20 @@ export type RefusedFile = z.infer<typeof refusedFile>;
 
 /** The query of `POST /v1/archive`. */
 export const archiveInQuery = z.strictObject({
-  prefix: z.string().default("").meta({ description: "Comes before each name", example: "photos/" }),
+  prefix: z
+    .string()
+    .default("")
+    .meta({ description: "Prepended to each file name in the archive", example: "photos/" }),
 });
 
-/** A line of the answer to `POST /v1/archive`: one for each file of the archive. */
+/** One line of the response to `POST /v1/archive`. There is one line per file in the archive. */
 export const depositedLine = z.union([depositResponse, refusedFile]).meta({ id: "ArchiveLine" });
 export type DepositedLine = z.infer<typeof depositedLine>;
 
-/** The last line; where it is missing, the answer was broken off. */
+/** The last line of the response to `POST /v1/archive`. If it is missing, the response was truncated. */
 export const archiveEnd = z
   .object({
-    files: z.int().min(0).meta({ description: "How many lines came before" }),
+    files: z.int().min(0).meta({ description: "The number of preceding lines, one per file" }),
     refused: z.int().min(0),
     problem: problemDocument.optional().meta({ description: "Why the rest of the archive was not read" }),
   })
@@ -41,15 +47,17 @@ export type ArchiveEnd = z.infer<typeof archiveEnd>;
 const ifMatch = z
   .string()
   .optional()
-  .meta({ description: "Only the file with this entity tag: `etag` of its record, or the quoted `v` and version" });
+  .meta({
+    description: 'Apply the change only if the file has this entity tag: the `etag` of its record, or `"v<version>"`',
+  });
 
 const changedFile = {
   name,
   ifMatch,
-  ifNoneMatch: z.literal("*").optional().meta({ description: "Only where there is no such file" }),
+  ifNoneMatch: z.literal("*").optional().meta({ description: "Apply the change only if the file does not exist" }),
 };
 
-/** One change of many. */
+/** One change in a batch. */
 const change = z.union([
   z.strictObject({ ...changedFile, remove: z.literal(true).meta({ type: "boolean" }) }),
   z.strictObject({ ...changedFile, edit: editRequest }),
@@ -61,7 +69,10 @@ const change = z.union([
         sha256: fileRecord.shape.sha256,
         size: fileRecord.shape.size,
       })
-      .meta({ description: "Of bytes that the file may have already" }),
+      .meta({
+        description:
+          "A deposit by digest, without the bytes. The outcome is `bytes-needed` unless the file already has this content",
+      }),
   }),
 ]);
 
@@ -72,20 +83,20 @@ export const changesRequest = z
   .strictObject({ changes: z.array(change).min(1).max(maxChanges) })
   .meta({ id: "ChangesRequest" });
 
-/** What came of one change. */
+/** The result of one change. */
 const changeResult = z.union([
   z.object({ ...fileRecord.shape, outcome: z.enum([...depositOutcome.options, "edited"]) }),
   z
     .object({ name, outcome: z.literal("edited"), version: fileRecord.shape.version })
-    .meta({ description: "In place of the record, with `Prefer: return=minimal`" }),
+    .meta({ description: "Replaces the record when the request has `Prefer: return=minimal`" }),
   z.object({ name, outcome: z.enum(["removed", "bytes-needed"]) }),
   refusedFile,
 ]);
 export type ChangeResult = z.infer<typeof changeResult>;
 
-/** The answer of `POST /v1/changes`. */
+/** The response to `POST /v1/changes`. */
 export const changesResponse = z
-  .object({ results: z.array(changeResult).meta({ description: "One for each change, in their order" }) })
+  .object({ results: z.array(changeResult).meta({ description: "One result per change, in request order" }) })
   .meta({ id: "ChangesAnswer" });
 export type ChangesResponse = z.infer<typeof changesResponse>;
 
@@ -93,7 +104,10 @@ const format = z.enum(["tar", "zip"]).default("tar");
 
 /** The query of `GET /v1/archive`. */
 export const archiveOutQuery = z.strictObject({
-  prefix: z.string().default("").meta({ description: "Only names that begin so; empty: all", example: "photos/" }),
+  prefix: z
+    .string()
+    .default("")
+    .meta({ description: "Only files whose names start with this prefix; empty for all files", example: "photos/" }),
   format,
 });
 
@@ -101,7 +115,7 @@ export const archiveOutQuery = z.strictObject({
 export const selectionQuery = z.strictObject({
   format,
   checked: flag(
-    "true: for a program that looks for each file itself. What cannot be read is left out, and a tar archive has the sha256 of each file in a record `DEPOSITO.sha256`",
+    "For callers that check each file themselves. If true, unreadable files are skipped, and a tar archive carries each file's SHA-256 in the pax record `DEPOSITO.sha256`",
   ),
 });
 
@@ -114,6 +128,9 @@ export const selectionRequest = z
     folder: z
       .string()
       .default("")
-      .meta({ description: "What the names begin with, and those in the archive do not", example: "photos/2026/" }),
+      .meta({
+        description: "A common prefix of the names, which is stripped from the names in the archive",
+        example: "photos/2026/",
+      }),
   })
   .meta({ id: "SelectionRequest" });

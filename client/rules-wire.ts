@@ -1,39 +1,44 @@
-import { z } from "zod";
+/**
+ * JSON schemas of the HTTP API for folder rules, which set a folder's default replica count, lifecycle actions and
+ * version retention.
+ */
 
-/** The JSON of the rules that a client gives its folders. */
+import { z } from "zod";
 
 const maxDays = 36_500;
 const days = z.number().min(0).max(maxDays);
 const replicas = z.int().min(1);
 const folder = z.string().meta({
   description:
-    "The files whose names begin with it; empty: all. Ends with / but where S3's lifecycle configuration has another prefix",
+    "The rules apply to files whose names start with this prefix; empty for all files. It ends with `/` unless it comes from an S3 lifecycle configuration",
   example: "backups/",
 });
 
 const rules = {
-  replicas: replicas.meta({ description: "How many replicas files have for which no count was asked" }),
+  replicas: replicas.meta({ description: "The replica count of files that have no explicit count" }),
   later: z
     .strictObject({ afterDays: days, replicas })
-    .meta({ description: "How many these have once they have not changed for so long" }),
-  deleteAfterDays: days.meta({ description: "Files that have not changed for so long are deleted; 0: none are" }),
+    .meta({
+      description: "The replica count that files without an explicit count get after `afterDays` days without a change",
+    }),
+  deleteAfterDays: days.meta({ description: "Delete files after this many days without a change; 0 means never" }),
   keepVersionsDays: days.meta({
-    description: "For how long a file that was replaced or deleted can be had back; 0: not at all",
+    description: "How many days a replaced or deleted file can still be restored; 0 keeps no versions",
   }),
   endUploadsAfterDays: days.meta({
-    description: "Uploads in parts by S3 that are unfinished after so long are given up; 0: none are",
+    description: "Abort S3 multipart uploads that are still unfinished after this many days; 0 means never",
   }),
 };
 
-/** The rules of a folder. Of each kind, that of the longest folder that has one decides. */
+/** The rules of a folder. For each kind of rule, the longest matching prefix that sets it wins. */
 export const folderRules = z.object({ folder, ...z.object(rules).partial().shape }).meta({ id: "FolderRules" });
 export type FolderRulesJson = z.infer<typeof folderRules>;
 
-/** The answer of `GET /v1/rules`. */
+/** The response to `GET /v1/rules`. */
 export const allRules = z.object({ folders: z.array(folderRules) }).meta({ id: "AllRules" });
 export type AllRules = z.infer<typeof allRules>;
 
-/** The body of `PATCH /v1/rules`: what is left out stays, and null removes a rule. */
+/** The body of `PATCH /v1/rules`. Omitted rules are unchanged, and null removes a rule. */
 export const rulesEdit = z
   .strictObject({
     folder,
@@ -48,29 +53,31 @@ export type RulesEdit = z.infer<typeof rulesEdit>;
 
 const nonNegativeInt = z.int().min(0);
 
-/** The answer of `PATCH /v1/rules?dryRun=true`: what would come of it for the files that are there now. */
+/** The response to `PATCH /v1/rules?dryRun=true`: the effect that the rules would have on the existing files. */
 export const rulesPlan = z
   .object({
-    files: nonNegativeInt.meta({ description: "In the folder" }),
+    files: nonNegativeInt.meta({ description: "The number of files in the folder" }),
     deleted: z.object({ files: nonNegativeInt, bytes: nonNegativeInt }),
     recounted: z
       .object({ files: nonNegativeInt, bytesToCopy: nonNegativeInt, bytesToFree: nonNegativeInt })
-      .meta({ description: "Files that would get another replica count" }),
+      .meta({ description: "Files whose replica count would change" }),
     kept: nonNegativeInt.meta({
       description:
-        "Files that would keep another count than that of the rules: it was asked for, or they are from before there were rules",
+        "Files that would keep a replica count different from the rules, because their count is explicit or they predate folder rules",
     }),
     versions: z
       .object({
-        deleted: nonNegativeInt.meta({ description: "Former versions that would be deleted permanently, at once" }),
-        bytes: nonNegativeInt.meta({ description: "Their size" }),
+        deleted: nonNegativeInt.meta({
+          description: "Noncurrent versions that would be deleted immediately and permanently",
+        }),
+        bytes: nonNegativeInt.meta({ description: "The total size of the deleted versions" }),
         shortened: nonNegativeInt.meta({ description: "Other versions that would expire earlier than before" }),
       })
       .optional()
-      .meta({ description: "Older nodes do not count them" }),
+      .meta({ description: "The effect on noncurrent versions. Omitted by older nodes" }),
     uploads: nonNegativeInt
       .optional()
-      .meta({ description: "Unfinished S3 multipart uploads that would be aborted. Older nodes do not count them" }),
+      .meta({ description: "Unfinished S3 multipart uploads that would be aborted. Omitted by older nodes" }),
   })
   .meta({ id: "RulesPlan" });
 export type RulesPlanJson = z.infer<typeof rulesPlan>;

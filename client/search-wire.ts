@@ -1,3 +1,5 @@
+/** The query schema of the HTTP API's file listing: the common list parameters plus a search by name. */
+
 import { z } from "zod";
 import { listQuery } from "./wire.ts";
 
@@ -5,7 +7,7 @@ import { listQuery } from "./wire.ts";
 export const recordsQuery = listQuery.extend({
   search: z.string().min(1).optional().meta({
     description:
-      "Only names that have it after the prefix, in capitals or not, with accents or without. With a delimiter, `prefixes` are those that have it themselves, at any depth. A page may be short, or empty, and still have a `next`",
+      "Only names that contain this text after the prefix, ignoring case and accents. With a delimiter, `prefixes` lists the folders, at any depth, whose own name matches. A short or empty page may still have a `next`",
     example: "cat",
   }),
 });

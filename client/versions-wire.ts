@@ -1,17 +1,20 @@
+/**
+ * JSON schemas of the HTTP API for version history: listing versions, restoring (reverting) files and folders, and
+ * permanently deleting (purging) noncurrent versions.
+ */
+
 import { z } from "zod";
 import { flag, lockedUntil } from "./wire.ts";
-
-/** The JSON of what files were before. */
 
 const time = z.iso
   .datetime()
   .meta({ description: "RFC 3339, UTC, with milliseconds", example: "2026-03-01T12:00:00.000Z" });
 const nonNegativeInt = z.int().min(0);
 const version = nonNegativeInt.meta({
-  description: "Names this content among all that the file has had: the `version` that its deposit was answered with",
+  description: "Identifies a version of the file: the `version` that its deposit returned",
 });
 
-/** A content that a file has or had. */
+/** A current or noncurrent version of a file. */
 export const fileVersion = z
   .object({
     name: z.string(),
@@ -19,46 +22,50 @@ export const fileVersion = z
     size: nonNegativeInt,
     sha256: z.string(),
     contentType: z.string(),
-    since: time.meta({ description: "When it became the content of the file" }),
+    since: time.meta({ description: "When this version became current" }),
     ended: z
       .enum(["replaced", "deleted"])
       .nullable()
-      .meta({ description: "How it ceased to be that; null: it is the file as it is now" }),
-    endedAt: time.nullable(),
-    keptUntil: time
-      .nullable()
-      .meta({ description: "By the present rule of its folder; the undo history goes earlier where space is short" }),
+      .meta({ description: "How this version became noncurrent; null for the current version" }),
+    endedAt: time.nullable().meta({ description: "When this version became noncurrent; null for the current version" }),
+    keptUntil: time.nullable().meta({
+      description:
+        "When this version expires under its folder's current rule. Versions that S3 does not list may be evicted earlier if space runs low",
+    }),
     lockedUntil: lockedUntil.optional(),
   })
   .meta({ id: "FileVersion" });
 export type FileVersion = z.infer<typeof fileVersion>;
 
-/** An entry of a name's history that has no bytes. */
+/** An entry in a version history that has no bytes: a deletion or a move. */
 export const historyEvent = z
   .object({
     type: z.enum(["deleted", "moved"]).meta({
       description:
-        "deleted: from `at` on the name had no file. moved: the name had `version` until `at`, which was then moved or later restored",
+        "`deleted`: the file was deleted at time `at`. `moved`: the name held `version` until `at`; that version was then moved to another name, or was later restored",
     }),
     name: z.string(),
     version: nonNegativeInt.meta({
-      description: "Its place among the versions; of `moved`, it can be read and reverted to",
+      description: "The event's position among the versions. For `moved`, this version can be read and restored",
     }),
     at: time,
-    since: time.optional().meta({ description: "Of `moved`: when the name got that content" }),
+    since: time.optional().meta({ description: "For `moved`: when that version became current under this name" }),
     to: z.string().optional().meta({
-      description: "Of `moved`: the name that it went to, if the key may see that; `name` itself if it was restored",
+      description: "For `moved`: the new name, if the key has access to it. Equals `name` if the version was restored",
     }),
   })
   .meta({ id: "HistoryEvent" });
 export type HistoryEvent = z.infer<typeof historyEvent>;
 
-/** The answer of `GET /v1/versions` and `GET /v1/versions/{name}`. */
+/** The response to `GET /v1/versions` and `GET /v1/versions/{name}`. */
 export const versionPage = z
   .object({
     versions: z.array(fileVersion),
-    events: z.array(historyEvent).optional().meta({ description: "Of one name: its deletions and moves in this page" }),
-    next: z.string().nullable().meta({ description: "`after` of the next page; null: this was the last" }),
+    events: z
+      .array(historyEvent)
+      .optional()
+      .meta({ description: "In the history of a single file: the deletions and moves that fall within this page" }),
+    next: z.string().nullable().meta({ description: "Pass as `after` to get the next page; null on the last page" }),
   })
   .meta({ id: "VersionPage" });
 export type VersionPage = z.infer<typeof versionPage>;
@@ -66,11 +73,11 @@ export type VersionPage = z.infer<typeof versionPage>;
 const pageQuery = {
   after: z
     .string()
-    .regex(/^\d{1,16}\//, "must be `next` of the page before")
+    .regex(/^\d{1,16}\//, "must be the `next` value of the previous page")
     .optional(),
   limit: z
     .string()
-    .regex(/^(?:[1-9]\d{0,2}|1000)$/, "must be a whole number from 1 to 1000")
+    .regex(/^(?:[1-9]\d{0,2}|1000)$/, "must be an integer from 1 to 1000")
     .transform(Number)
     .default(100)
     .meta({ type: "integer", minimum: 1, maximum: 1000, default: 100 }),
@@ -81,8 +88,8 @@ export const historyQuery = z.strictObject(pageQuery);
 
 /** The query of `GET /v1/versions`. */
 export const versionsQuery = z.strictObject({
-  prefix: z.string().default("").meta({ description: "Only names that begin so" }),
-  deleted: flag("true: only the last version of each file that was deleted, and is not there again"),
+  prefix: z.string().default("").meta({ description: "Only names that start with this prefix" }),
+  deleted: flag("If true, list only the last version of each file that was deleted and has not been re-created"),
   ...pageQuery,
 });
 
@@ -92,34 +99,45 @@ export const revertRequest = z.strictObject({ version }).meta({ id: "RevertReque
 /** The body of `POST /v1/reverts`. */
 export const folderRevertRequest = z
   .strictObject({
-    prefix: z.string().meta({ description: "The files whose names begin with it", example: "photos/" }),
-    exact: z.boolean().optional().meta({ description: "true: only the file whose whole name is `prefix`" }),
-    to: time.meta({ description: "They get the content again that they had then" }),
-    after: z.string().optional().meta({ description: "`next` of the answer before" }),
+    prefix: z
+      .string()
+      .meta({ description: "Restore the files whose names start with this prefix", example: "photos/" }),
+    exact: z.boolean().optional().meta({ description: "If true, restore only the file whose full name is `prefix`" }),
+    to: time.meta({ description: "The point in time to restore the files to" }),
+    after: z.string().optional().meta({ description: "The `next` value of the previous response" }),
   })
   .meta({ id: "FolderRevertRequest" });
 
-/** The answer of `POST /v1/reverts`, for a part of the folder. */
+/** The response to `POST /v1/reverts`, which covers one batch of the folder's files. */
 export const folderReverted = z
   .object({
-    reverted: nonNegativeInt.meta({ description: "Files that have their former content again" }),
-    deleted: nonNegativeInt.meta({ description: "Files that came later, and are former versions now" }),
+    reverted: nonNegativeInt.meta({ description: "Files that were restored to their earlier content" }),
+    deleted: nonNegativeInt.meta({
+      description: "Files that did not exist at time `to` and were deleted. They become noncurrent versions",
+    }),
     unchanged: nonNegativeInt,
     lost: nonNegativeInt.meta({
-      description: "Files whose content of then is not kept any more: they stay as they are",
+      description: "Files that were left unchanged because their content at time `to` is no longer kept",
     }),
-    busy: nonNegativeInt.meta({ description: "Files that were changed meanwhile, and stay" }),
+    busy: nonNegativeInt.meta({
+      description: "Files that were skipped because another request changed them concurrently",
+    }),
     revertedNames: z.array(z.string()).optional().meta({ description: "The files that `reverted` counts" }),
     deletedNames: z.array(z.string()).optional().meta({ description: "The files that `deleted` counts" }),
     lostNames: z.array(z.string()).optional().meta({ description: "The files that `lost` counts" }),
     busyNames: z.array(z.string()).optional().meta({ description: "The files that `busy` counts" }),
     completeSince: time.optional().meta({
-      description: "If `to` is earlier, files of then may be missing that the history does not name any more",
+      description:
+        "The history is complete from this time on. If `to` is earlier, files that existed then may be neither restored nor reported",
     }),
-    next: z.string().nullable().meta({ description: "`after` of the next request; null: all is done" }),
-    plannedAt: time
-      .optional()
-      .meta({ description: "Of a dry run: the node's time. A revert to just before it undoes a revert that follows" }),
+    next: z
+      .string()
+      .nullable()
+      .meta({ description: "Pass as `after` in the next request; null when the folder is done" }),
+    plannedAt: time.optional().meta({
+      description:
+        "In a dry run: the node's current time. To undo a revert that follows the dry run, revert to just before this time",
+    }),
   })
   .meta({ id: "FolderReverted" });
 export type FolderReverted = z.infer<typeof folderReverted>;
@@ -127,18 +145,24 @@ export type FolderReverted = z.infer<typeof folderReverted>;
 /** The body of `POST /v1/purges`. */
 export const purgeRequest = z
   .strictObject({
-    prefix: z.string().meta({ description: "The histories of the names that begin with it", example: "photos/" }),
-    after: z.string().optional().meta({ description: "`next` of the answer before" }),
+    prefix: z.string().meta({
+      description: "Delete the version histories of the names that start with this prefix",
+      example: "photos/",
+    }),
+    after: z.string().optional().meta({ description: "The `next` value of the previous response" }),
   })
   .meta({ id: "PurgeRequest" });
 
-/** The answer of `POST /v1/purges`, for a part of the folder. */
+/** The response to `POST /v1/purges`, which covers one batch of the folder's files. */
 export const purged = z
   .object({
     versions: nonNegativeInt.meta({ description: "Noncurrent versions that were deleted" }),
     bytes: nonNegativeInt,
-    locked: nonNegativeInt.meta({ description: "Versions that stay, because they are locked" }),
-    next: z.string().nullable().meta({ description: "`after` of the next request; null: all is done" }),
+    locked: nonNegativeInt.meta({ description: "Versions that were kept because they are locked" }),
+    next: z
+      .string()
+      .nullable()
+      .meta({ description: "Pass as `after` in the next request; null when the folder is done" }),
   })
   .meta({ id: "Purged" });
 export type Purged = z.infer<typeof purged>;

@@ -1,37 +1,46 @@
+/** JSON schemas of the HTTP API's what-if query, which predicts the effect on files of switching off given nodes. */
+
 import { z } from "zod";
 
 const count = z.int().nonnegative();
 const sums = {
   short: count.meta({
-    description: "Files with fewer replicas than they want on nodes that are up, those below included",
+    description:
+      "Files that would have fewer replicas on running nodes than their replica count. Includes `atRisk`, `unreachable` and `lost`",
   }),
-  atRisk: count.meta({ description: "Of these, files with one replica left although they want several" }),
+  atRisk: count.meta({ description: "Files with a replica count above 1 that would have only one replica left" }),
   unreachable: count.meta({
-    description: "Files that could not be read until one of the nodes is back, and were lost if none came back",
+    description: "Files that would be unreadable until one of the nodes returns, and lost if none returns",
   }),
-  lost: count.meta({ description: "Files that no node has a replica of, already now" }),
+  lost: count.meta({ description: "Files that already have no replica on any node" }),
 };
 
 /** The query of `GET /v1/cluster/what-if`. */
 export const whatIfQuery = z.strictObject({
   nodes: z
     .string()
-    .regex(/^[a-z0-9-]+(,[a-z0-9-]+)*$/, "must be ids of nodes, with commas between them")
+    .regex(/^[a-z0-9-]+(,[a-z0-9-]+)*$/, "must be a comma-separated list of node ids")
     .meta({ description: "The nodes that would be switched off", example: "n2,n3" }),
 });
 
-/** The answer of `GET /v1/cluster/what-if`. */
+/** The response to `GET /v1/cluster/what-if`. */
 export const whatIf = z
   .object({
     nodes: z.array(z.string()),
-    majority: z.boolean().meta({ description: "False: too few voters would be left to deposit or retrieve anything" }),
+    majority: z
+      .boolean()
+      .meta({
+        description: "Whether a majority of voters would remain. Without one, no file can be deposited or retrieved",
+      }),
     files: z.object(sums),
     folders: z
       .array(z.object({ prefix: z.string(), ...sums }))
-      .meta({ description: "The same for each of the client's folders that has such files; empty for operators" }),
+      .meta({
+        description: "The same counts for each of the client's affected top-level folders; empty for operators",
+      }),
     names: z
       .array(z.string())
-      .meta({ description: "The first 100 of the client's files that could not be read; empty for operators" }),
+      .meta({ description: "The first 100 of the client's files that would be unreadable; empty for operators" }),
   })
   .meta({ id: "WhatIf" });
 export type WhatIfJson = z.infer<typeof whatIf>;

@@ -1,20 +1,21 @@
-import { z } from "zod";
-
 /**
- * The JSON between clients and nodes: one schema for each request and reply, and its type. Nodes validate requests with
- * them, and the OpenAPI document is made from them. The library uses only the types, because newer nodes may send more.
+ * The JSON of the HTTP API: a zod schema and a type for each request and response. Nodes use the schemas to validate
+ * requests and to generate the OpenAPI document. The client library uses only the types, because newer nodes may send
+ * additional fields.
  */
+
+import { z } from "zod";
 
 const time = z.iso
   .datetime()
   .meta({ description: "RFC 3339, UTC, with milliseconds", example: "2026-03-01T12:00:00.000Z" });
-const clientId = z.uuidv4().meta({ description: "Names a depositor" });
+const clientId = z.uuidv4().meta({ description: "The id of a client (an account)" });
 const nodeId = z.string().meta({ description: "A node's name in the configuration", example: "n1" });
 const nonNegativeInt = z.int().min(0);
 
 /**
- * `type/subtype` with optional parameters (RFC 9110 §8.3.1), printable ASCII, at most 255 characters. Neither begins with
- * `*`, which stands for a range.
+ * `type/subtype` with optional parameters (RFC 9110 §8.3.1), in printable ASCII, at most 255 characters. Neither type
+ * nor subtype may start with `*`, which denotes a media range.
  */
 export const mediaType = z
   .string()
@@ -25,15 +26,16 @@ export const mediaType = z
   )
   .meta({ description: "A media type", example: "image/jpeg" });
 
-/** The body of every refusal (RFC 9457). */
+/** The body of every error response (RFC 9457). */
 export const problemDocument = z
   .object({
-    type: z
-      .string()
-      .meta({ description: "The path of a page about this kind of problem", example: "/problems/file-not-found" }),
+    type: z.string().meta({
+      description: "The path of the page that explains this problem type",
+      example: "/problems/file-not-found",
+    }),
     title: z.string(),
     status: z.int(),
-    detail: z.string().meta({ description: "What happened to this request" }),
+    detail: z.string().meta({ description: "What went wrong with this request" }),
     instance: z.string().meta({ description: "The request id, as in X-Request-Id" }),
   })
   .meta({ id: "Problem" });
@@ -49,11 +51,11 @@ const label = z
 export const registerClientRequest = z.strictObject({ label: label.optional() }).meta({ id: "RegisterClientRequest" });
 export type RegisterClientRequest = z.infer<typeof registerClientRequest>;
 
-/** The answer of `POST /v1/clients`. */
+/** The response to `POST /v1/clients`. */
 export const registeredClient = z
   .object({
     clientId,
-    secret: z.string().meta({ description: "Shown this once" }),
+    secret: z.string().meta({ description: "The client's secret, which is returned only once" }),
     label: z.string().nullable(),
     createdAt: time,
   })
@@ -61,31 +63,33 @@ export const registeredClient = z
 export type RegisteredClient = z.infer<typeof registeredClient>;
 
 const formerVersions = z.object({ count: nonNegativeInt, bytes: nonNegativeInt }).optional().meta({
-  description: "What was replaced or removed, and can be had back; not among the files. Older nodes leave it out",
+  description:
+    "Noncurrent versions: replaced or deleted files that can still be restored. They are not counted as files. Omitted by older nodes",
 });
 
-/** The answer of `GET /v1/clients/me`. */
+/** The response to `GET /v1/clients/me`. */
 export const clientAccount = z
   .object({
     clientId,
     label: z.string().nullable(),
     files: nonNegativeInt,
     bytes: nonNegativeInt,
-    replicaBytes: nonNegativeInt.meta({ description: "Sum of size × wanted replicas" }),
+    replicaBytes: nonNegativeInt.meta({ description: "The sum of size × replica count over all files" }),
     formerVersions,
     versionBytes: nonNegativeInt.optional().meta({
       description:
-        "The part of formerVersions that is noncurrent S3 versions, which count towards the quota beside bytes. Left out if there are none, for a key for a folder, and by older nodes",
+        "The bytes in `formerVersions` that belong to noncurrent S3 versions. They count towards the quota in addition to `bytes`. Omitted if there are none, for a key limited to a folder, and by older nodes",
     }),
     quotaBytes: nonNegativeInt.nullable().meta({
-      description: "The most that the files may have together, each counted once; null: as much as there is room for",
+      description:
+        "The maximum total size of the client's files, regardless of their replica counts; null for no quota",
     }),
     createdAt: time,
   })
   .meta({ id: "ClientAccount" });
 export type ClientAccount = z.infer<typeof clientAccount>;
 
-/** The answer of `POST /v1/clients/me/secret`. */
+/** The response to `POST /v1/clients/me/secret`. */
 export const rotatedSecret = z.object({ clientId, secret: z.string() }).meta({ id: "RotatedSecret" });
 export type RotatedSecret = z.infer<typeof rotatedSecret>;
 
@@ -93,46 +97,53 @@ const placedReplica = z.object({
   node: nodeId,
   state: z.enum(["present", "missing", "damaged", "away"]).meta({
     description:
-      "`present`: there and durable; `missing`: to be made; `damaged`: found damaged or gone there, to be made again; `away`: made, on a node that is out of reach",
+      "`present`: stored durably on the node; `missing`: still to be created; `damaged`: found corrupt or absent, and to be re-created; `away`: stored on a node that is unreachable",
   }),
-  verifiedAt: time
-    .optional()
-    .meta({ description: "Its bytes were last checked as a whole after this; left out: not since they were made" }),
+  verifiedAt: time.optional().meta({
+    description:
+      "The replica was last verified in full after this time. Omitted if it has not been verified since it was created",
+  }),
 });
 
 const unsafeStates = ["short", "at-risk", "unreachable", "lost"] as const;
 const fileState = z.enum(["safe", ...unsafeStates]).meta({
   description:
-    "How safe the file is. `safe`: as many replicas as are wanted can be read; `short`: fewer, but several; `at-risk`: one of several; `unreachable`: none, until a node is back that has one; `lost`: no node has one",
+    "The file's health. `safe`: the requested number of replicas is readable; `short`: fewer are readable, but more than one; `at-risk`: only one of several is readable; `unreachable`: none is readable until a node that holds one returns; `lost`: no node holds a replica",
 });
 const remedy = z.enum(["wait", "add-node", "return-node", "deposit"]).meta({
   description:
-    "What makes it safe, left out where it is: `wait`, replicas are being made; `add-node`, there are too few nodes that can take one: add one, make room, or keep fewer replicas; `return-node`, bring back a node that is out of reach; `deposit`, deposit the bytes again",
+    "How to make the file safe; omitted if it is safe. `wait`: replicas are being created; `add-node`: too few nodes can accept a replica, so add a node, free up space or lower the replica count; `return-node`: bring an unreachable node back; `deposit`: deposit the bytes again",
 });
 
-/** What a client may say of a file besides its count and type: the same in requests and in records. */
+/** File metadata other than the replica count and media type. Requests and records use the same fields. */
 const optionalMetadata = {
   description: z
     .string()
-    .max(1000, "must have 1000 characters at most")
+    .max(1000, "must have at most 1000 characters")
     .regex(/^[^\p{Cc}\p{Cs}]*$/u, "must be one line of text")
-    .meta({ description: "What the file is, for people; an empty one removes it", example: "the cat on the roof" }),
+    .meta({
+      description: "A human-readable description of the file. An empty string removes it",
+      example: "the cat on the roof",
+    }),
   sourceModifiedAt: z
     .string()
     .regex(/^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z)?$/, "must be a time in UTC, such as 2026-03-01T12:00:00.000Z")
-    .refine((text) => text === "" || isTime(text), "is a time that there is not")
+    .refine((text) => text === "" || isTime(text), "is not a valid date and time")
     .overwrite(inMilliseconds)
     .meta({
-      description: "When the client's own file was last changed; an empty one removes it",
+      description: "The modification time of the client's original file. An empty string removes it",
       example: "2026-03-01T12:00:00.000Z",
     }),
   sourceMode: z
     .string()
     .regex(/^([0-7]{4})?$/, "must be four octal digits, such as 0644")
-    .meta({ description: "The permissions of the client's own file; an empty one removes them", example: "0644" }),
+    .meta({
+      description: "The permissions of the client's original file, in octal. An empty string removes them",
+      example: "0644",
+    }),
 };
 
-/** `Date.parse` alone takes 30 February for a day of March. */
+/** Whether `text` is a valid date and time. `Date.parse` alone would accept 30 February as a day in March. */
 export function isTime(text: string): boolean {
   return z.regexes.date.test(text.slice(0, 10)) && !Number.isNaN(Date.parse(text));
 }
@@ -142,33 +153,35 @@ function inMilliseconds(text: string): string {
   return Number.isNaN(time.getTime()) ? text : time.toISOString();
 }
 
-/** What a client may say of a file; `file-metadata.ts` has the header field of each. */
+/** The metadata that a client can set on a file. `file-metadata.ts` maps each field to its HTTP header. */
 export const fileMetadata = {
   replicas: z
-    .int("must be a whole number")
-    .meta({ description: "How many replicas to keep: from 1 to the number of storing members" }),
+    .int("must be an integer")
+    .meta({ description: "How many replicas to keep: from 1 to the number of nodes that store replicas" }),
   contentType: mediaType,
   ...optionalMetadata,
 };
 
 export const lockedUntil = time.nullable().meta({
   description:
-    "Until then nobody can end these bytes: the file can be replaced or deleted, and stays as a former version; null: until the client ends their legal hold by S3; left out: they were never locked",
+    "Until this time, nobody can destroy this version. If the file is replaced or deleted, it is kept as a noncurrent version. Null: locked until the client removes the S3 legal hold. Omitted if the version was never locked",
 });
 
 const recordMembers = {
   name: z.string().meta({ example: "photos/cat.jpg" }),
-  size: nonNegativeInt.meta({ description: "Bytes" }),
+  size: nonNegativeInt.meta({ description: "The size in bytes" }),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
   contentType: z.string(),
-  replicas: z.int().min(1).meta({ description: "How many are wanted" }),
+  replicas: z.int().min(1).meta({ description: "The requested number of replicas" }),
   ...z.object(optionalMetadata).partial().shape,
-  version: nonNegativeInt.meta({ description: "Grows with every change of the file, cluster-wide" }),
+  version: nonNegativeInt.meta({
+    description: "Increases with every change to the file. Version numbers are cluster-wide",
+  }),
   etag: z.string().meta({ description: "The file's entity tag: the quoted sha256" }),
   createdAt: time,
-  updatedAt: time.meta({ description: "When anything of the record last changed, the replica count too" }),
+  updatedAt: time.meta({ description: "When any part of the record last changed, including the replica count" }),
   modifiedAt: time.optional().meta({
-    description: "When what readers get last changed: the bytes or the media type; left out where that is `updatedAt`",
+    description: "When the bytes or the media type last changed. Omitted if equal to `updatedAt`",
   }),
   lockedUntil: lockedUntil.optional(),
   state: fileState,
@@ -176,42 +189,42 @@ const recordMembers = {
   placement: z.array(placedReplica),
 };
 
-/** One file as the cluster knows it. */
+/** A file's record: its metadata, health and replica placement. */
 export const fileRecord = z.object(recordMembers).meta({ id: "Record" });
 export type FileRecordJson = z.infer<typeof fileRecord>;
 
 /** What a deposit did. */
 export const depositOutcome = z.enum(["created", "replaced", "replicas-changed", "unchanged"]);
 
-/** The answer of `PUT /v1/files/{name}`. */
+/** The response to `PUT /v1/files/{name}`. */
 export const depositResponse = z.object({ ...recordMembers, outcome: depositOutcome }).meta({ id: "DepositAnswer" });
 export type DepositAnswerJson = z.infer<typeof depositResponse>;
 
 const partialMetadata = z.strictObject(fileMetadata).partial();
 export type FileMetadataJson = z.infer<typeof partialMetadata>;
 
-/** The body of `PATCH /v1/records/{name}`; what is left out stays. */
+/** The body of `PATCH /v1/records/{name}`. Omitted fields are unchanged. */
 export const editRequest = partialMetadata
   .extend({
     name: z.string().optional().meta({ description: "The file's new name", example: "photos/2026/cat.jpg" }),
-    overwrite: z
-      .boolean()
-      .optional()
-      .meta({ description: "false: refused where a file of the new name is there; else that one is replaced" }),
+    overwrite: z.boolean().optional().meta({
+      description:
+        "If false, the rename is refused when a file with the new name exists. By default, that file is replaced",
+    }),
   })
   .meta({ id: "EditRequest" });
 export type EditRequest = z.infer<typeof editRequest>;
 
-/** The body of `POST /v1/copies/{name}`; what is left out is as the source has it. */
+/** The body of `POST /v1/copies/{name}`. Omitted fields are taken from the source file. */
 export const copyRequest = partialMetadata
   .extend({
     from: z.string().meta({ description: "The name of the file to copy", example: "photos/cat.jpg" }),
-    fromIfMatch: z.string().optional().meta({ description: "Only if that file still has this entity tag" }),
+    fromIfMatch: z.string().optional().meta({ description: "Copy only if the source file has this entity tag" }),
   })
   .meta({ id: "CopyRequest" });
 export type CopyRequest = z.infer<typeof copyRequest>;
 
-/** A query parameter that is true or false; false if left out. */
+/** A boolean query parameter that defaults to false. */
 export const flag = (description: string) =>
   z
     .enum(["true", "false"])
@@ -221,51 +234,54 @@ export const flag = (description: string) =>
 
 /** The query of `GET /v1/records/{name}`. */
 export const recordQuery = z.strictObject({
-  verify: flag("true: answer once each node that is there has read its replica again, to the end"),
+  verify: flag("If true, each reachable node verifies its replica by reading it in full before the response is sent"),
 });
 
 /** The query of `PATCH /v1/records/{name}`. */
 export const editQuery = z.strictObject({
-  dryRun: flag("true: tell what would come of it, and change nothing"),
+  dryRun: flag("If true, report the effect of the request without changing anything"),
 });
 
 const plannedFreeSpace = z.object({
   node: nodeId,
   roomAfter: nonNegativeInt.nullable().meta({
     description:
-      "Roughly how many bytes it has room for then, besides what it is to make already; null if it never told",
+      "The node's approximate free space in bytes after the change, less the replicas that it has yet to create; null if the node has never reported its free space",
   }),
 });
 
-/** The answer of `PATCH /v1/records/{name}?dryRun=true`. */
+/** The response to `PATCH /v1/records/{name}?dryRun=true`. */
 export const editPlan = z
   .object({
-    replicas: z.int().min(1).meta({ description: "How many would be wanted" }),
+    replicas: z.int().min(1).meta({ description: "The replica count after the change" }),
     bytesToCopy: nonNegativeInt,
     bytesToFree: nonNegativeInt,
-    copyTo: z.array(plannedFreeSpace).meta({ description: "Nodes that would make a replica" }),
+    copyTo: z.array(plannedFreeSpace).meta({ description: "Nodes that would create a replica" }),
     freeOn: z
       .array(plannedFreeSpace)
-      .meta({ description: "Nodes that would delete theirs, once enough others are present" }),
+      .meta({ description: "Nodes that would delete their replica once enough other replicas are present" }),
   })
   .meta({ id: "EditPlan" });
 export type EditPlanJson = z.infer<typeof editPlan>;
 
 const pageLimit = z
   .string()
-  .regex(/^(?:[1-9]\d{0,2}|1000)$/, "must be a whole number from 1 to 1000")
+  .regex(/^(?:[1-9]\d{0,2}|1000)$/, "must be an integer from 1 to 1000")
   .transform(Number)
   .default(100)
   .meta({ type: "integer", minimum: 1, maximum: 1000, default: 100 });
 
-const lastUsedAt = time
-  .nullable()
-  .meta({ description: "The beginning of the hour in which it was last used, known a minute later; null: never" });
+const lastUsedAt = time.nullable().meta({
+  description:
+    "The time of the last use, rounded down to the hour and reported with a delay of a minute; null if never used",
+});
 
 /** A client as operators see it. */
 export const clientEntry = clientAccount
   .extend({
-    disabled: z.boolean().meta({ description: "It is refused like an unknown one; its files stay" }),
+    disabled: z.boolean().meta({
+      description: "If true, the client's credentials are refused as if they were unknown. Its files are kept",
+    }),
     lastUsedAt,
   })
   .meta({ id: "ClientEntry" });
@@ -273,28 +289,28 @@ export type ClientEntry = z.infer<typeof clientEntry>;
 
 /** The query of `GET /v1/clients`. */
 export const clientsQuery = z.strictObject({
-  after: clientId.optional().meta({ description: "`next` of the page before" }),
+  after: clientId.optional().meta({ description: "The `next` value of the previous page" }),
   limit: pageLimit,
 });
 
-/** The answer of `GET /v1/clients`. */
+/** The response to `GET /v1/clients`. */
 export const clientPage = z
   .object({ clients: z.array(clientEntry), next: clientId.nullable() })
   .meta({ id: "ClientPage" });
 export type ClientPage = z.infer<typeof clientPage>;
 
-/** The answer of `DELETE /v1/clients/{id}`. */
+/** The response to `DELETE /v1/clients/{id}`. */
 export const clientRemoval = z
   .object({
     clientId,
-    removed: z.boolean().meta({ description: "False: some of its files are left. Repeat the request" }),
-    files: nonNegativeInt.meta({ description: "What is left of them" }),
+    removed: z.boolean().meta({ description: "False while some of the client's files remain; repeat the request" }),
+    files: nonNegativeInt.meta({ description: "The number of remaining files, including noncurrent versions" }),
     bytes: nonNegativeInt,
   })
   .meta({ id: "ClientRemoval" });
 export type ClientRemoval = z.infer<typeof clientRemoval>;
 
-/** The body of `PATCH /v1/clients/{id}`; what is left out stays as it is. */
+/** The body of `PATCH /v1/clients/{id}`. Omitted fields are unchanged. */
 export const clientEdit = z
   .strictObject({
     label: label.nullable().optional(),
@@ -308,68 +324,71 @@ const keySettings = {
   label: label.nullable().optional(),
   can: z.enum(["read", "add", "write"]).meta({
     description:
-      "Each may do what those before it may: read files, deposit files under new names, change and delete them",
+      "The key's permissions. `read`: read files; `add`: also deposit files under new names; `write`: also change and delete files",
   }),
   folder: z
     .string()
     .regex(/^$|\/$/, "must end with /")
     .default("")
-    .meta({ description: "Only files whose names begin with it; empty: all", example: "photos/" }),
-  endsAt: time.nullable().default(null).meta({ description: "When it stops opening anything; null: never" }),
+    .meta({
+      description: "Limits the key to files whose names start with this prefix; empty for all files",
+      example: "photos/",
+    }),
+  endsAt: time.nullable().default(null).meta({ description: "When the key expires; null for never" }),
 };
 
 /** The body of `POST /v1/keys`. */
 export const newKey = z.strictObject(keySettings).meta({ id: "NewKey" });
 export type NewKey = z.input<typeof newKey>;
 
-const keyId = z.uuidv4().meta({ description: "Stands for the client's id, and is the access key of S3" });
+const keyId = z
+  .uuidv4()
+  .meta({ description: "Used in place of the client id to authenticate, and as the S3 access key id" });
 
-/** A key of a client besides its first one. */
+/** An access key: credentials that a client has in addition to its own id and secret. */
 export const clientKey = z
   .object({
     keyId,
     label: z.string().nullable(),
     can: keySettings.can,
     folder: z.string(),
-    endsAt: time.nullable(),
+    endsAt: time.nullable().meta({ description: "When the key expires; null for never" }),
     createdAt: time,
     lastUsedAt,
   })
   .meta({ id: "ClientKey" });
 export type ClientKey = z.infer<typeof clientKey>;
 
-/** The answer of `GET /v1/keys`. */
+/** The response to `GET /v1/keys`. */
 export const clientKeys = z.object({ keys: z.array(clientKey) }).meta({ id: "ClientKeys" });
 export type ClientKeys = z.infer<typeof clientKeys>;
 
-/** The answer of `POST /v1/keys`. */
+/** The response to `POST /v1/keys`. */
 export const createdKey = clientKey
-  .extend({ secret: z.string().meta({ description: "Shown this once" }) })
+  .extend({ secret: z.string().meta({ description: "The key's secret, which is returned only once" }) })
   .meta({ id: "MadeKey" });
 export type MadeKey = z.infer<typeof createdKey>;
 
 /** The query of `GET /v1/records` and `GET /v1/usage`. */
 export const listQuery = z.strictObject({
-  prefix: z.string().default("").meta({ description: "Only names that begin so" }),
-  delimiter: z
-    .string()
-    .min(1)
-    .optional()
-    .meta({ description: "Names that have it after the prefix are grouped into `prefixes`", example: "/" }),
-  after: z
-    .string()
-    .optional()
-    .meta({ description: "Only names and prefixes after this one: `next` of the page before" }),
+  prefix: z.string().default("").meta({ description: "Only names that start with this prefix" }),
+  delimiter: z.string().min(1).optional().meta({
+    description: "Names that contain the delimiter after the prefix are grouped into `prefixes`",
+    example: "/",
+  }),
+  after: z.string().optional().meta({
+    description: "Only names and prefixes that sort after this value. Pass the `next` value of the previous page",
+  }),
   limit: pageLimit,
 });
 export type ListQuery = z.infer<typeof listQuery>;
 
-/** The answer of `GET /v1/records`, in name order by UTF-8 bytes. */
+/** The response to `GET /v1/records`, ordered by the UTF-8 bytes of the names. */
 export const recordPage = z
   .object({
     records: z.array(fileRecord),
     prefixes: z.array(z.string()),
-    next: z.string().nullable().meta({ description: "The `after` of the next page" }),
+    next: z.string().nullable().meta({ description: "Pass as `after` to get the next page; null on the last page" }),
   })
   .meta({ id: "RecordPage" });
 export type RecordPage = z.infer<typeof recordPage>;
@@ -377,31 +396,34 @@ export type RecordPage = z.infer<typeof recordPage>;
 const usageMembers = {
   files: nonNegativeInt,
   bytes: nonNegativeInt,
-  replicaBytes: nonNegativeInt.meta({ description: "Sum of size × wanted replicas" }),
+  replicaBytes: nonNegativeInt.meta({ description: "The sum of size × replica count over all files" }),
 };
 
 const folderUsage = z.object({
   prefix: z.string().meta({ example: "photos/" }),
   ...usageMembers,
-  modifiedAt: time.meta({ description: "When the bytes or the media type of a file in it last changed" }),
+  modifiedAt: time.meta({ description: "When the bytes or the media type of any file in the folder last changed" }),
 });
 export type FolderUsage = z.infer<typeof folderUsage>;
 
-/** The answer of `GET /v1/usage`. */
+/** The response to `GET /v1/usage`. */
 export const usagePage = z
   .object({
     ...usageMembers,
-    folders: z
-      .array(folderUsage)
-      .meta({ description: "The `prefixes` of a list. A large one may go on in the next page: add both" }),
-    next: z.string().nullable().meta({ description: "The `after` of the next page, whose sums are to be added" }),
+    folders: z.array(folderUsage).meta({
+      description:
+        "The totals for each of the `prefixes` that a listing would return. A large folder may continue on the next page; add up its entries",
+    }),
+    next: z.string().nullable().meta({
+      description: "Pass as `after` to get the next page, and add up the totals of all pages; null on the last page",
+    }),
   })
   .meta({ id: "UsagePage" });
 export type UsagePage = z.infer<typeof usagePage>;
 
 /** The query of `GET /v1/cluster/nodes/{id}/drain`. */
 export const heldFilesQuery = z.strictObject({
-  after: z.string().optional().meta({ description: "`next` of the page before" }),
+  after: z.string().optional().meta({ description: "The `next` value of the previous page" }),
   limit: pageLimit,
 });
 
@@ -412,12 +434,14 @@ export const unsafeFilesQuery = heldFilesQuery.extend({
 
 const unsafeFile = z.object({
   client: clientId,
-  name: recordMembers.name.optional().meta({ description: "Left out for operators: names are the clients' own" }),
-  blob: z.string().meta({ description: "What the logs of the nodes call its bytes" }),
-  unfinished: z
-    .literal(true)
+  name: recordMembers.name
     .optional()
-    .meta({ type: "boolean", description: "Part of an upload by S3 that was neither completed nor aborted" }),
+    .meta({ description: "Omitted for operators, because file names are private to each client" }),
+  blob: z.string().meta({ description: "The blob id, which identifies the file's bytes in the nodes' logs" }),
+  unfinished: z.literal(true).optional().meta({
+    type: "boolean",
+    description: "True for a part of an S3 multipart upload that was neither completed nor aborted",
+  }),
   size: recordMembers.size,
   replicas: recordMembers.replicas,
   state: fileState,
@@ -426,12 +450,13 @@ const unsafeFile = z.object({
 });
 export type UnsafeFileJson = z.infer<typeof unsafeFile>;
 
-/** The answer of `GET /v1/cluster/unsafe-files` and `GET /v1/cluster/nodes/{id}/drain`. */
+/** The response to `GET /v1/cluster/unsafe-files` and `GET /v1/cluster/nodes/{id}/drain`. */
 export const unsafeFilePage = z
   .object({
     files: z.array(unsafeFile),
     next: z.string().nullable().meta({
-      description: "The `after` of the next page, which there may be though this one has few files, or none",
+      description:
+        "Pass as `after` to get the next page; null on the last page. A short or empty page may still have a `next`",
     }),
   })
   .meta({ id: "UnsafeFilePage" });
@@ -440,101 +465,115 @@ export type UnsafeFilePage = z.infer<typeof unsafeFilePage>;
 const nodeState = z.enum(["up", "down", "unknown"]);
 const nodeCondition = z.enum(["up", "down", "unknown", "away", "draining", "leaving", "lost"]).meta({
   description:
-    "In one word: `draining` and `leaving` by an operator's wish; `lost`, given up; `away`, silent so long that its replicas are made elsewhere; else as `state`",
+    "A one-word summary. `draining`, `leaving`: an operator is draining or removing the node; `lost`: an operator has abandoned its replicas; `away`: it has been down so long that its replicas are re-created elsewhere; otherwise the same as `state`",
 });
 const membership = z.enum(["voter", "learner", "leaving"]);
 
 const consensus = z.object({
-  match: nonNegativeInt.meta({ description: "The last log index synced there" }),
-  applied: nonNegativeInt.meta({ description: "The last log index applied there" }),
+  match: nonNegativeInt.meta({ description: "The last log index that the node has synced to disk" }),
+  applied: nonNegativeInt.meta({ description: "The last log index that the node has applied" }),
   role: z.enum(["follower", "pre-candidate", "candidate", "leader"]),
-  commitIndex: nonNegativeInt.meta({ description: "The last committed log index known there" }),
+  commitIndex: nonNegativeInt.meta({ description: "The last log index that the node knows to be committed" }),
   lostPromises: z.boolean().meta({
     description:
-      "Its log lost entries: until peers have refilled it, it cannot lead, and votes only for nodes that have them",
+      "True if the node's log has lost entries that it had acknowledged. Until its peers have restored them, it cannot become leader, and votes only for nodes that have those entries",
   }),
-  log: z.object({ entries: nonNegativeInt, bytes: nonNegativeInt }).meta({ description: "What its log on disk holds" }),
+  log: z
+    .object({ entries: nonNegativeInt, bytes: nonNegativeInt })
+    .meta({ description: "The size of the node's log on disk" }),
   syncs: z
     .object({ meanMs: z.number().min(0), longestMs: z.number().min(0) })
-    .meta({ description: "How long the last 64 writes of its log took, their syncs included" }),
+    .meta({ description: "The latency of the last 64 log writes, including their syncs" }),
   elections: z
     .object({ started: nonNegativeInt, won: nonNegativeInt })
-    .meta({ description: "In which it stood and which it won, since its process started" }),
+    .meta({ description: "The elections that the node has started and won since its process started" }),
   snapshots: z.object({ serving: nonNegativeInt, installing: z.boolean() }).meta({
-    description: "Transfers of a catalog under way: to so many peers, or within the last minute; and to itself",
+    description:
+      "Catalog snapshot transfers. `serving`: the number of peers that are fetching one from this node, or did in the last minute; `installing`: whether this node is installing one",
   }),
   queues: z
     .object({ proposals: nonNegativeInt, reads: nonNegativeInt, unwritten: nonNegativeInt, unapplied: nonNegativeInt })
     .meta({
       description:
-        "What waits there: changes and reads of its door, entries for the log's next write, committed ones for the catalog",
+        "Queue lengths. `proposals`, `reads`: pending changes and reads from this node's API; `unwritten`: entries waiting for the next log write; `unapplied`: committed entries not yet applied to the catalog",
     }),
 });
 
 const followerProgress = z.object({
-  match: nonNegativeInt.meta({ description: "The last log index it is known to hold" }),
-  lag: nonNegativeInt.meta({ description: "Entries of the leader's log that it is not known to hold" }),
-  state: z.enum(["probe", "replicate", "snapshot"]).meta({
-    description: "It is asked where it stands, gets entries, or must pull a snapshot",
+  match: nonNegativeInt.meta({ description: "The last log index that the follower is known to hold" }),
+  lag: nonNegativeInt.meta({
+    description: "The number of entries in the leader's log that the follower is not known to hold",
   }),
-  isActive: z.boolean().meta({ description: "The leader heard of it within an election timeout" }),
+  state: z.enum(["probe", "replicate", "snapshot"]).meta({
+    description:
+      "The replication state. `probe`: the leader is finding the follower's log position; `replicate`: the follower is receiving entries; `snapshot`: the follower must fetch a snapshot",
+  }),
+  isActive: z
+    .boolean()
+    .meta({ description: "Whether the follower has responded to the leader within an election timeout" }),
 });
 
 const scrubProgress = z.object({
   roundStartedAt: time,
-  done: z.number().min(0).max(1).meta({ description: "How much of the round is done" }),
-  uncheckedSince: time.meta({ description: "Every byte there was read again, or came there, at this time or later" }),
+  done: z.number().min(0).max(1).meta({ description: "The completed fraction of the current scrub pass" }),
+  uncheckedSince: time.meta({ description: "Every byte on the node was verified or written at or after this time" }),
 });
 
 const clusterNode = z.object({
   id: nodeId,
-  role: z.enum(["voter", "storage"]).meta({ description: "What it shall be" }),
+  role: z.enum(["voter", "storage"]).meta({
+    description: "The configured role: a `voter` votes and stores replicas, a `storage` node only stores them",
+  }),
   membership: membership.meta({
-    description: "What it is: a learner follows and stores, and counts in no majority, for ever or until it is close",
+    description:
+      "The current membership. A `learner` follows the log and stores replicas but does not vote, either permanently or until it has nearly caught up",
   }),
   zone: z.string(),
   api: z.object({ host: z.string(), port: z.int() }),
   url: z.url().optional().meta({
-    description: "Where clients reach it, by its own last word; older nodes do not say",
+    description: "The URL at which clients reach the node, as last reported by the node. Omitted by older nodes",
     example: "https://n1.example.org:4001",
   }),
   certificateEnds: time
     .nullable()
     .optional()
-    .meta({ description: "When the certificate ends with which it speaks TLS; null without TLS" }),
-  version: z
-    .string()
-    .nullable()
-    .meta({ description: "The release that it runs; null if never heard of", example: "0.2.0" }),
-  level: nonNegativeInt.nullable().meta({ description: "The highest level of a group that it can follow" }),
+    .meta({ description: "When the node's TLS certificate expires; null without TLS" }),
+  version: z.string().nullable().meta({
+    description: "The release that the node runs; null if it has never reported its status",
+    example: "0.2.0",
+  }),
+  level: nonNegativeInt.nullable().meta({ description: "The highest cluster level that the node supports" }),
   state: nodeState,
   condition: nodeCondition,
   replicas: z.object({
     present: nonNegativeInt,
-    missing: nonNegativeInt.meta({ description: "It is to make them" }),
-    doomed: nonNegativeInt.meta({ description: "It is to delete them" }),
+    missing: nonNegativeInt.meta({ description: "Replicas that the node has yet to create" }),
+    doomed: nonNegativeInt.meta({ description: "Pending deletions: replicas that the node has yet to delete" }),
   }),
-  raft: consensus
-    .nullable()
-    .meta({ description: "Its part in consensus, as it told last; null, like the numbers below, if never heard of" }),
+  raft: consensus.nullable().meta({
+    description:
+      "The node's Raft state, as last reported by the node. Null, like the numbers below, if it has never reported its status",
+  }),
   progress: followerProgress.nullable().meta({
-    description: "How far it follows, as the leader told last; null for the leader itself, and where none has told",
+    description:
+      "The node's replication progress, as last reported by the leader; null for the leader itself, or if no leader has reported it",
   }),
   files: nonNegativeInt.nullable(),
   bytes: nonNegativeInt.nullable(),
   freeBytes: nonNegativeInt.nullable(),
   takesBytes: z.boolean().nullable().meta({
-    description: "False below `minFreeBytes`, or while its catalog is installed anew: it gets no new replicas",
+    description:
+      "Whether the node accepts new replicas. False while its free space is below `minFreeBytes` or its catalog is being reinstalled",
   }),
   scrub: scrubProgress
     .nullable()
-    .meta({ description: "How far it is with verifying its replicas; null before it serves" }),
+    .meta({ description: "The node's progress in verifying its replicas; null until it starts serving" }),
   lastSeen: time.nullable(),
 });
 
 export type ClusterNodeJson = z.infer<typeof clusterNode>;
 
-/** The answer of `GET /v1/cluster`. */
+/** The response to `GET /v1/cluster`. */
 export const clusterStatus = z
   .object({
     cluster: z.string(),
@@ -543,36 +582,43 @@ export const clusterStatus = z
     commitIndex: nonNegativeInt,
     level: nonNegativeInt.meta({
       description:
-        "By which rules the group decides; raised once every node can follow, so that new fields and names are taken",
+        "The cluster's feature level. It is raised once every node supports a higher level, which enables new fields and names",
     }),
     nodes: z.array(clusterNode),
     replicas: z.object({
       wanted: nonNegativeInt,
-      present: nonNegativeInt.meta({ description: "More than wanted while replicas change places" }),
-      missing: nonNegativeInt.meta({ description: "A node is to make them" }),
-      damaged: nonNegativeInt.meta({ description: "Of the missing ones, those found damaged or gone on their node" }),
-      away: nonNegativeInt.meta({ description: "Made, on nodes that are out of reach" }),
-      unplaced: nonNegativeInt.meta({ description: "There are too few nodes to make them on" }),
+      present: nonNegativeInt.meta({
+        description: "This count can exceed `wanted` while replicas are being moved between nodes",
+      }),
+      missing: nonNegativeInt.meta({ description: "Replicas that are assigned to a node but not yet created" }),
+      damaged: nonNegativeInt.meta({
+        description: "The subset of `missing` that was found corrupt or absent on its node",
+      }),
+      away: nonNegativeInt.meta({ description: "Replicas that are stored on unreachable nodes" }),
+      unplaced: nonNegativeInt.meta({
+        description: "Replicas that cannot be assigned because there are too few nodes",
+      }),
     }),
     formerVersions,
     files: z.object({
-      total: nonNegativeInt.meta({ description: "Without former versions, which all other counts include" }),
-      short: nonNegativeInt.meta({ description: "Fewer replicas than they want can be read" }),
-      atRisk: nonNegativeInt.meta({ description: "They want several replicas, and one can be read" }),
-      unreadable: nonNegativeInt.meta({ description: "No replica can be read" }),
+      total: nonNegativeInt.meta({
+        description: "The number of current files. Unlike the other counts, it excludes noncurrent versions",
+      }),
+      short: nonNegativeInt.meta({ description: "Files with fewer readable replicas than their replica count" }),
+      atRisk: nonNegativeInt.meta({ description: "Files with a replica count above 1 and only one readable replica" }),
+      unreadable: nonNegativeInt.meta({ description: "Files with no readable replica" }),
       lost: nonNegativeInt.meta({
-        description: "Of the unreadable ones, those of which no node has a replica any more",
+        description: "The subset of `unreadable` that has no replica on any node",
       }),
       isExact: z.boolean().meta({
-        description: "False while the files of a node that went away or came back are still being counted",
+        description: "False while the counts are being updated after a node went down or came back",
       }),
     }),
-    trouble: z
-      .string()
-      .nullable()
-      .meta({ description: "What is wrong with the group that only an operator can mend, and what to do" }),
+    trouble: z.string().nullable().meta({
+      description: "A cluster problem that only an operator can fix, and what to do about it; null if there is none",
+    }),
     s3: z.url().nullable().optional().meta({
-      description: "Where this node answers programs that speak S3; null: nowhere",
+      description: "The URL of this node's S3 endpoint; null if it has none",
       example: "http://n1:4201",
     }),
   })
@@ -581,37 +627,42 @@ export type ClusterStatusJson = z.infer<typeof clusterStatus>;
 
 const requestRate = z.object({
   perSecond: z.number().min(0),
-  medianMs: z.number().min(0).nullable().meta({ description: "Null where no request was answered" }),
-  p99Ms: z.number().min(0).nullable().meta({ description: "99 of 100 were answered within it" }),
+  medianMs: z.number().min(0).nullable().meta({ description: "The median latency; null if no request completed" }),
+  p99Ms: z.number().min(0).nullable().meta({ description: "The 99th percentile latency" }),
 });
 
 /** The query of `GET /v1/cluster/traffic`. */
 export const trafficQuery = z.strictObject({
-  after: time.optional().meta({ description: "Only samples made later: `at` of the last one known" }),
+  after: time
+    .optional()
+    .meta({ description: "Only samples taken after this time. Pass the `at` of the last sample received" }),
 });
 
-/** The answer of `GET /v1/cluster/traffic`. */
+/** The response to `GET /v1/cluster/traffic`. */
 export const clusterTraffic = z
   .object({
-    everyMs: nonNegativeInt.meta({ description: "How long after one sample the next is made" }),
+    everyMs: nonNegativeInt.meta({ description: "The interval between samples" }),
     samples: z
       .array(
         z.object({
           at: time,
           deposits: requestRate.meta({
-            description: "From the request to its answer, without the time in which bytes were awaited from the client",
+            description:
+              "Latency is measured from request to response, excluding time spent waiting for the client's bytes",
           }),
-          retrievals: requestRate.meta({ description: "From the request to the first bytes of the answer" }),
+          retrievals: requestRate.meta({
+            description: "Latency is measured from the request to the first bytes of the response",
+          }),
         }),
       )
-      .meta({ description: "The oldest first" }),
+      .meta({ description: "The samples, oldest first" }),
   })
   .meta({ id: "ClusterTraffic" });
 export type ClusterTrafficJson = z.infer<typeof clusterTraffic>;
 
 const newNodeId = z
   .string()
-  .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, "must be 1 to 32 of a-z, 0-9 and -, not starting with -")
+  .regex(/^[a-z0-9][a-z0-9-]{0,31}$/, "must be 1 to 32 characters from a-z, 0-9 and -, not starting with -")
   .meta({ description: "A node's name in the configuration", example: "n4" });
 const address = z.strictObject({ host: z.string().min(1).max(255), port: z.int().min(1).max(65_535) });
 
@@ -619,12 +670,14 @@ const address = z.strictObject({ host: z.string().min(1).max(255), port: z.int()
 export const addNodeRequest = z
   .strictObject({
     id: newNodeId,
-    peer: address.meta({ description: "Where its peer port answers, for every node of the group" }),
+    peer: address.meta({
+      description: "The address of the node's peer port, which every node in the cluster must be able to reach",
+    }),
   })
   .meta({ id: "AddNodeRequest" });
 export type AddNodeRequest = z.infer<typeof addNodeRequest>;
 
-/** The answer of `POST /v1/cluster/nodes` and `DELETE /v1/cluster/nodes/{id}`, and the data of a `member` event. */
+/** The response to `POST /v1/cluster/nodes` and `DELETE /v1/cluster/nodes/{id}`, and the data of a `member` event. */
 export const nodeMembership = z
   .object({ id: nodeId, membership: z.enum([...membership.options, "removed"]) })
   .meta({ id: "NodeMembership" });
@@ -634,7 +687,7 @@ export type NodeMembershipJson = z.infer<typeof nodeMembership>;
 export const nodeStateChange = z.object({ id: nodeId, state: nodeState }).meta({ id: "NodeStateChange" });
 export type NodeStateJson = z.infer<typeof nodeStateChange>;
 
-/** The data of a `repair` event: what is lacking over all files. */
+/** The data of a `repair` event: the cluster-wide counts of missing replicas and unsafe files. */
 export const repairProgress = z
   .object({
     missing: nonNegativeInt,
@@ -646,27 +699,30 @@ export const repairProgress = z
     unreadable: nonNegativeInt,
     lost: nonNegativeInt,
   })
-  .meta({ id: "RepairProgress", description: "As `replicas` and `files` of the cluster's status" });
+  .meta({
+    id: "RepairProgress",
+    description: "The fields have the same meaning as in `replicas` and `files` of the cluster's status",
+  });
 export type RepairProgress = z.infer<typeof repairProgress>;
 
-/** The data of an `emptying` event: what a node that is drained, leaves or is away still has. */
+/** The data of an `emptying` event: the replicas remaining on a node that is draining, leaving or away. */
 export const emptying = z
   .object({
     id: nodeId,
     condition: nodeCondition,
     present: nonNegativeInt,
     missing: nonNegativeInt,
-    doomed: nonNegativeInt,
+    doomed: nonNegativeInt.meta({ description: "Pending deletions: replicas that the node has yet to delete" }),
   })
   .meta({ id: "Emptying" });
 export type EmptyingJson = z.infer<typeof emptying>;
 
-/** The data of a `file` event: how far one of the client's own files is. */
+/** The data of a `file` event: the replication progress of one of the client's own files. */
 export const fileProgress = z
   .object({
     name: z.string(),
     version: nonNegativeInt,
-    replicas: z.int().min(1).meta({ description: "How many are wanted" }),
+    replicas: z.int().min(1).meta({ description: "The requested number of replicas" }),
     present: nonNegativeInt,
     missing: nonNegativeInt,
     state: fileState,
@@ -678,24 +734,24 @@ export type FileProgress = z.infer<typeof fileProgress>;
 export const moveLeadershipRequest = z.strictObject({ to: newNodeId }).meta({ id: "MoveLeadershipRequest" });
 export type MoveLeadershipRequest = z.infer<typeof moveLeadershipRequest>;
 
-/** The answer of `POST /v1/cluster/leader`, and the data of a `leader` event. */
+/** The response to `POST /v1/cluster/leader`, and the data of a `leader` event. */
 export const leadership = z.object({ leader: nodeId.nullable(), term: nonNegativeInt }).meta({ id: "Leadership" });
 export type Leadership = z.infer<typeof leadership>;
 
-/** The answer of `POST /v1/cluster/level`. */
+/** The response to `POST /v1/cluster/level`. */
 export const clusterLevel = z
-  .object({ level: z.int().min(1).meta({ description: "By whose rules the group decides now" }) })
+  .object({ level: z.int().min(1).meta({ description: "The cluster's current feature level" }) })
   .meta({ id: "GroupLevel" });
 export type GroupLevel = z.infer<typeof clusterLevel>;
 
-/** The answer of `/livez`. */
+/** The response to `GET /livez`. */
 export const liveness = z
   .object({ live: z.literal(true).meta({ type: "boolean" }), node: nodeId })
   .meta({ id: "Liveness" });
 export type Liveness = z.infer<typeof liveness>;
 
-/** The answer of `/readyz`, with 200 when ready, else 503. */
+/** The response to `GET /readyz`. The status is 200 if the node is ready, and 503 otherwise. */
 export const readiness = z
-  .object({ ready: z.boolean(), reasons: z.array(z.string()).meta({ description: "Why it is not ready" }) })
+  .object({ ready: z.boolean(), reasons: z.array(z.string()).meta({ description: "Why the node is not ready" }) })
   .meta({ id: "Readiness" });
 export type Readiness = z.infer<typeof readiness>;

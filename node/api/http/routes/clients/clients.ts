@@ -1,3 +1,8 @@
+/**
+ * HTTP routes for clients, which are the store's accounts. A client registers, reads its account and rotates its
+ * secret; an operator lists, edits and removes clients.
+ */
+
 import { z } from "zod";
 import {
   type ClientAccount,
@@ -47,9 +52,9 @@ export function clientsRoutes({ service, config }: ApiOptions): readonly Route[]
       path: "/v1/clients",
       auth: "operator",
       doc: {
-        summary: "List the clients, by id",
+        summary: "List clients, ordered by id",
         request: { query: clientsQuery },
-        responses: { 200: jsonResponse("One page", clientPage) },
+        responses: { 200: jsonResponse("One page of clients", clientPage) },
       },
       async handle(exchange) {
         const { after: text, limit } = readQuery(exchange, clientsQuery);
@@ -64,7 +69,7 @@ export function clientsRoutes({ service, config }: ApiOptions): readonly Route[]
       path: `${prefix}{id}`,
       auth: "operator",
       doc: {
-        summary: "Read what operators know of a client",
+        summary: "Get a client's account, its last use and whether it is disabled",
         request: { params: idParameter },
         responses: { 200: jsonResponse("The client", clientEntry) },
         problems: ["client-not-found"],
@@ -79,9 +84,11 @@ export function clientsRoutes({ service, config }: ApiOptions): readonly Route[]
       auth: "operator",
       doc: {
         summary:
-          "Remove a client with all its files, some at a time: repeat it until `removed` is true. Locked files stay, and are named by `forbidden`",
+          "Remove a client and all its files. Each request deletes some of the files: repeat it until `removed` is true. Locked files are not deleted; a `forbidden` error reports them",
         request: { params: idParameter },
-        responses: { 200: jsonResponse("What is left of the client, which is disabled", clientRemoval) },
+        responses: {
+          200: jsonResponse("The progress of the removal. The client is disabled until it is removed", clientRemoval),
+        },
         problems: ["client-not-found", "forbidden"],
       },
       async handle(exchange) {
@@ -103,7 +110,7 @@ export function clientsRoutes({ service, config }: ApiOptions): readonly Route[]
       doc: {
         summary: "Change a client's label or quota, or disable it",
         request: { params: idParameter, headers: idempotencyHeader, body: jsonBody(clientEdit) },
-        responses: { 200: jsonResponse("The client as it is now", clientEntry) },
+        responses: { 200: jsonResponse("The updated client", clientEntry) },
         problems: ["client-not-found", "invalid-header"],
       },
       async handle(exchange) {
@@ -126,7 +133,7 @@ export function clientsRoutes({ service, config }: ApiOptions): readonly Route[]
 function clientIdOf({ target }: Exchange): ClientId {
   const text = percentDecode(target.path.slice(prefix.length), "invalid-request");
   const clientId = parseClientId(text);
-  if (clientId === undefined) throw new DepositoError("client-not-found", `no client can have the id '${text}'`);
+  if (clientId === undefined) throw new DepositoError("client-not-found", `'${text}' is not a valid client id`);
   return clientId;
 }
 
@@ -142,13 +149,13 @@ export function clientAccountRoute({ service }: ApiOptions): Route {
     path: "/v1/clients/me",
     auth: "client",
     doc: {
-      summary: "Read the client's own account; by a key for a folder, of the files in it",
+      summary: "Get the caller's own account. For a key limited to a folder, the totals cover only that folder",
       responses: { 200: jsonResponse("The account", clientAccount) },
     },
     async handle(exchange, grant) {
       const isAborted = () => exchange.response.destroyed;
       const account = accountJson(await service.account(grant, { isAborted }));
-      // Those of a folder are not counted.
+      // Noncurrent versions are not counted per folder, so a key limited to a folder gets no version totals.
       sendJson(
         exchange,
         200,
@@ -173,14 +180,14 @@ export function accountJson(client: ClientRecord): ClientAccount {
   };
 }
 
-/** `POST /v1/clients`: makes a new client; where registration is not open, for operators only. */
+/** `POST /v1/clients`: registers a new client. Requires the admin token unless registration is open. */
 export function registerClientRoute({ service, config }: ApiOptions, registrations: AttemptLimit): Route {
   return {
     method: "post",
     path: "/v1/clients",
     auth: config.registration === "open" ? "none" : "operator",
     doc: {
-      summary: "Register a client; the secret is shown this once",
+      summary: "Register a client. Its secret is returned only once",
       request: {
         headers: secretIdempotencyHeader,
         body: { content: { "application/json": { schema: registerClientRequest } } },
@@ -206,7 +213,7 @@ export function registerClientRoute({ service, config }: ApiOptions, registratio
   };
 }
 
-/** `POST /v1/clients/me/secret`: a new secret; the old one ends. */
+/** `POST /v1/clients/me/secret`: replaces the caller's secret and revokes the old one. */
 export function rotateSecretRoute({ service }: ApiOptions): Route {
   return {
     method: "post",
@@ -214,9 +221,9 @@ export function rotateSecretRoute({ service }: ApiOptions): Route {
     auth: "client",
     replacesSecret: true,
     doc: {
-      summary: "Replace the client's secret; the old one ends at once",
+      summary: "Replace the client's secret. The old secret stops working immediately",
       request: { headers: secretIdempotencyHeader },
-      responses: { 200: jsonResponse("The new secret, shown this once", rotatedSecret) },
+      responses: { 200: jsonResponse("The new secret, which is returned only once", rotatedSecret) },
       problems: ["invalid-header"],
     },
     async handle(exchange, grant) {

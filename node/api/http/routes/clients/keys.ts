@@ -1,3 +1,8 @@
+/**
+ * HTTP routes to list, create and revoke a client's access keys. An access key is an additional id and secret that can
+ * be limited to a folder, to certain permissions or by an expiry time.
+ */
+
 import { z } from "zod";
 import {
   type ClientKey,
@@ -25,7 +30,7 @@ import type { Route } from "../../route.ts";
 
 const path = "/v1/keys";
 
-/** The client's further keys: `GET` and `POST /v1/keys`, `DELETE /v1/keys/{id}`. */
+/** `GET` and `POST /v1/keys`, and `DELETE /v1/keys/{id}`. */
 export function keyRoutes({ service, config, clock }: ApiOptions): readonly Route[] {
   return [
     {
@@ -33,8 +38,8 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       path,
       auth: "client",
       doc: {
-        summary: "List the client's further keys, the oldest first; one that manages none sees itself",
-        responses: { 200: jsonResponse("All of them, without their secrets", clientKeys) },
+        summary: "List the client's access keys, oldest first. A key without full access sees only itself",
+        responses: { 200: jsonResponse("The keys, without their secrets", clientKeys) },
       },
       async handle(exchange, grant) {
         const json: ClientKeys = { keys: (await service.keys(grant)).map(keyJson) };
@@ -46,7 +51,8 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       path,
       auth: "client",
       doc: {
-        summary: "Make a further key, for some files, some rights or some time; the secret is shown this once",
+        summary:
+          "Create an access key, optionally limited by folder, permissions or expiry time. Its secret is returned only once",
         request: {
           headers: secretIdempotencyHeader,
           body: jsonBody(newKey),
@@ -59,7 +65,7 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
         const { label, can, folder, endsAt: end } = await readJson(exchange, newKey, config.limits);
         const endsAt = end === null ? undefined : Date.parse(end);
         if (endsAt !== undefined && endsAt <= clock.wallMs())
-          throw new DepositoError("invalid-body", "endsAt is over already: give a later time");
+          throw new DepositoError("invalid-body", "endsAt is in the past: give a later time");
         if (folder !== "") parseFileName(folder);
         const { key, secret } = await service.addKey(
           grant,
@@ -77,12 +83,12 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       path: `${path}/{id}`,
       auth: "client",
       doc: {
-        summary: "Remove a further key; it opens nothing any more, and what it has under way is cut off",
+        summary: "Revoke an access key. The key stops working, and its requests in flight are aborted",
         request: {
           params: z.object({ id: clientKey.shape.keyId }),
           headers: idempotencyHeader,
         },
-        responses: { 204: { description: "It is removed" } },
+        responses: { 204: { description: "The key was revoked" } },
         problems: ["invalid-header", "key-not-found"],
       },
       async handle(exchange, grant) {

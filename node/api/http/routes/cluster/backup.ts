@@ -1,20 +1,25 @@
+/**
+ * The HTTP route with which an operator downloads a backup of the cluster's metadata as a single file. The file format
+ * is defined in `node/backup/format.ts`.
+ */
+
 import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { startResponse } from "../../../response.ts";
 import { waitForClient } from "../../../transfer/send-bytes.ts";
 import type { Route } from "../../route.ts";
 
-/** `GET /v1/cluster/backup`: the metadata of the group as one file, for operators (`node/backup/format.ts`). */
+/** `GET /v1/cluster/backup`. */
 export function backupRoute({ backup, limits }: Pick<ApiOptions, "backup" | "limits">): Route {
   return {
     method: "get",
     path: "/v1/cluster/backup",
     auth: "operator",
     doc: {
-      summary: "Back the group's metadata up",
+      summary: "Download a backup of the cluster's metadata",
       responses: {
         200: {
-          description: "The backup. It ends with a mark of its own: what has none is not complete",
+          description: "The backup. A backup that lacks its end marker is incomplete",
           content: { "application/octet-stream": { schema: { type: "string", format: "binary" } } },
         },
       },
@@ -27,8 +32,8 @@ export function backupRoute({ backup, limits }: Pick<ApiOptions, "backup" | "lim
 }
 
 /**
- * Sends with back-pressure; a failure after the first piece breaks the connection, so that a partial backup never looks
- * complete.
+ * Streams the chunks with backpressure. A failure after the first chunk aborts the connection, so that a partial backup
+ * never appears complete.
  */
 async function sendChunks(exchange: Exchange, chunks: AsyncIterable<Uint8Array>, idleMs: number): Promise<void> {
   const { request, response } = exchange;

@@ -1,3 +1,9 @@
+/**
+ * The HTTP route that streams changes of the cluster's state, as seen by this node, as server-sent events. A client
+ * also receives the replication progress of its own files; an operator receives the progress of all repairs and of
+ * nodes that are being emptied.
+ */
+
 import { z } from "zod";
 import {
   type EmptyingJson,
@@ -19,21 +25,18 @@ import type { EventStreams, ServerSentEvent } from "../../event-streams.ts";
 import { nodeMembershipJson } from "../../json/membership-json.ts";
 import type { Route } from "../../route.ts";
 
-/**
- * `GET /v1/cluster/events`: the state of the group and its changes, as this node sees it; for a client also the
- * progress of its own files' replicas, for an operator that of all files and nodes.
- */
+/** `GET /v1/cluster/events`. */
 export function clusterEventsRoute({ service }: ApiOptions, streams: EventStreams): Route {
   return {
     method: "get",
     path: "/v1/cluster/events",
     auth: "either",
     doc: {
-      summary: "Follow changes of leader, nodes, membership and replicas, as this node sees them",
+      summary: "Stream changes of the leader, nodes, membership and replicas, as seen by this node",
       responses: {
         200: {
           description:
-            "First how things stand, then each change: `leader`, `node` and `member` events; for operators `repair` and `emptying`, for clients `file`, of their own files only, when replicas of it are made, lost or dropped. Who does not read is cut off",
+            "The current state, then each change. Every caller receives `leader`, `node` and `member` events. Operators also receive `repair` and `emptying` events. A client receives a `file` event when a replica of one of its own files is created, lost or deleted. A caller that stops reading is disconnected",
           content: {
             "text/event-stream": {
               schema: z.union([leadership, nodeStateChange, nodeMembership, repairProgress, emptying, fileProgress]),
@@ -48,7 +51,7 @@ export function clusterEventsRoute({ service }: ApiOptions, streams: EventStream
         return streams.serve(exchange, { client: undefined, isAuthorized: () => true }, (emit) =>
           service.clusterEvents((event) => emit(toServerSentEvent(event))),
         );
-      // Credentials are checked only at the beginning, so the stream must end when the secret is replaced.
+      // Credentials are checked only when the stream opens, so the stream must close when the secret is replaced.
       streams.serve(exchange, { client: grant.clientId, isAuthorized: () => service.isValid(grant) }, (send) => {
         const emit = (event: ClusterEvent | FileEvent) => send(toServerSentEvent(event));
         const isForOperators = ({ type }: ClusterEvent) => type === "repair" || type === "emptying";

@@ -1,3 +1,8 @@
+/**
+ * HTTP routes with which operators change the cluster: add, drain and remove nodes, transfer leadership, and raise the
+ * feature level after an upgrade.
+ */
+
 import { z } from "zod";
 import {
   addNodeRequest,
@@ -26,26 +31,26 @@ import { readQuery } from "../../validation.ts";
 const randomIdempotencyHeader = z.object({
   "Idempotency-Key": z.string().min(1).optional().meta({
     description:
-      "A random UUID (version 4), the same when the request is sent again, to any node: then it counts once. Other keys have no effect here",
+      "A random UUID (version 4) that makes the request idempotent: send the same one with each retry, to any node. Keys in any other format are ignored",
   }),
 });
 
-/** `POST /v1/cluster/nodes`: adds a node that was started and is waiting. */
+/** `POST /v1/cluster/nodes`: adds a node that is running and waiting to join. */
 export function addNodeRoute({ service, config }: ApiOptions): Route {
   return {
     method: "post",
     path: "/v1/cluster/nodes",
     auth: "operator",
     doc: {
-      summary: "Add a node: it catches up as a learner, and votes, if it is a voter, when it is close",
+      summary: "Add a node. It joins as a learner; if its role is voter, it starts voting once it has nearly caught up",
       request: { headers: randomIdempotencyHeader, body: jsonBody(addNodeRequest) },
-      responses: { 202: jsonResponse("It is decided; GET /v1/cluster shows how far it is", nodeMembership) },
+      responses: { 202: jsonResponse("The change is committed; `GET /v1/cluster` shows its progress", nodeMembership) },
       problems: ["node-busy", "already-a-member", "node-mismatch", "node-unreachable", "invalid-header"],
     },
     async handle(exchange) {
       const { id: text, peer } = await readJson(exchange, addNodeRequest, config.limits);
       const id = parseNodeId(text);
-      invariant(id !== undefined, () => `the schema let ${text} through`);
+      invariant(id !== undefined, () => `the schema accepted the invalid node id ${text}`);
       sendJson(exchange, 202, nodeMembershipJson(await service.addMember(id, peer, membershipContextOf(exchange))));
     },
   };
@@ -53,7 +58,7 @@ export function addNodeRoute({ service, config }: ApiOptions): Route {
 
 const suffix = "/drain";
 
-/** `POST` and `DELETE /v1/cluster/nodes/{id}/drain`: has a node's replicas made on others, or cancels that. */
+/** `POST` and `DELETE /v1/cluster/nodes/{id}/drain`: start and cancel moving a node's replicas to other nodes. */
 export function drainNodeRoutes({ service }: ApiOptions): readonly Route[] {
   const route = (method: "post" | "delete", summary: string, acceptedDescription: string): Route => ({
     method,
@@ -73,10 +78,14 @@ export function drainNodeRoutes({ service }: ApiOptions): readonly Route[] {
   return [
     route(
       "post",
-      "Drain a node: its replicas are made elsewhere first; it votes on, and stays until it is removed",
-      "It is decided; the node is empty when GET /v1/cluster shows no replicas for it",
+      "Drain a node: move its replicas to other nodes. The node keeps its vote and remains a member until it is removed",
+      "The change is committed; the node is empty when `GET /v1/cluster` shows no replicas on it",
     ),
-    route("delete", "Drain a node no longer", "It is decided: the node keeps what it has, and takes replicas again"),
+    route(
+      "delete",
+      "Stop draining a node",
+      "The change is committed; the node keeps its remaining replicas and accepts new ones again",
+    ),
   ];
 }
 
@@ -84,19 +93,22 @@ const query = z.strictObject({
   "accept-data-loss": z
     .enum(["", "1", "true"])
     .optional()
-    .meta({ description: "Given: what only this node holds is given up. For a node that is gone for good" }),
+    .meta({
+      description:
+        "If present, replicas that only this node holds are abandoned. Use it for a node that is permanently gone",
+    }),
 });
 
-/** `DELETE /v1/cluster/nodes/{id}`: takes a node out of the group once other nodes have its replicas. */
+/** `DELETE /v1/cluster/nodes/{id}`: removes a node from the cluster once other nodes hold its replicas. */
 export function removeNodeRoute({ service }: ApiOptions): Route {
   return {
     method: "delete",
     path: nodePath(),
     auth: "operator",
     doc: {
-      summary: "Remove a node: it stops voting at once, and leaves when other nodes have its replicas",
+      summary: "Remove a node. It stops voting immediately, and leaves the cluster once other nodes hold its replicas",
       request: { params: nodeIdParameter, query, headers: randomIdempotencyHeader },
-      responses: { 202: jsonResponse("It is decided; GET /v1/cluster shows how far it is", nodeMembership) },
+      responses: { 202: jsonResponse("The change is committed; `GET /v1/cluster` shows its progress", nodeMembership) },
       problems: ["node-not-found", "node-busy", "last-voter", "node-unreachable", "invalid-header"],
     },
     async handle(exchange) {
@@ -107,22 +119,22 @@ export function removeNodeRoute({ service }: ApiOptions): Route {
   };
 }
 
-/** `POST /v1/cluster/leader`: hands leadership to a node. */
+/** `POST /v1/cluster/leader`: transfers leadership to a voter. */
 export function moveLeadershipRoute({ service, config }: ApiOptions): Route {
   return {
     method: "post",
     path: "/v1/cluster/leader",
     auth: "operator",
     doc: {
-      summary: "Hand leadership to a voter",
+      summary: "Transfer leadership to a voter",
       request: { body: jsonBody(moveLeadershipRequest) },
-      responses: { 200: jsonResponse("It leads", leadership) },
+      responses: { 200: jsonResponse("The node is the leader", leadership) },
       problems: ["node-not-found", "node-mismatch", "node-unreachable"],
     },
     async handle(exchange) {
       const body = await readJson(exchange, moveLeadershipRequest, config.limits);
       const to = parseNodeId(body.to);
-      invariant(to !== undefined, () => `the schema let ${body.to} through`);
+      invariant(to !== undefined, () => `the schema accepted the invalid node id ${body.to}`);
       const { term } = await service.moveLeadership(to);
       const json: Leadership = { leader: to, term };
       sendJson(exchange, 200, json);
@@ -130,7 +142,7 @@ export function moveLeadershipRoute({ service, config }: ApiOptions): Route {
   };
 }
 
-/** `POST /v1/cluster/level`: turns on what a new release brings. */
+/** `POST /v1/cluster/level`: raises the cluster's level, which enables the features of a new release. */
 export function raiseLevelRoute({ service }: ApiOptions): Route {
   return {
     method: "post",
@@ -138,8 +150,8 @@ export function raiseLevelRoute({ service }: ApiOptions): Route {
     auth: "operator",
     doc: {
       summary:
-        "Raise the group's level now, as far as every node can follow; the leader does so when all have been up for a while",
-      responses: { 200: jsonResponse("The group decides by its rules from now on", clusterLevel) },
+        "Raise the cluster's feature level to the highest that every node supports. The leader also does this automatically once all nodes have been up for a while",
+      responses: { 200: jsonResponse("The level that is now in effect", clusterLevel) },
       problems: ["node-mismatch"],
     },
     async handle(exchange) {
@@ -150,24 +162,25 @@ export function raiseLevelRoute({ service }: ApiOptions): Route {
 
 function membershipContextOf({ request, response }: Exchange): MembershipContext {
   const key = idempotencyKeyOf(request);
-  // Earlier releases ignored keys here, so a script may send one such as `add-n4` with every repair.
+  // Only random keys count. Earlier releases ignored the header here, so a script may reuse a fixed key such as
+  // `add-n4` for every repair.
   return { key: isRandomKey(key) ? key : undefined, isAborted: () => response.destroyed };
 }
 
 const prefix = "/v1/cluster/nodes/";
 
-/** The path of requests about one node, for the OpenAPI document. */
+/** Returns the OpenAPI path template of a route that addresses one node. */
 export function nodePath(suffix = ""): string {
   return `${prefix}{id}${suffix}`;
 }
 
 /**
- * The node that the path names, between `/v1/cluster/nodes/` and `suffix`.
+ * Parses the node id between `/v1/cluster/nodes/` and `suffix` in the request path.
  * @throws {DepositoError} `node-not-found`, `invalid-request`
  */
 export function nodeIdOf({ target: { path } }: Exchange, suffix = ""): NodeId {
   const text = percentDecode(path.slice(prefix.length, path.length - suffix.length), "invalid-request");
   const id = parseNodeId(text);
-  if (id === undefined) throw new DepositoError("node-not-found", `no node can have the id '${text}'`);
+  if (id === undefined) throw new DepositoError("node-not-found", `'${text}' is not a valid node id`);
   return id;
 }

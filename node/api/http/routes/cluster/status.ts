@@ -1,3 +1,8 @@
+/**
+ * HTTP routes that report the cluster's status (nodes, leader, replica and file counts) and its recent request rates
+ * and latencies. Both clients and operators may call them.
+ */
+
 import {
   type ClusterNodeJson,
   type ClusterStatusJson,
@@ -25,7 +30,7 @@ import type { Route } from "../../route.ts";
 import { s3Url } from "../../s3-url.ts";
 import { readQuery } from "../../validation.ts";
 
-/** `GET /v1/cluster`: the members, the leader, and the state of the files. */
+/** `GET /v1/cluster`: the members, the leader and the health of the files. */
 export function clusterStatusRoute(options: ApiOptions): Route {
   const { service, endpoints } = options;
   return {
@@ -33,8 +38,8 @@ export function clusterStatusRoute(options: ApiOptions): Route {
     path: "/v1/cluster",
     auth: "either",
     doc: {
-      summary: "Read the cluster's status",
-      responses: { 200: jsonResponse("The status, as this node sees it", clusterStatus) },
+      summary: "Get the cluster's status",
+      responses: { 200: jsonResponse("The status as seen by this node", clusterStatus) },
     },
     async handle(exchange, grant) {
       const status = {
@@ -69,7 +74,7 @@ export function noncurrentTotalsJson({ files, bytes }: NoncurrentTotals = { file
   return { count: files, bytes };
 }
 
-/** A member that came or went just now may not be among the doors. */
+/** Falls back to the member's recorded address: a member that just joined or left may be missing from `endpoints`. */
 function endpointOf({ id, api }: MemberInfo, endpoints: readonly NodeEndpoint[]): Omit<NodeEndpoint, "id"> {
   return endpoints.find((endpoint) => endpoint.id === id) ?? { api, isSecure: false };
 }
@@ -111,7 +116,7 @@ function nodeJson(
   };
 }
 
-/** Rounds the numbers for clients: exact ones would show the size of other clients' deposits. */
+/** Rounds a node's byte counts, because exact values would reveal the size of other clients' deposits. */
 function roundForClients(node: ClusterNodeJson): ClusterNodeJson {
   const { bytes, freeBytes, raft } = node;
   return {
@@ -150,16 +155,18 @@ function scrubJson(progress: ScrubProgress): ClusterNodeJson["scrub"] {
   };
 }
 
-/** `GET /v1/cluster/traffic`: the rate and delay of the group's answers in the last quarter of an hour. */
+/** `GET /v1/cluster/traffic`: the cluster's request rates and latencies over the last 15 minutes. */
 export function clusterTrafficRoute({ traffic }: ApiOptions, largeRequests: RequestQueue): Route {
   return {
     method: "get",
     path: "/v1/cluster/traffic",
     auth: "either",
     doc: {
-      summary: "Read how often clients were answered lately, by all nodes together, and how fast",
+      summary: "Get recent request rates and latencies across all nodes",
       request: { query: trafficQuery },
-      responses: { 200: jsonResponse("The last quarter of an hour, as far as this node has seen it", clusterTraffic) },
+      responses: {
+        200: jsonResponse("The samples that this node has collected in the last 15 minutes", clusterTraffic),
+      },
     },
     async handle(exchange, grant) {
       const { after } = readQuery(exchange, trafficQuery);

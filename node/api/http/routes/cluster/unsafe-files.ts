@@ -1,3 +1,8 @@
+/**
+ * HTTP routes that list files needing attention: files with too few readable replicas, and files that block the
+ * draining of a node.
+ */
+
 import {
   heldFilesQuery,
   type UnsafeFileJson,
@@ -20,10 +25,10 @@ import { readQuery } from "../../validation.ts";
 import { nodeIdOf, nodePath } from "./nodes.ts";
 
 const drainSuffix = "/drain";
-/** Reading the records competes with repair, so few requests run at once. */
+/** Concurrency is low because scanning the records competes with repair. */
 const queueLimits = { concurrency: 2, maxQueued: 1024 };
 
-/** `GET /v1/cluster/unsafe-files`: a client's own files with their names, or for operators all without. */
+/** `GET /v1/cluster/unsafe-files`: a client gets its own files with names; an operator gets all files without names. */
 export function unsafeFilesRoute({ service, cursors = localSealedCursors() }: ApiOptions): Route {
   const queue = new RequestQueue(queueLimits);
   return {
@@ -31,9 +36,10 @@ export function unsafeFilesRoute({ service, cursors = localSealedCursors() }: Ap
     path: "/v1/cluster/unsafe-files",
     auth: "either",
     doc: {
-      summary: "List files that are lost, out of reach, at risk or short of replicas: the client's own, or everybody's",
+      summary:
+        "List files that are lost, unreachable, at risk or short of replicas. A client gets its own files; an operator gets those of all clients",
       request: { query: unsafeFilesQuery },
-      responses: { 200: jsonResponse("One page, by client and name", unsafeFilePage) },
+      responses: { 200: jsonResponse("One page of files, ordered by client and name", unsafeFilePage) },
     },
     async handle(exchange, grant) {
       const { state, after: text, limit } = readQuery(exchange, unsafeFilesQuery);
@@ -59,16 +65,19 @@ export function heldFilesRoute({ service }: ApiOptions): Route {
     path: nodePath(drainSuffix),
     auth: "operator",
     doc: {
-      summary: "List files whose replica on a node no other node can take over, and what would help",
+      summary:
+        "List the files that block draining a node, because no other node can take their replica, and the remedy for each",
       request: { params: nodeIdParameter, query: heldFilesQuery },
-      responses: { 200: jsonResponse("One page; none where the node is empty, or will be", unsafeFilePage) },
+      responses: {
+        200: jsonResponse("One page of files. No files are listed if nothing blocks the drain", unsafeFilePage),
+      },
       problems: ["node-not-found"],
     },
     async handle(exchange) {
       const { after: text, limit } = readQuery(exchange, heldFilesQuery);
       const after = text === undefined ? undefined : parseBlobId(text);
       if (text !== undefined && after === undefined)
-        throw new DepositoError("invalid-query", "'after' is not the `next` of a page");
+        throw new DepositoError("invalid-query", "'after' must be the `next` value of the previous page");
       const isAborted = () => exchange.response.destroyed;
       const { files, next } = await service.heldFiles({
         node: nodeIdOf(exchange, drainSuffix),

@@ -1,3 +1,8 @@
+/**
+ * The HTTP route that predicts which files would become unreachable or be at risk if given nodes were switched off. It
+ * changes nothing, and is meant for planning maintenance.
+ */
+
 import { type WhatIfJson, whatIf, whatIfQuery } from "../../../../../client/what-if-wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { parseNodeId } from "../../../../base/ids.ts";
@@ -9,10 +14,10 @@ import { jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
 
-/** All records of a client may be read for it. */
+/** Concurrency is low because one request may scan all records of a client. */
 const queueLimits = { concurrency: 2, maxQueued: 1024 };
 
-/** `GET /v1/cluster/what-if`: a client's own files, or for operators the number of all. */
+/** `GET /v1/cluster/what-if`: a client gets details of its own files; an operator gets counts over all files. */
 export function whatIfRoute({ service }: ApiOptions): Route {
   const queue = new RequestQueue(queueLimits);
   return {
@@ -20,9 +25,11 @@ export function whatIfRoute({ service }: ApiOptions): Route {
     path: "/v1/cluster/what-if",
     auth: "either",
     doc: {
-      summary: "Foresee which files would be out of reach, at risk or lost if some nodes were switched off",
+      summary: "Predict which files would be unreachable, at risk or lost if the given nodes were switched off",
       request: { query: whatIfQuery },
-      responses: { 200: jsonResponse("The client's own files, or everybody's", whatIf) },
+      responses: {
+        200: jsonResponse("The prediction for the client's own files or, for an operator, for all files", whatIf),
+      },
       problems: ["node-not-found"],
     },
     async handle(exchange, grant) {
@@ -30,7 +37,7 @@ export function whatIfRoute({ service }: ApiOptions): Route {
         .nodes.split(",")
         .map((text) => {
           const node = parseNodeId(text);
-          if (node === undefined) throw new DepositoError("node-not-found", `no node can have the id '${text}'`);
+          if (node === undefined) throw new DepositoError("node-not-found", `'${text}' is not a valid node id`);
           return node;
         });
       if (grant !== undefined) await queue.acquire(grant.clientId, exchange.response);

@@ -1,3 +1,8 @@
+/**
+ * The HTTP route that deletes, renames and edits many files in one request. Each change succeeds or fails on its own,
+ * and the response has one result per change.
+ */
+
 import { z } from "zod";
 import {
   type ChangeResult,
@@ -29,12 +34,15 @@ const maxBodyBytes = 2 * 1024 * 1024;
 /** RFC 7240 §4.2. */
 const returnMinimal = /(?:^|,)[ \t]*return[ \t]*=[ \t]*("?)minimal\1[ \t]*(?:[,;]|$)/i;
 const headers = idempotencyHeader.extend({
-  Prefer: z.string().optional().meta({ description: "return=minimal: of an edited file, only its name and version" }),
+  Prefer: z
+    .string()
+    .optional()
+    .meta({ description: "`return=minimal` returns only the name and version of each edited file" }),
 });
 
 type ChangeJson = z.output<typeof changesRequest>["changes"][number];
 
-/** `POST /v1/changes`: changes many files at once. */
+/** `POST /v1/changes`. */
 export function batchChangesRoute(options: ApiOptions, largeRequests: RequestQueue): Route {
   const { service, config } = options;
   return {
@@ -43,15 +51,15 @@ export function batchChangesRoute(options: ApiOptions, largeRequests: RequestQue
     auth: "client",
     doc: {
       summary:
-        "Delete, rename and edit many files, or deposit bytes that they have already; a refused one stops no other",
+        "Delete, rename or edit many files, or deposit them by digest if their content is unchanged. A refused change does not affect the others",
       request: {
         headers,
         body: {
           ...jsonBody(changesRequest),
-          description: `2 MiB at most. A change whose \`ifMatch\` has more than ${maxConditionLength} characters is refused`,
+          description: `At most 2 MiB. A change whose \`ifMatch\` has more than ${maxConditionLength} characters is refused`,
         },
       },
-      responses: { 200: jsonResponse("What came of each", changesResponse) },
+      responses: { 200: jsonResponse("The result of each change", changesResponse) },
       problems: ["invalid-header"],
     },
     async handle(exchange, grant) {

@@ -1,3 +1,8 @@
+/**
+ * The HTTP route for server-side copies: it deposits the bytes of an existing file under another name, without the
+ * client uploading them again.
+ */
+
 import { z } from "zod";
 import { copyRequest, type DepositAnswerJson, depositResponse } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
@@ -21,7 +26,7 @@ import { unmodifiedSinceDescription, withUnmodifiedSince } from "../../unmodifie
 
 type CopyRequestJson = z.infer<typeof copyRequest>;
 
-/** `POST /v1/copies/{name}`: makes another file of one that is there. */
+/** `POST /v1/copies/{name}`. */
 export function copyRoute(options: ApiOptions): Route {
   const { service, config } = options;
   const route: Route = {
@@ -29,18 +34,24 @@ export function copyRoute(options: ApiOptions): Route {
     path: "/v1/copies/{name}",
     auth: "client",
     doc: {
-      summary: "Deposit a copy of another file, whose bytes need not be sent",
+      summary: "Copy an existing file to this name without uploading its bytes again",
       request: {
         params: fileNameParameter,
         headers: z.object({
-          "If-Match": z.string().optional().meta({ description: "Replace only the file with this entity tag" }),
-          "If-None-Match": z.string().optional().meta({ description: "*: create only" }),
+          "If-Match": z
+            .string()
+            .optional()
+            .meta({ description: "Replace the destination only if it has this entity tag" }),
+          "If-None-Match": z
+            .string()
+            .optional()
+            .meta({ description: "`*`: copy only if the destination does not exist" }),
           "If-Unmodified-Since": z.string().optional().meta({ description: unmodifiedSinceDescription }),
           ...idempotencyHeader.shape,
         }),
         body: jsonBody(copyRequest),
       },
-      responses: { 200: jsonResponse("The copy", depositResponse, recordHeaders.partial()) },
+      responses: { 200: jsonResponse("The record of the copy", depositResponse, recordHeaders.partial()) },
       problems: [
         "invalid-name",
         "invalid-header",
@@ -55,7 +66,7 @@ export function copyRoute(options: ApiOptions): Route {
       const name = fileNameOf(exchange, "/v1/copies/");
       const misplaced = Object.keys(exchange.request.headers).find(isMetadataHeader);
       if (misplaced !== undefined)
-        throw new DepositoError("invalid-header", `${misplaced} has no effect on a copy: say it in the body`);
+        throw new DepositoError("invalid-header", `${misplaced} has no effect on a copy: set it in the request body`);
       const request = await readJson(exchange, copyRequest, config.limits);
       const fingerprint = JSON.stringify(request);
       const context = requestContextOf(exchange, grant, { name, operation: "deposit", fingerprint });
@@ -78,23 +89,26 @@ async function copy(
   { from, fromIfMatch, ...fields }: CopyRequestJson,
 ): Promise<DepositResult> {
   const preconditions = parsePreconditions(request.headers);
-  // Its source may have changed since, or be gone.
+  // A retry returns the stored response before reading the source, which may since have been changed or deleted.
   const stored = await service.storedDeposit(context);
   if (stored !== undefined) return stored;
   const source = await service.retrieve(context.grant, parseFileName(from));
   const { blob, contentType, replicas, hasDefaultCount } = source.record;
   const { ifMatch } = parsePreconditions({ "if-match": fromIfMatch });
   if (ifMatch !== undefined && !matchesTag(ifMatch, fileTag(blob.sha256)))
-    throw new DepositoError("precondition-failed", `fromIfMatch: ${from} is ${fileTag(blob.sha256)} now`);
+    throw new DepositoError(
+      "precondition-failed",
+      `fromIfMatch: the entity tag of ${from} is now ${fileTag(blob.sha256)}`,
+    );
   const metadata = metadataFromJson(fields);
   return await service.deposit({
     ...context,
     ...copyDepositFields(response, source),
     metadata: {
-      // A count that nobody asked for is that of the folder.
+      // If the source has a default replica count, the copy gets the default of its own folder.
       replicas: metadata.replicas ?? (hasDefaultCount === true ? undefined : replicas),
       contentType: metadata.contentType ?? contentType,
-      // Who published the source has not published its copy.
+      // The copy does not inherit the source's public ACL.
       attributes: {
         ...clearedAttributes,
         tags: {},

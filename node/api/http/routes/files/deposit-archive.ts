@@ -1,3 +1,8 @@
+/**
+ * The HTTP route for bulk uploads: it reads a tar archive as a stream and deposits each file in it. The response
+ * streams one line of JSON per file.
+ */
+
 import { z } from "zod";
 import { archiveEnd, archiveInQuery, type DepositedLine, depositedLine } from "../../../../../client/batch-wire.ts";
 import type { HealthView } from "../../../../service/health/types.ts";
@@ -21,7 +26,7 @@ import { idempotencyHeader } from "../../openapi/common-schemas.ts";
 import type { Route, RouteDoc } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
 
-/** `POST /v1/archive`: deposits each file of a tar archive. */
+/** `POST /v1/archive`. */
 export function depositArchiveRoute(options: ApiOptions, metrics: HttpMetrics, largeRequests: RequestQueue): Route {
   return {
     method: "post",
@@ -90,25 +95,29 @@ function lineOf(healthView: HealthView, { name, result }: EntryResult, requestId
 }
 
 const depositArchiveDoc: RouteDoc = {
-  summary: "Deposit each file of a tar archive, while it comes",
+  summary: "Deposit every file in a tar archive. Files are stored while the archive is being received",
   request: {
     query: archiveInQuery,
     headers: z.object({
       ...metadataHeaderSchemas,
-      "If-None-Match": z.string().optional().meta({ description: "*: create only" }),
-      "Content-Digest": z.string().optional().meta({ description: "sha-256=:<base64>: of a body of up to 8 MiB" }),
+      "If-None-Match": z.string().optional().meta({ description: "`*`: deposit only files that do not exist yet" }),
+      "Content-Digest": z
+        .string()
+        .optional()
+        .meta({ description: "The digest of the body, as `sha-256=:<base64>:`. Allowed for bodies of up to 8 MiB" }),
       ...idempotencyHeader.shape,
     }),
     body: {
       required: true,
       description:
-        "The archive, plain or compressed with gzip or zstd. Folders are left out; links, devices and sparse files are refused",
+        "The archive, uncompressed or compressed with gzip or zstd. Directories are skipped; links, devices and sparse files are refused",
       content: { [tarMediaType]: { schema: { type: "string", format: "binary" } } },
     },
   },
   responses: {
     200: {
-      description: "A JSON document in each line: one for each file in their order, and a last one that counts them",
+      description:
+        "One JSON document per line: the result of each file in archive order, then a final line with the totals",
       content: { [ndjsonMediaType]: { schema: z.union([depositedLine, archiveEnd]) } },
     },
   },

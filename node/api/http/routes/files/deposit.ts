@@ -1,3 +1,8 @@
+/**
+ * The HTTP route that uploads (deposits) one file. It parses the request's metadata, digests and preconditions, and
+ * passes the body to `service.deposit`, which stores the replicas and commits the record.
+ */
+
 import { z } from "zod";
 import { type DepositAnswerJson, depositResponse } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
@@ -22,7 +27,7 @@ import type { Route, RouteDoc } from "../../route.ts";
 import { unmodifiedSinceDescription } from "../../unmodified-since.ts";
 import { applyWaitPreference, preferDescription } from "../../wait-preference.ts";
 
-/** `PUT /v1/files/{name}`: deposits the body. */
+/** `PUT /v1/files/{name}`. */
 export function depositRoute(options: ApiOptions, metrics: HttpMetrics): Route {
   return {
     method: "put",
@@ -49,7 +54,7 @@ async function deposit(
   };
   const context = requestContextOf(exchange, grant, { name, operation: "deposit" });
   const declaredBytes = declaredLength(exchange, options.config.limits.maxFileBytes);
-  // The depot is told the usual one.
+  // The service verifies the SHA-256 from `Repr-Digest` or `Content-Digest`; `fileBody` verifies all other digests.
   const otherDigests = declaredDigests(headers).filter(
     (digest) => digest.algorithm !== "sha-256" || digest.field === "Digest",
   );
@@ -77,7 +82,7 @@ async function deposit(
   }
 }
 
-/** @throws {DepositoError} `invalid-header`: malformed, or the two fields contradict each other */
+/** @throws {DepositoError} `invalid-header` if a digest header is malformed or the two headers disagree */
 function declaredDigest(exchange: Exchange): Sha256 | undefined {
   const reprDigest = parseReprDigest(headerOf(exchange, "repr-digest"));
   const contentDigest = parseReprDigest(headerOf(exchange, "content-digest"), "Content-Digest");
@@ -86,14 +91,14 @@ function declaredDigest(exchange: Exchange): Sha256 | undefined {
 }
 
 function declaredLength({ request }: Exchange, maxFileBytes: number): number | undefined {
-  // Without a body the file is empty.
+  // A chunked body has no declared length. A request with neither header has no body, so the file is empty.
   if (request.headers["transfer-encoding"] !== undefined) return undefined;
   const declared = Number(request.headers["content-length"] ?? 0);
   if (declared > maxFileBytes) throw tooLarge(maxFileBytes);
   return declared;
 }
 
-/** The type that `curl --data-binary` sends by default. No file has it, so it counts as none. */
+/** The media type that `curl --data-binary` sends by default. It never describes a file, so it is ignored. */
 const formType = "application/x-www-form-urlencoded";
 
 function contentTypeOf(field: string | undefined): string | undefined {
@@ -101,22 +106,25 @@ function contentTypeOf(field: string | undefined): string | undefined {
   return value === formType ? undefined : value;
 }
 
-/** Repeated fields arrive joined by commas. */
+/** Returns a header's value, with repeated headers joined by commas. */
 function headerOf(exchange: Exchange, name: string): string | undefined {
   const value = exchange.request.headers[name];
   return Array.isArray(value) ? value.join(", ") : value;
 }
 
 const doc: RouteDoc = {
-  summary: "Deposit a file: create it, replace its bytes, or change its replica count when the bytes are identical",
+  summary: "Deposit a file: create it, replace its bytes or, if the bytes are identical, change its replica count",
   request: {
     params: fileNameParameter,
     headers: z.object({
       ...metadataHeaderSchemas,
-      "Repr-Digest": z.string().optional().meta({ description: "sha-256=:<base64>: of the bytes (RFC 9530)" }),
-      "Content-MD5": z.string().optional().meta({ description: "The MD5 of the bytes in Base64" }),
-      "If-Match": z.string().optional().meta({ description: "Replace only the file with this entity tag" }),
-      "If-None-Match": z.string().optional().meta({ description: "*: create only" }),
+      "Repr-Digest": z
+        .string()
+        .optional()
+        .meta({ description: "The digest of the body, as `sha-256=:<base64>:` (RFC 9530)" }),
+      "Content-MD5": z.string().optional().meta({ description: "The MD5 digest of the body, in Base64" }),
+      "If-Match": z.string().optional().meta({ description: "Replace the file only if it has this entity tag" }),
+      "If-None-Match": z.string().optional().meta({ description: "`*`: deposit only if the file does not exist" }),
       "If-Unmodified-Since": z.string().optional().meta({ description: unmodifiedSinceDescription }),
       ...idempotencyHeader.shape,
       Prefer: z.string().optional().meta({ description: preferDescription, example: "wait=10" }),
@@ -124,18 +132,25 @@ const doc: RouteDoc = {
         .string()
         .regex(/^100-continue$/)
         .optional()
-        .meta({ description: "100-continue: wait with the body until it is wanted" }),
+        .meta({
+          description: "`100-continue`: the client sends the body only after the node has responded with 100 Continue",
+        }),
     }),
     body: {
       required: true,
-      description: "The file, as the media type that it has; without one the name's ending and the bytes decide",
+      description:
+        "The file's bytes. `Content-Type` sets its media type; without it, the type is detected from the file extension and the bytes",
       content: { "application/octet-stream": { schema: { type: "string", format: "binary" } } },
     },
   },
   responses: {
-    200: jsonResponse("Outcome replaced, replicas-changed or unchanged", depositResponse, recordHeaders),
+    200: jsonResponse(
+      "The file already existed; `outcome` is `replaced`, `replicas-changed` or `unchanged`",
+      depositResponse,
+      recordHeaders,
+    ),
     201: jsonResponse(
-      "Outcome created",
+      "The file is new; `outcome` is `created`",
       depositResponse,
       recordHeaders.extend({ Location: z.string().meta({ description: "The path of the file" }) }),
     ),

@@ -1,3 +1,8 @@
+/**
+ * HTTP routes to publish, unpublish and list a client's public folders. Anyone can read a public folder without
+ * credentials, under its public name at the S3 port.
+ */
+
 import { z } from "zod";
 import {
   type PublicFolderJson,
@@ -24,10 +29,10 @@ import { s3Url } from "../../s3-url.ts";
 
 const path = "/v1/public-folders";
 const params = z.object({
-  name: z.string().meta({ description: "The folder, with / at its end", example: "photos/" }),
+  name: z.string().meta({ description: "The folder, ending in `/`", example: "photos/" }),
 });
 
-/** What the client shows to everyone: `GET /v1/public-folders`, `PUT` and `DELETE /v1/public-folders/{name}`. */
+/** `GET /v1/public-folders`, and `PUT` and `DELETE /v1/public-folders/{name}`. */
 export function publicationRoutes(options: ApiOptions): readonly Route[] {
   const { service, config } = options;
   const jsonOf = ({ request }: Exchange, grant: Grant, publication: Publication): PublicFolderJson => {
@@ -44,8 +49,8 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
       path,
       auth: "client",
       doc: {
-        summary: "List the folders that the client shows to everyone",
-        responses: { 200: jsonResponse("All of them, in the order of their names", publicFolders) },
+        summary: "List the client's public folders",
+        responses: { 200: jsonResponse("All public folders of the client, ordered by name", publicFolders) },
       },
       async handle(exchange, grant) {
         const publications = await service.publications.list(grant);
@@ -60,9 +65,9 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
       path: `${path}/{name}`,
       auth: "client",
       doc: {
-        summary: "Let everyone read the files of a folder, without credentials",
+        summary: "Publish a folder, so that anyone can read its files without credentials",
         request: { params, headers: idempotencyHeader, body: jsonBody(publishing) },
-        responses: { 200: jsonResponse("What everyone may do there from now on", publicFolder) },
+        responses: { 200: jsonResponse("The public access that is now in effect", publicFolder) },
         problems: ["name-taken", "limit-reached", "invalid-header", "precondition-failed"],
       },
       async handle(exchange, grant) {
@@ -71,15 +76,12 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
         const existing = (await service.publications.list(grant)).find((publication) => publication.folder === folder);
         const publicName = parsePublicName(name ?? existing?.name ?? folder.slice(0, -1));
         if (publicName === undefined)
-          throw new DepositoError(
-            "invalid-body",
-            `name: 3 to 63 lower-case letters, digits, dots and hyphens are needed`,
-          );
+          throw new DepositoError("invalid-body", "name: must be 3 to 63 lower-case letters, digits, dots and hyphens");
         const { blocks = [] } = service.buckets.settings(grant, bucketOf(folder));
         if (blocks.includes("BlockPublicPolicy") || blocks.includes("RestrictPublicBuckets"))
           throw new DepositoError(
             "forbidden",
-            "S3's block of public access to this bucket forbids it: delete that first",
+            "this bucket's S3 public access block forbids publishing: delete the block first",
           );
         const access = { reads: ["*"], lists: list ? [""] : null, isListedByAcl: null, policy: null };
         const change = { name: publicName, ...access, indexPage: indexPage ?? null, errorPage: errorPage ?? null };
@@ -90,7 +92,7 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
           change,
           publishContextOf(exchange, grant, folder, fingerprint),
         );
-        if (published === undefined) throw forbidden("not publish it: it was unpublished meanwhile");
+        if (published === undefined) throw forbidden("not publish the folder: a concurrent request unpublished it");
         sendJson(exchange, 200, jsonOf(exchange, grant, published));
       },
     },
@@ -99,9 +101,9 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
       path: `${path}/{name}`,
       auth: "client",
       doc: {
-        summary: "Show a folder, and the folders in it, to nobody else any more; their public names are free again",
+        summary: "Unpublish a folder and its subfolders, and release their public names",
         request: { params, headers: idempotencyHeader },
-        responses: { 204: { description: "It is private" } },
+        responses: { 204: { description: "The folder is private" } },
       },
       async handle(exchange, grant) {
         const folder = folderOf(exchange);
@@ -121,11 +123,14 @@ function publishContextOf(exchange: Exchange, grant: Grant, name: FileName, fing
   return requestContextOf(exchange, grant, { name, operation: "set", fingerprint });
 }
 
-/** Where everyone finds a folder: at a host of its own where there is a domain for it, so that its pages are ordinary ones. */
+/**
+ * Returns the URL of a public folder. If an S3 domain is configured, the folder gets its own host name, so that its
+ * pages work like those of an ordinary website.
+ */
 function publicUrlOf(name: PublicName, s3: string | null, [domain]: readonly string[] = []): string | null {
   if (s3 === null) return null;
   const url = new URL(`/${name}/`, s3);
-  // No certificate covers hosts of further levels.
+  // A wildcard certificate covers only one label, so over HTTPS a name with dots needs a path-style URL.
   if (domain === undefined || (name.includes(".") && url.protocol === "https:")) return url.href;
   url.hostname = `${name}.${domain}`;
   url.pathname = "/";
@@ -136,5 +141,5 @@ function publicUrlOf(name: PublicName, s3: string | null, [domain]: readonly str
 function folderOf(exchange: Exchange): FileName {
   const folder = fileNameOf(exchange, `${path}/`);
   if (folder.endsWith("/")) return folder;
-  throw new DepositoError("invalid-name", `a folder is needed, with / at its end: ${folder}/`);
+  throw new DepositoError("invalid-name", `a folder name must end with /, as in ${folder}/`);
 }

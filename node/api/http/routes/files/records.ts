@@ -1,3 +1,8 @@
+/**
+ * HTTP routes to read, edit and list records. A record is a file's metadata in the catalog: its name, size, digest,
+ * replica count and the nodes that hold its replicas.
+ */
+
 import { z } from "zod";
 import { recordsQuery } from "../../../../../client/search-wire.ts";
 import {
@@ -36,7 +41,9 @@ import { unmodifiedSinceDescription } from "../../unmodified-since.ts";
 import { readQuery } from "../../validation.ts";
 import { applyWaitPreference, preferDescription } from "../../wait-preference.ts";
 
-/** Verification shares the disk's rate with the proofs that deletions wait for, so few requests run at once. */
+/**
+ * Concurrency is low because verification shares its disk bandwidth with the replica checks that deletions wait for.
+ */
 const verifyQueueLimits = { concurrency: 4, maxQueued: 1024 };
 
 /** `GET /v1/records/{name}`: the record of a file. */
@@ -47,7 +54,8 @@ export function recordRoute({ service }: ApiOptions): Route {
     path: "/v1/records/{name}",
     auth: "client",
     doc: {
-      summary: "Read a file's record; its ETag is the record's, not the file's, and is for If-Match",
+      summary:
+        "Get a file's record. The response's ETag identifies the version of the record, not the file's bytes; use it in `If-Match`",
       request: {
         params: fileNameParameter,
         query: recordQuery,
@@ -63,12 +71,13 @@ export function recordRoute({ service }: ApiOptions): Route {
       const etag = recordTag(record.version);
       const { headers } = exchange.request;
       const changedMs = record.updatedAt;
-      // Programs have the tag of the file from the record itself.
+      // Accept the file's entity tag too, because callers can take it from the record's `etag` field.
       const tags = [etag, fileTag(record.blob.sha256)];
       const validators = { tags, changedMs, modifiedMs: lastModifiedMs(changedMs) };
-      // The tag does not show whether a cached record is current, because replicas change without a new version.
+      // Never respond with 304: replicas change without a new version, so a matching tag does not prove that a cached
+      // record is current.
       if (evaluateReadConditions(headers, validators, exchange.clock.wallMs()) === "precondition-failed")
-        throw new DepositoError("precondition-failed", `the record is ${etag} now`);
+        throw new DepositoError("precondition-failed", `the entity tag of the record is now ${etag}`);
       if (verify) {
         const verification = queue
           .acquire(grant.clientId, exchange.response)
@@ -85,7 +94,7 @@ export function recordRoute({ service }: ApiOptions): Route {
   };
 }
 
-/** The record after its replicas were verified; stops when the client leaves. */
+/** Verifies a file's replicas and returns the resulting record. Aborts if the client disconnects. */
 async function verifyRecord(service: ApiOptions["service"], { response }: Exchange, requested: FileRecord) {
   const disconnect = new AbortController();
   const onClose = () => disconnect.abort(new DepositoError("upload-aborted", "the client went away"));
@@ -97,14 +106,14 @@ async function verifyRecord(service: ApiOptions["service"], { response }: Exchan
   return { json: recordJson({ health: () => health }, record), etag: recordTag(record.version) };
 }
 
-/** `PATCH /v1/records/{name}`: changes what is said of a file, not its bytes. */
+/** `PATCH /v1/records/{name}`: changes a file's metadata or name, but not its bytes. */
 export function editRoute({ service, config }: ApiOptions): Route {
   return {
     method: "patch",
     path: "/v1/records/{name}",
     auth: "client",
     doc: {
-      summary: "Change what is said of a file, such as its replica count, or its name",
+      summary: "Rename a file or change its metadata, such as the replica count",
       request: {
         params: fileNameParameter,
         query: editQuery,
@@ -118,7 +127,7 @@ export function editRoute({ service, config }: ApiOptions): Route {
       },
       responses: {
         200: jsonResponse(
-          "The record as it is now, or with dryRun what would come of it",
+          "The updated record or, with `dryRun`, the effect that the change would have",
           z.union([fileRecord, editPlan]),
           recordHeaders.partial(),
         ),
@@ -191,9 +200,9 @@ export function listRoute({ service }: ApiOptions, largeRequests: RequestQueue):
     path: "/v1/records",
     auth: "client",
     doc: {
-      summary: "List records in name order",
+      summary: "List file records, ordered by name",
       request: { query: recordsQuery },
-      responses: { 200: jsonResponse("One page", recordPage) },
+      responses: { 200: jsonResponse("One page of records", recordPage) },
       problems: ["invalid-query"],
     },
     async handle(exchange, grant) {

@@ -1,3 +1,5 @@
+/** The HTTP route that deletes one file, optionally subject to preconditions such as `If-Match`. */
+
 import { z } from "zod";
 import { fileNameOf } from "../../../exchange.ts";
 import { parsePreconditions } from "../../../headers/entity-tags.ts";
@@ -8,7 +10,7 @@ import { fileNameParameter, idempotencyHeader } from "../../openapi/common-schem
 import type { Route } from "../../route.ts";
 import { unmodifiedSinceDescription } from "../../unmodified-since.ts";
 
-/** `DELETE /v1/files/{name}`: deletes a file. */
+/** `DELETE /v1/files/{name}`. */
 export function removeRoute({ service }: ApiOptions): Route {
   return {
     method: "delete",
@@ -19,12 +21,12 @@ export function removeRoute({ service }: ApiOptions): Route {
       request: {
         params: fileNameParameter,
         headers: z.object({
-          "If-Match": z.string().optional().meta({ description: "Delete only the file with this entity tag" }),
+          "If-Match": z.string().optional().meta({ description: "Delete the file only if it has this entity tag" }),
           "If-Unmodified-Since": z.string().optional().meta({ description: unmodifiedSinceDescription }),
           ...idempotencyHeader.shape,
         }),
       },
-      responses: { 204: { description: "It is deleted" } },
+      responses: { 204: { description: "The file was deleted" } },
       problems: ["invalid-name", "invalid-header", "file-not-found", "precondition-failed"],
     },
     async handleAhead(exchange, { grant, confirm }) {

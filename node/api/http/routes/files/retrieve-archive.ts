@@ -1,3 +1,5 @@
+/** HTTP routes for bulk downloads: they stream many files, selected by prefix or by name, as one tar or zip archive. */
+
 import { create as contentDisposition } from "content-disposition";
 import { archiveOutQuery, selectionQuery, selectionRequest } from "../../../../../client/batch-wire.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
@@ -20,7 +22,7 @@ const mediaTypes = { tar: "application/x-tar", zip: "application/zip" } as const
 const listPageSize = 1000;
 const maxSelectionBytes = 2 * 1024 * 1024;
 
-/** `GET /v1/archive` and `POST /v1/archive/selection`: many files as one archive. */
+/** `GET /v1/archive` and `POST /v1/archive/selection`. */
 export function retrieveArchiveRoutes(
   options: ApiOptions,
   metrics: HttpMetrics,
@@ -47,7 +49,7 @@ export function retrieveArchiveRoutes(
       path: "/v1/archive",
       auth: "client",
       doc: {
-        summary: "Retrieve all files whose names begin with a prefix, as one archive",
+        summary: "Download all files whose names start with a prefix, as one archive",
         request: { query: archiveOutQuery },
         responses: archiveResponses,
         problems: ["file-lost", "not-enough-nodes"],
@@ -56,7 +58,7 @@ export function retrieveArchiveRoutes(
         const { prefix, format } = readQuery(exchange, archiveOutQuery);
         await reserveMemory(exchange, grant);
         const folder = prefix.replace(/\/+$/, "");
-        // As the command line has it: what lies below `a/photos/` comes as the folder `photos`.
+        // As in the CLI, the files under `a/photos/` appear in the archive under `photos/`.
         const prefixLength = folder.lastIndexOf("/") + 1;
         const names = listNames(options.service, exchange, grant, prefix);
         await send(
@@ -72,7 +74,7 @@ export function retrieveArchiveRoutes(
       path: "/v1/archive/selection",
       auth: "client",
       doc: {
-        summary: "Retrieve the files of these names, as one archive",
+        summary: "Download the named files as one archive",
         request: { query: selectionQuery, body: jsonBody(selectionRequest) },
         responses: archiveResponses,
         problems: ["invalid-name", "file-not-found", "file-lost", "not-enough-nodes"],
@@ -95,7 +97,10 @@ export function retrieveArchiveRoutes(
   ];
 }
 
-/** Whether a name is one without its beginning, too: `/file` and `../file` would lie outside the folder where they are unpacked. */
+/**
+ * Whether `name` starts with `prefix` and is still a valid name without it. A remainder such as `/file` or `../file`
+ * would be extracted outside the target directory.
+ */
 function isValidWithoutPrefix(prefix: string, name: string): boolean {
   const rest = parseOrRefuse(() => parseFileName(name.slice(prefix.length)));
   return name.startsWith(prefix) && typeof rest === "string";
@@ -122,7 +127,8 @@ async function* listNames(
 const bytes = { schema: { type: "string", format: "binary" } } as const;
 const archiveResponses: RouteDoc["responses"] = {
   200: {
-    description: "The archive, with names, times and modes. Where a file cannot be read on, the connection breaks",
+    description:
+      "The archive, including names, modification times and permissions. If reading a file fails midway, the connection is aborted",
     content: { [mediaTypes.tar]: bytes, [mediaTypes.zip]: bytes },
   },
 };

@@ -1,3 +1,8 @@
+/**
+ * The HTTP routes that download (retrieve) one file or an earlier version of it. They evaluate conditional and range
+ * requests and build the response headers; `sendFile` streams the bytes.
+ */
+
 import { create as contentDisposition } from "content-disposition";
 import { z } from "zod";
 import { DepositoError } from "../../../../base/errors.ts";
@@ -23,8 +28,10 @@ const query = z.strictObject({
   download: z
     .enum(["", "1", "true"])
     .optional()
-    .meta({ description: "Given: browsers save the file instead of showing it" }),
-  version: versionNumber.optional().meta({ type: "integer", description: "As the file was: a number of its history" }),
+    .meta({ description: "If present, browsers save the file instead of displaying it" }),
+  version: versionNumber
+    .optional()
+    .meta({ type: "integer", description: "Retrieve this version from the file's version history" }),
 });
 
 /** `GET` and `HEAD /v1/files/{name}`. */
@@ -57,12 +64,12 @@ async function retrieve(options: ApiOptions, metrics: HttpMetrics, exchange: Exc
   );
   const tags = isBrowserDisplay(request.headers) ? ([displayTag] as const) : ([bytesTag, displayTag] as const);
   const [etag] = tags;
-  // The same name is another file for another client.
+  // Each client has its own namespace, so the same URL names a different file for a different client.
   if (isCacheable(record)) varyBy(response, "Authorization");
   if (coding !== undefined) varyBy(response, "Accept-Encoding");
   switch (evaluateReadConditions(request.headers, { tags, changedMs: modifiedAtOf(record), modifiedMs }, nowMs)) {
     case "precondition-failed":
-      throw new DepositoError("precondition-failed", `the file is ${etag} now`);
+      throw new DepositoError("precondition-failed", `the entity tag of the file is now ${etag}`);
     case "not-modified":
       return sendEmpty(exchange, 304, { ETag: etag, ...validators });
     case "send": {
@@ -75,7 +82,10 @@ async function retrieve(options: ApiOptions, metrics: HttpMetrics, exchange: Exc
   }
 }
 
-/** Others get the bytes as they were deposited, without a word that would have them decoded: the library asks so. */
+/**
+ * Whether to send `Content-Encoding`. A caller that does not accept the coding gets the stored bytes without that
+ * header, so that nothing decodes them. The client library relies on this.
+ */
 function acceptsEncoding(request: Exchange["request"], coding: string): boolean {
   if (request.headers["accept-encoding"] === undefined) return true;
   return coding.split(",").every((encoding) => request.acceptsEncodings(encoding.trim()) !== false);
@@ -92,20 +102,20 @@ function rangeFor({ request, response }: Exchange, { record }: Retrieval, tags: 
 
 interface FileHeaders {
   readonly bytesTag: string;
-  /** The entity tag for browsers that show the file. */
+  /** The entity tag for browsers that display the file. */
   readonly displayTag: string;
   readonly modifiedMs: number;
-  /** The header fields of every answer, besides the tag. */
+  /** The headers, other than `ETag`, that both a full response and a 304 have. */
   readonly validators: Readonly<Record<string, string>>;
-  /** The same and those that only answers with bytes, and `HEAD`, have. */
+  /** `validators`, plus the headers that only responses with a body and responses to `HEAD` have. */
   readonly representation: HeaderList;
-  /** `Content-Disposition` when no download is asked for. */
+  /** `Content-Disposition` when the request has no `download` parameter. */
   readonly disposition: string;
-  /** `Content-Encoding`, for those who accept it. */
+  /** `Content-Encoding`, sent only if the caller accepts it. */
   readonly coding: string | undefined;
 }
 
-/** The header fields by record, which is the same object until the file changes. */
+/** Caches the headers per record. A record keeps its object identity until the file changes. */
 const headerCache = new WeakMap<FileRecord, FileHeaders>();
 
 function headersOf(record: FileRecord, nowMs: number): FileHeaders {
@@ -126,7 +136,7 @@ function headersOf(record: FileRecord, nowMs: number): FileHeaders {
       ...fields,
       ...validators,
       "Content-Security-Policy": securityPolicyOf(record),
-      // A browser adds the stored login of a person to what any page embeds.
+      // Browsers send saved credentials even when another site embeds the file, so forbid such embedding.
       "Cross-Origin-Resource-Policy": "same-origin",
     }).flat(),
     disposition: disposition === undefined ? inlineDisposition(record) : String(disposition),
@@ -136,7 +146,10 @@ function headersOf(record: FileRecord, nowMs: number): FileHeaders {
   return headers;
 }
 
-/** As the file itself has it; otherwise caches ask each time, and shared ones keep nothing. */
+/**
+ * Returns the file's own caching headers, if any. By default, private caches must revalidate and shared caches must not
+ * store the file.
+ */
 function cachingHeadersOf(record: FileRecord): Readonly<Record<string, string>> {
   return isCacheable(record) ? cacheHeadersOf(record) : { "Cache-Control": "private, no-cache" };
 }
@@ -159,9 +172,9 @@ const conditions = z.object({
 const notModified = { description: "The client's copy is current" };
 
 const headDoc = {
-  summary: "Describe a file's bytes without sending them",
+  summary: "Get a file's headers without its bytes",
   request: { params: fileNameParameter, query, headers: conditions },
-  responses: { 200: { description: "As GET would answer", headers: fileHeaders }, 304: notModified },
+  responses: { 200: { description: "The headers that GET would return", headers: fileHeaders }, 304: notModified },
   problems: [
     "invalid-name",
     "invalid-header",
@@ -172,7 +185,7 @@ const headDoc = {
   ],
 } satisfies RouteDoc;
 
-/** Generators know no ranges of media types. */
+/** Not a wildcard media type, because OpenAPI code generators do not support media ranges. */
 const bytes = { "application/octet-stream": { schema: { type: "string", format: "binary" } } } as const;
 
 const getDoc: RouteDoc = {
@@ -184,14 +197,14 @@ const getDoc: RouteDoc = {
       Range: z
         .string()
         .optional()
-        .meta({ description: "One range of bytes; several are answered with the whole file" }),
+        .meta({ description: "A single byte range. A request for several ranges returns the whole file" }),
       "If-Range": z.string().optional().meta({ description: "An entity tag; a date never matches" }),
     }),
   },
   responses: {
-    200: { description: "The whole file, as the media type that it has", headers: fileHeaders, content: bytes },
+    200: { description: "The whole file, with its stored media type", headers: fileHeaders, content: bytes },
     206: {
-      description: "The range asked for",
+      description: "The requested range",
       headers: fileHeaders.extend({ "Content-Range": z.string().meta({ example: "bytes 0-499/1234" }) }),
       content: bytes,
     },

@@ -1,3 +1,8 @@
+/**
+ * HTTP routes to list and change folder rules: the default replica count, lifecycle actions by age, and how long
+ * noncurrent versions are kept. The API counts in days; the catalog stores milliseconds.
+ */
+
 import { z } from "zod";
 import {
   type AllRules,
@@ -26,7 +31,7 @@ import { readQuery } from "../../validation.ts";
 
 const dayMs = 86_400_000;
 
-/** The rules of the client's folders: `GET` and `PATCH /v1/rules`. */
+/** `GET` and `PATCH /v1/rules`. */
 export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
   const path = "/v1/rules";
   return [
@@ -40,7 +45,7 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
       },
       async handle(exchange, grant) {
         const folders = (await service.rules.list(grant)).map(rulesJson);
-        // What S3 alone says of a bucket is told there.
+        // Omit folders that have only S3 bucket settings; the S3 API reports those.
         const json: AllRules = { folders: folders.filter((rules) => Object.keys(rules).length > 1) };
         sendJson(exchange, 200, json);
       },
@@ -50,11 +55,11 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
       path,
       auth: "client",
       doc: {
-        summary: "Change the rules of a folder, for the files that are in it and for later ones",
+        summary: "Change a folder's rules. They apply to both existing and future files",
         request: { query: editQuery, headers: idempotencyHeader, body: jsonBody(rulesEdit) },
         responses: {
           200: jsonResponse(
-            "The folder's rules, or with dryRun what would come of them now",
+            "The folder's updated rules or, with `dryRun`, the effect that they would have now",
             z.union([folderRules, rulesPlan]),
           ),
         },
@@ -63,7 +68,8 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
       async handle(exchange, grant) {
         const { dryRun } = readQuery(exchange, editQuery);
         const { folder, ...edit } = await readJson(exchange, rulesEdit, config.limits);
-        // Any other prefix must have a rule already, from a lifecycle configuration, and need not be a valid name.
+        // A prefix without a trailing slash is accepted only if an S3 lifecycle configuration has already given it a
+        // rule. Such a prefix need not be a valid name.
         if (folder.endsWith("/")) parseFileName(folder);
         if (!/^$|\/$/.test(folder) && (await service.rules.list(grant)).every((rules) => rules.folder !== folder))
           throw new DepositoError("invalid-body", "folder: must end with /");
@@ -75,7 +81,7 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
           fingerprint,
         });
         if (!dryRun) return sendJson(exchange, 200, rulesJson(await service.rules.set(grant, folder, change, context)));
-        // All files of the folder are read for it.
+        // A dry run scans every file in the folder, so it can be slow.
         await respondWithKeepAlive(exchange, service.rules.plan(grant, folder, change, context).then(planJson), {
           headers: jsonHeaders,
           preamble: "",
@@ -95,7 +101,7 @@ function changeOf({
   endUploadsAfterDays,
 }: Omit<RulesEdit, "folder">): RulesChange {
   return {
-    // The schema lets only whole numbers from 1 pass.
+    // The casts are safe: the schema accepts only positive integers.
     replicas: replicas as ReplicaCount | null | undefined,
     later: later && { afterMs: msOf(later.afterDays), replicas: later.replicas as ReplicaCount },
     removeAfterMs: msOf(deleteAfterDays),
@@ -110,7 +116,8 @@ function msOf<T extends number | null | undefined>(days: T): T {
 
 function rulesJson({ folder, ...rules }: FolderRules): FolderRulesJson {
   const { replicas, later, removeAfterMs, endUploadsMs } = rules;
-  // What ends while S3's versions are switched off is kept as the folders around say.
+  // While S3 versioning is suspended, the rules of the enclosing folders decide how long newly noncurrent versions are
+  // kept.
   const appliesToNewVersions = rules.s3Versions !== "suspended" || !keepsOnlyVersions(rules);
   const keepFormerMs = appliesToNewVersions ? rules.keepFormerMs : undefined;
   return {

@@ -1,3 +1,8 @@
+/**
+ * HTTP routes for resumable uploads with the tus protocol (tus.io), and their OpenAPI descriptions. The protocol itself
+ * is implemented in `node/api/http/uploads/tus.ts`.
+ */
+
 import { z } from "zod";
 import { tusMetadataKeys } from "../../../../../client/base/file-metadata.ts";
 import { DepositoError } from "../../../../base/errors.ts";
@@ -12,7 +17,7 @@ import type { Route, RouteDoc } from "../../route.ts";
 import { handleTus, handleTusOptions, type TusRequest, uploadsPath } from "../../uploads/tus.ts";
 import { refuseMisplacedHeaders } from "../../uploads/upload-metadata.ts";
 
-/** `/v1/uploads`: files that are sent in parts, by the tus protocol. */
+/** The routes under `/v1/uploads`. */
 export function uploadRoutes(options: ApiOptions, metrics: HttpMetrics): readonly Route[] {
   const tusHandler = (methodOf: (exchange: Exchange) => TusRequest["method"]) => ({
     auth: "client" as const,
@@ -54,29 +59,33 @@ async function handle(
   }
 }
 
-/** The method that a client names in a header field because it cannot send it. */
+/** Returns the method named in `X-HTTP-Method-Override`, which clients use if they cannot send that method. */
 function overriddenMethod({ request }: Exchange): TusRequest["method"] {
   const method = String(request.headers["x-http-method-override"]).toUpperCase();
   if (method === "PATCH" || method === "DELETE" || method === "HEAD") return method;
-  throw new DepositoError("invalid-header", "X-HTTP-Method-Override must be PATCH, DELETE or HEAD here");
+  throw new DepositoError("invalid-header", "X-HTTP-Method-Override must be PATCH, DELETE or HEAD");
 }
 
 const headerSchema = (description: string, example?: string) =>
   z.string().meta({ description, ...(example && { example }) });
 const version = headerSchema("The version of the tus protocol", "1.0.0").regex(/^1\.0\.0$/);
-const id = z.object({ id: headerSchema("As `Location` told it", "n1.0b6c2a3e-4a71-4a0e-9a53-0f6f4d1c2b7a") });
-const checksum = headerSchema("The part's digest: sha1, sha256, sha512 or md5, a space, Base64").optional();
-const offset = headerSchema("How many bytes need not be sent again");
-const expires = headerSchema("When the upload is forgotten unless more comes").optional();
+const id = z.object({
+  id: headerSchema("The upload id from the `Location` header", "n1.0b6c2a3e-4a71-4a0e-9a53-0f6f4d1c2b7a"),
+});
+const checksum = headerSchema(
+  "The part's checksum: the algorithm (sha1, sha256, sha512 or md5), a space, and the digest in Base64",
+).optional();
+const offset = headerSchema("The number of bytes stored so far; resume from this offset");
+const expires = headerSchema("When the upload expires unless more bytes arrive").optional();
 const deposited = {
   "Deposito-Outcome": headerSchema(
     "Once the file is deposited: created, replaced, replicas-changed or unchanged",
   ).optional(),
-  "Deposito-Version": headerSchema("Likewise: the version of its record").optional(),
-  ETag: headerSchema("Likewise: its entity tag").optional(),
-  "Content-Location": headerSchema("Likewise: its path").optional(),
+  "Deposito-Version": headerSchema("Once the file is deposited: the version of its record").optional(),
+  ETag: headerSchema("Once the file is deposited: its entity tag").optional(),
+  "Content-Location": headerSchema("Once the file is deposited: its path").optional(),
 };
-/** Further problems of the request with the last byte. */
+/** Additional problems that the request carrying the last byte can return. */
 const depositProblems: readonly ProblemCode[] = [
   "precondition-failed",
   "digest-mismatch",
@@ -102,34 +111,34 @@ const lookupProblems: readonly ProblemCode[] = [
 const part = { "application/offset+octet-stream": { schema: { type: "string", format: "binary" } } } as const;
 
 const optionsDoc: RouteDoc = {
-  summary: "What the tus protocol offers here: version, extensions, checksum algorithms, the largest file",
+  summary: "Get the supported tus version, extensions, checksum algorithms and maximum file size",
   responses: {
     204: {
-      description: "In its header fields",
+      description: "The capabilities are in the response headers",
       headers: z.object({
         "Tus-Version": version,
-        "Tus-Extension": headerSchema("Separated by commas"),
-        "Tus-Checksum-Algorithm": headerSchema("Separated by commas"),
-        "Tus-Max-Size": headerSchema("Bytes"),
+        "Tus-Extension": headerSchema("The supported extensions, separated by commas"),
+        "Tus-Checksum-Algorithm": headerSchema("The supported algorithms, separated by commas"),
+        "Tus-Max-Size": headerSchema("The maximum file size in bytes"),
       }),
     },
   },
 };
 
 const createDoc: RouteDoc = {
-  summary: "Begin to send a file in parts, by the tus protocol; the first part may come with it",
+  summary: "Start a resumable upload with the tus protocol. The request may include the first part",
   request: {
     headers: z.object({
       "Tus-Resumable": version,
-      "Upload-Length": headerSchema("Bytes of the whole file"),
+      "Upload-Length": headerSchema("The size of the whole file in bytes"),
       "Upload-Metadata": headerSchema(
-        `Pairs of a key and a Base64 value, separated by commas: \`name\`, and if wanted ${Object.values(
+        `Comma-separated pairs of a key and a Base64 value. \`name\` is required. Optional keys are ${Object.values(
           tusMetadataKeys,
         )
           .map((key) => `\`${key}\``)
           .join(
             ", ",
-          )}, \`sha256\` (hexadecimal), \`ifMatch\`, \`ifNoneMatch\`, \`idempotencyKey\`. \`filename\` and \`filetype\` do too; others are given back`,
+          )}, \`sha256\` (hexadecimal), \`ifMatch\`, \`ifNoneMatch\`, \`idempotencyKey\`. \`filename\` and \`filetype\` are accepted in place of \`name\` and \`contentType\`. Other keys are returned unchanged`,
         "name cGhvdG9zL2NhdC5qcGc=,replicas Mw==",
       ),
       "Upload-Checksum": checksum,
@@ -138,7 +147,7 @@ const createDoc: RouteDoc = {
   },
   responses: {
     201: {
-      description: "It is begun; an empty file is deposited already",
+      description: "The upload was created. An empty file is deposited immediately",
       headers: z.object({
         Location: headerSchema("The path of the upload"),
         "Upload-Offset": offset.optional(),
@@ -151,19 +160,19 @@ const createDoc: RouteDoc = {
 };
 
 const partDoc = {
-  summary: "Send the next part of a file; with the last one the file is deposited, and the answer says what came of it",
+  summary: "Upload the next part of a file. The last part deposits the file, and its response reports the outcome",
   request: {
     params: id,
     headers: z.object({
       "Tus-Resumable": version,
-      "Upload-Offset": headerSchema("Where the part begins: as far as the upload stands"),
+      "Upload-Offset": headerSchema("The offset of this part, which must equal the upload's current offset"),
       "Upload-Checksum": checksum,
     }),
     body: { content: part },
   },
   responses: {
     204: {
-      description: "What came is durable; after the last part: the file is deposited",
+      description: "The received bytes are durable. After the last part, the file is deposited",
       headers: z.object({ "Upload-Offset": offset, "Upload-Expires": expires, ...deposited }),
     },
   },
@@ -171,15 +180,15 @@ const partDoc = {
 } satisfies RouteDoc;
 
 const statusDoc: RouteDoc = {
-  summary: "Ask how far an upload is; its offset reaches the whole size only once the file is deposited",
+  summary: "Get an upload's offset. The offset equals the file's size only once the file is deposited",
   request: { params: id, headers: z.object({ "Tus-Resumable": version }) },
   responses: {
     200: {
-      description: "In its header fields",
+      description: "The upload's state is in the response headers",
       headers: z.object({
         "Upload-Offset": offset,
-        "Upload-Length": headerSchema("Bytes of the whole file"),
-        "Upload-Metadata": headerSchema("As it was sent"),
+        "Upload-Length": headerSchema("The size of the whole file in bytes"),
+        "Upload-Metadata": headerSchema("The metadata that was sent when the upload was created"),
         "Upload-Expires": expires,
         ...deposited,
       }),
@@ -189,22 +198,22 @@ const statusDoc: RouteDoc = {
 };
 
 const deleteDoc: RouteDoc = {
-  summary: "Give an upload up; a file that is deposited already stays",
+  summary: "Abort an upload. If the file is already deposited, it is not deleted",
   request: { params: id, headers: z.object({ "Tus-Resumable": version }) },
-  responses: { 204: { description: "It is forgotten" } },
+  responses: { 204: { description: "The upload was deleted" } },
   problems: lookupProblems,
 };
 
 const overrideDoc: RouteDoc = {
-  summary: "PATCH, HEAD or DELETE for clients that cannot send these",
+  summary: "Send PATCH, HEAD or DELETE as POST, for clients that cannot use those methods",
   request: {
     params: id,
     headers: z.object({
       "Tus-Resumable": version,
-      "X-HTTP-Method-Override": headerSchema("The method that is meant", "PATCH"),
+      "X-HTTP-Method-Override": headerSchema("The method to apply: PATCH, HEAD or DELETE", "PATCH"),
     }),
     body: { content: part },
   },
-  responses: { 200: { description: "As HEAD" }, 204: { description: "As PATCH or DELETE" } },
+  responses: { 200: { description: "The response to HEAD" }, 204: { description: "The response to PATCH or DELETE" } },
   problems: partDoc.problems,
 };

@@ -1,3 +1,7 @@
+/**
+ * The HTTP route that reports a client's storage usage: file count, bytes and replica bytes, in total and per folder.
+ */
+
 import { listQuery, type UsagePage, usagePage } from "../../../../../client/wire.ts";
 import { RequestQueue } from "../../../admission/request-queue.ts";
 import { isoTime } from "../../../iso-time.ts";
@@ -7,10 +11,10 @@ import { jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
 
-/** Each goes through many records in spare time, so more at once would only delay each other. */
+/** Each request scans many records at low priority, so more concurrent requests would only delay each other. */
 const queueLimits = { concurrency: 4, maxQueued: 1024 };
 
-/** `GET /v1/usage`: what the client's files take, folder by folder. */
+/** `GET /v1/usage`. */
 export function usageRoute({ service }: ApiOptions): Route {
   const queue = new RequestQueue(queueLimits);
   return {
@@ -18,9 +22,10 @@ export function usageRoute({ service }: ApiOptions): Route {
     path: "/v1/usage",
     auth: "client",
     doc: {
-      summary: "Add up the sizes of the files under a prefix; with a delimiter, of each folder too",
+      summary:
+        "Get the number and total size of the files under a prefix. With a delimiter, also get the totals per folder",
       request: { query: listQuery },
-      responses: { 200: jsonResponse("One page", usagePage) },
+      responses: { 200: jsonResponse("One page of totals", usagePage) },
       problems: ["invalid-query"],
     },
     async handle(exchange, grant) {

@@ -1,3 +1,8 @@
+/**
+ * HTTP routes for version history. They list the versions of files, restore (revert) a file or folder to an earlier
+ * state, and permanently delete (purge) noncurrent versions.
+ */
+
 import { z } from "zod";
 import {
   type FileVersion,
@@ -49,10 +54,10 @@ import { readQuery } from "../../validation.ts";
 
 const path = "/v1/versions/{name}";
 const removalQuery = z.strictObject({
-  version: versionNumber.optional().meta({ type: "integer", description: "Only this one" }),
+  version: versionNumber.optional().meta({ type: "integer", description: "Delete only this version" }),
 });
 
-/** What files were before: `GET /v1/versions`, `GET`, `POST` and `DELETE /v1/versions/{name}`, `POST /v1/reverts`, `POST /v1/purges`. */
+/** `GET /v1/versions`; `GET`, `POST` and `DELETE /v1/versions/{name}`; `POST /v1/reverts`; `POST /v1/purges`. */
 export function versionRoutes(options: ApiOptions): readonly Route[] {
   return [
     listRoute(options),
@@ -71,9 +76,9 @@ function listRoute({ service }: ApiOptions): Route {
     auth: "client",
     doc: {
       summary:
-        "List former versions of files in name order, the newest of each first; a page may be short and have a next",
+        "List noncurrent versions, ordered by file name and then newest first. A short page may still have a `next`",
       request: { query: versionsQuery },
-      responses: { 200: jsonResponse("One page", versionPage) },
+      responses: { 200: jsonResponse("One page of versions", versionPage) },
     },
     async handle(exchange, grant) {
       const { prefix, deleted, after, limit } = readQuery(exchange, versionsQuery);
@@ -89,9 +94,9 @@ function historyRoute({ service }: ApiOptions): Route {
     path,
     auth: "client",
     doc: {
-      summary: "List what a file is and was, the newest first",
+      summary: "List a file's current and noncurrent versions, newest first",
       request: { params: fileNameParameter, query: historyQuery },
-      responses: { 200: jsonResponse("One page", versionPage) },
+      responses: { 200: jsonResponse("One page of versions", versionPage) },
       problems: ["invalid-name", "file-not-found"],
     },
     async handle(exchange, grant) {
@@ -109,13 +114,13 @@ function revertRoute({ service, config }: ApiOptions): Route {
     path,
     auth: "client",
     doc: {
-      summary: "Give a file the content again that it had before; what it has now becomes a former version",
+      summary: "Restore an earlier version of a file. The current content becomes a noncurrent version",
       request: {
         params: fileNameParameter,
         headers: idempotencyHeader,
         body: jsonBody(revertRequest),
       },
-      responses: { 200: jsonResponse("The record as it is now", fileRecord, recordHeaders.pick({ ETag: true })) },
+      responses: { 200: jsonResponse("The updated record", fileRecord, recordHeaders.pick({ ETag: true })) },
       problems: ["invalid-name", "invalid-header", "file-not-found", "precondition-failed", "not-enough-space"],
     },
     async handleAhead(exchange, { grant, confirm }) {
@@ -134,9 +139,9 @@ function removeRoute({ service }: ApiOptions): Route {
     path,
     auth: "client",
     doc: {
-      summary: "Delete the history of a name for good, or one version; the current file stays",
+      summary: "Permanently delete a file's version history, or one version. The current file is not deleted",
       request: { params: fileNameParameter, query: removalQuery, headers: idempotencyHeader },
-      responses: { 204: { description: "They are deleted" } },
+      responses: { 204: { description: "The versions were deleted" } },
       problems: ["invalid-name", "invalid-header", "file-not-found"],
     },
     async handle(exchange, grant) {
@@ -154,9 +159,12 @@ function revertFolderRoute({ service, config, clock }: ApiOptions): Route {
     path: "/v1/reverts",
     auth: "client",
     doc: {
-      summary: "Give the files of a folder the content again that they had at a time; ask again until there is no next",
+      summary:
+        "Restore the files in a folder to their state at a given time. Each request handles one batch: repeat it with `after` until `next` is null",
       request: { query: editQuery, headers: idempotencyHeader, body: jsonBody(folderRevertRequest) },
-      responses: { 200: jsonResponse("What came of a part of the files, or with dryRun would come", folderReverted) },
+      responses: {
+        200: jsonResponse("The result for this batch or, with `dryRun`, the predicted result", folderReverted),
+      },
       problems: ["invalid-name", "invalid-header", "not-enough-space"],
     },
     async handle(exchange, grant) {
@@ -212,9 +220,9 @@ function purgeRoute({ service, config }: ApiOptions): Route {
     auth: "client",
     doc: {
       summary:
-        "Delete the histories in a folder for good; current files and locked versions stay. Ask again until there is no next",
+        "Permanently delete the version histories in a folder, except for current files and locked versions. Each request handles one batch: repeat it with `after` until `next` is null",
       request: { headers: idempotencyHeader, body: jsonBody(purgeRequest) },
-      responses: { 200: jsonResponse("What was deleted in a part of the folder", purged) },
+      responses: { 200: jsonResponse("What this batch deleted", purged) },
       problems: ["invalid-name", "invalid-header"],
     },
     async handle(exchange, grant) {
@@ -250,14 +258,17 @@ async function pageOf(
   };
 }
 
-/** What `pageOf` wrote as `next`. @throws {DepositoError} `invalid-name` */
+/** Parses a cursor that `pageOf` returned as `next`. @throws {DepositoError} `invalid-name` */
 function parseCursor(after: string | undefined): VersionRef | undefined {
   if (after === undefined) return undefined;
   const slash = after.indexOf("/");
   return { version: version(Number(after.slice(0, slash))), name: parseFileName(after.slice(slash + 1)) };
 }
 
-/** The delete marker that S3 shows for a move is left out: the move itself is listed. */
+/**
+ * Converts a history event to JSON. Omits the delete marker that S3 shows for a move, because the move itself is
+ * listed.
+ */
 function eventJson(grant: Grant, event: StoredEvent): HistoryEvent | undefined {
   const fields = { name: event.name, version: event.position, at: isoTime(event.at) };
   if (event.type === "marker") return event.movedTo === undefined ? { type: "deleted", ...fields } : undefined;

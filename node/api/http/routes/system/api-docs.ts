@@ -1,3 +1,5 @@
+/** HTTP routes that serve the API's reference documentation, as an OpenAPI 3.1 document and as an HTML page. */
+
 import { z } from "zod";
 import { clientAddressOf } from "../../../admission/attempt-limit.ts";
 import { largeResponseBytes, type RequestQueue } from "../../../admission/request-queue.ts";
@@ -8,7 +10,7 @@ import type { ApiDocument } from "../../openapi/document-types.ts";
 import { sendPlainPage } from "../../pages/plain-page.ts";
 import type { Route } from "../../route.ts";
 
-/** `GET /openapi.json` and `GET /docs`: this API as an OpenAPI 3.1 document, and as a page. */
+/** `GET /openapi.json` and `GET /docs`. */
 export function apiDocsRoutes(getDocument: () => unknown, largeRequests: RequestQueue): readonly Route[] {
   const document = () => getDocument() as ApiDocument;
   let page: string | undefined;
@@ -18,9 +20,12 @@ export function apiDocsRoutes(getDocument: () => unknown, largeRequests: Request
       path: "/openapi.json",
       auth: "none",
       doc: {
-        summary: "Read this document",
+        summary: "Get the OpenAPI document of this API",
         responses: {
-          200: { description: "OpenAPI 3.1", content: { "application/json": { schema: z.looseObject({}) } } },
+          200: {
+            description: "The OpenAPI 3.1 document",
+            content: { "application/json": { schema: z.looseObject({}) } },
+          },
         },
       },
       async handle(exchange) {
@@ -34,7 +39,7 @@ export function apiDocsRoutes(getDocument: () => unknown, largeRequests: Request
       path: "/docs",
       auth: "none",
       doc: {
-        summary: "Read about this API, as a page for people",
+        summary: "Get the API reference as an HTML page",
         responses: { 200: { description: "The page", content: { "text/html": { schema: z.string() } } } },
       },
       async handle(exchange) {
@@ -46,7 +51,10 @@ export function apiDocsRoutes(getDocument: () => unknown, largeRequests: Request
   ];
 }
 
-/** Generated programs ask there unless they are told otherwise; `/` is the place where the document came from. */
+/**
+ * Returns the default base URL for generated clients. Falls back to `/`, which OpenAPI resolves against the document's
+ * own URL.
+ */
 function serverUrlOf({ protocol, host }: Exchange["request"]): string {
   const url = `${protocol}://${host}`;
   return URL.canParse(url) && new URL(url).host === host ? url : "/";

@@ -1,3 +1,8 @@
+/**
+ * HTTP routes that serve the web console: its HTML page, its static assets and the redirect from `/`. The page's
+ * content security policy limits its API requests to the nodes of this cluster.
+ */
+
 import type { OutgoingHttpHeaders } from "node:http";
 import { z } from "zod";
 import { DepositoError } from "../../../../base/errors.ts";
@@ -9,7 +14,7 @@ import { plainPage, sendPlainPage } from "../../pages/plain-page.ts";
 import type { Route } from "../../route.ts";
 import { type S3UrlOptions, s3Url } from "../../s3-url.ts";
 
-/** `GET /console`, its files, and the redirects to it. The page sends requests only to the nodes of its group. */
+/** `GET /`, `GET /console` and `GET /console/{file}`. */
 export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOptions): readonly Route[] {
   const { consolePage } = options;
   const page = { "text/html": { schema: z.string() } };
@@ -19,8 +24,8 @@ export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOpt
       path: "/",
       auth: "none",
       doc: {
-        summary: "Find the console from the address alone",
-        responses: { 302: { description: "To /console", headers: z.object({ Location: z.string() }) } },
+        summary: "Redirect to the console",
+        responses: { 302: { description: "A redirect to `/console`", headers: z.object({ Location: z.string() }) } },
       },
       handle: (exchange) => sendEmpty(exchange, 302, { Location: "/console", "Cache-Control": "no-cache" }),
     },
@@ -29,11 +34,11 @@ export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOpt
       path: "/console",
       auth: "none",
       doc: {
-        summary: "Open the console: the cluster and a client's files, as a page for people",
+        summary: "Open the console, a web interface for the cluster and a client's files",
         responses: {
           200: { description: "The page", content: page },
           304: { description: "The browser's copy is current" },
-          503: { description: "This node was installed without it", content: page },
+          503: { description: "The console has not been built on this node", content: page },
         },
       },
       async handle(exchange) {
@@ -53,34 +58,36 @@ export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOpt
       path: "/console/{file}",
       auth: "none",
       doc: {
-        summary: "Read a part of the console",
+        summary: "Get a static asset of the console",
         request: { params: z.object({ file: z.string() }) },
         responses: {
-          200: { description: "A script, a style sheet or a picture" },
+          200: { description: "A script, a style sheet or an image" },
           304: { description: "The browser's copy is current" },
         },
       },
       async handle(exchange) {
         const name = exchange.target.path.slice("/console/".length);
-        // `index.html` is served only at `/console`, with its security policy and without caching for ever.
+        // Serve `index.html` only at `/console`, where it gets its security policy and is not cached indefinitely.
         const file = name === "index.html" ? undefined : (await consolePage())?.get(name);
-        if (file === undefined) throw new DepositoError("no-such-route", "the console has no such part");
-        // The file's name has the hash of its content.
+        if (file === undefined) throw new DepositoError("no-such-route", "the console has no such file");
+        // The file name contains a hash of the content, so the file can be cached indefinitely.
         sendPageFile(exchange, file, { "Cache-Control": "public, max-age=31536000, immutable" });
       },
     },
   ];
 }
 
-/** Of the group's other consoles, and of the files that this node shares. */
+/**
+ * The origins that the page may contact: the cluster's other nodes, and this node's S3 port, which serves shared files.
+ */
 interface AllowedOrigins {
   readonly nodeOrigins: readonly string[];
   readonly s3Origin: string | undefined;
 }
 
 const missingPage = plainPage(
-  "The console is not there yet",
-  "<p>This node was started from source, and the page has not been built. <code>npm start</code> builds it while the nodes start, in some seconds; <code>npm run build</code> does, too. Then load this page again.</p>",
+  "The console has not been built yet",
+  "<p>This node was started from source, and the console has not been built. <code>npm start</code> builds it within a few seconds while the nodes start; you can also run <code>npm run build</code>. Then reload this page.</p>",
 );
 
 function sendPageFile(exchange: Exchange, file: PageFile, headers: OutgoingHttpHeaders): void {
@@ -97,9 +104,9 @@ function sendPageFile(exchange: Exchange, file: PageFile, headers: OutgoingHttpH
 }
 
 /**
- * Allows only the scripts that the page was built with, by their hashes, because deposited files have the same origin.
- * Previews are `blob:` addresses, or `data:` ones, which belong to no origin, for pictures that could be documents. What is
- * played or read page by page comes from the origin of shared files, in which it may be a document.
+ * Returns the page's security headers. Deposited files share the page's origin, so the policy allows only the scripts
+ * from the build, by hash. Previews use `blob:` URLs. Images that could act as documents use `data:` URLs, which have
+ * no origin. Streamed media and paged documents load from the S3 origin, where they can safely act as documents.
  */
 function pageHeaders({ bytes }: PageFile, { nodeOrigins, s3Origin }: AllowedOrigins): OutgoingHttpHeaders {
   const scripts = [

@@ -1,3 +1,7 @@
+/**
+ * The HTTP route that exposes the node's Prometheus metrics. Byte counts are rounded unless the caller is an operator.
+ */
+
 import { z } from "zod";
 import { approximateBytes } from "../../../../base/approximate-bytes.ts";
 import { clientAddressOf } from "../../../admission/attempt-limit.ts";
@@ -8,10 +12,10 @@ import { send } from "../../../response.ts";
 import type { Authenticator } from "../../authenticator.ts";
 import type { Route } from "../../route.ts";
 
-/** Enough for all scrapers; further requests wait, and take no memory. */
+/** Enough concurrency for all scrapers. Further requests wait in the queue without holding a response in memory. */
 const queueLimits = { concurrency: 64, maxQueued: 1024 };
 
-/** `GET /metrics`: the node's metrics for Prometheus. */
+/** `GET /metrics`. */
 export function metricsRoute(
   { metrics, config }: Pick<ApiOptions, "metrics" | "config">,
   authenticator: Pick<Authenticator, "authenticate">,
@@ -22,7 +26,7 @@ export function metricsRoute(
     path: "/metrics",
     auth: config.metrics === "admin" ? "operator" : "none",
     doc: {
-      summary: "Read the node's metrics; numbers of bytes are exact for operators only",
+      summary: "Get the node's metrics. Byte counts are exact only for operators",
       responses: {
         200: { description: "Prometheus text format", content: { "text/plain": { schema: z.string() } } },
       },
@@ -37,7 +41,10 @@ export function metricsRoute(
   };
 }
 
-/** Other credentials have no effect here: a scraper may send what a proxy before the node asks for. */
+/**
+ * Whether the request carries the admin token. Other credentials are ignored rather than refused, because a scraper may
+ * send credentials meant for a proxy in front of the node.
+ */
 async function isOperator({ request, response }: Exchange, authenticator: Pick<Authenticator, "authenticate">) {
   if (!/^bearer /i.test(request.headers.authorization ?? "")) return false;
   try {
@@ -48,14 +55,20 @@ async function isOperator({ request, response }: Exchange, authenticator: Pick<A
   }
 }
 
-/** A sample of a number of bytes: its name, its labels, its value. */
+/**
+ * Matches a sample of a metric measured in bytes. Captures the series (name and labels), the `_total` suffix and the
+ * value.
+ */
 const bytesSample = /^(deposito_(?!node_takes_)\w*_bytes(_total)?(?:\{.*\})?) (\d+)$/gm;
-/** Fine enough for the rate of a busy node, and too coarse for the size of a file. */
+/**
+ * Byte counters are rounded down to this step: fine enough for a busy node's throughput, too coarse to reveal a file's
+ * size.
+ */
 const counterStep = 10_000_000;
 
 /**
- * The metrics as everyone may read them. Bytes are rounded down, because exact numbers would tell the size of a client's
- * deposit; their order of magnitude is enough for graphs and alerts.
+ * Returns the metrics with byte counts rounded down, for callers other than operators. Exact values would reveal the
+ * size of a client's deposit, and the order of magnitude is enough for graphs and alerts.
  */
 export function publicMetrics(exact: string): string {
   return exact.replaceAll(bytesSample, (_, series: string, isCounter: string | undefined, value: string) => {

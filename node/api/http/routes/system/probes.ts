@@ -1,18 +1,20 @@
+/** The liveness and readiness probes, for load balancers and orchestrators. They need no credentials. */
+
 import { type Liveness, liveness, type Readiness, readiness } from "../../../../../client/wire.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { sendJson } from "../../../response.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 
-/** `GET /livez`: the process runs and answers. */
+/** `GET /livez`: succeeds whenever the process can respond. */
 export function livezRoute({ self }: Pick<ApiOptions, "self">): Route {
   return {
     method: "get",
     path: "/livez",
     auth: "none",
     doc: {
-      summary: "Whether the process answers, and which node it is",
-      responses: { 200: jsonResponse("It does", liveness) },
+      summary: "Check that the process is alive, and get the node's id",
+      responses: { 200: jsonResponse("The process is alive", liveness) },
     },
     handle(exchange) {
       const json: Liveness = { live: true, node: self };
@@ -32,8 +34,11 @@ export function readyzRoute({
     path: "/readyz",
     auth: "none",
     doc: {
-      summary: "Whether the node should get requests",
-      responses: { 200: jsonResponse("It should", readiness), 503: jsonResponse("Not yet, and why", readiness) },
+      summary: "Check whether the node is ready for requests",
+      responses: {
+        200: jsonResponse("The node is ready", readiness),
+        503: jsonResponse("The node is not ready; `reasons` explains why", readiness),
+      },
     },
     handle(exchange) {
       const { ready, reasons } = replication.readiness();

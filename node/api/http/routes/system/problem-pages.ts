@@ -1,3 +1,8 @@
+/**
+ * HTTP routes that serve an HTML help page for each error code of the API, and an index of all codes. The `type` field
+ * of an error response (an RFC 9457 problem document) links to these pages.
+ */
+
 import { z } from "zod";
 import { DepositoError } from "../../../../base/errors.ts";
 import { escapeHtml, plainPage, sendPlainPage } from "../../pages/plain-page.ts";
@@ -7,20 +12,20 @@ import type { Route } from "../../route.ts";
 const cacheControl = "public, max-age=3600";
 const html = { "text/html": { schema: z.string() } };
 
-/** `GET /problems/{code}` and `/problems`: the pages that the `type` of a problem document names. */
+/** `GET /problems/{code}` and `GET /problems`. */
 export const problemPageRoutes: readonly Route[] = [
   {
     method: "get",
     path: "/problems/{code}",
     auth: "none",
     doc: {
-      summary: "Read about one kind of problem",
+      summary: "Get the explanation of one problem type",
       request: { params: z.object({ code: z.string().meta({ example: "file-not-found" }) }) },
-      responses: { 200: { description: "A page", content: html } },
+      responses: { 200: { description: "An HTML page", content: html } },
     },
     handle(exchange) {
       const code = exchange.target.path.slice("/problems/".length);
-      if (!isProblemCode(code)) throw new DepositoError("no-such-route", "there is no such kind of problem");
+      if (!isProblemCode(code)) throw new DepositoError("no-such-route", "there is no such problem type");
       sendPlainPage(exchange, 200, problemPage(code), cacheControl);
     },
   },
@@ -29,14 +34,13 @@ export const problemPageRoutes: readonly Route[] = [
     path: "/problems",
     auth: "none",
     doc: {
-      summary: "Read about every kind of problem",
-      responses: { 200: { description: "A page", content: html } },
+      summary: "List all problem types",
+      responses: { 200: { description: "An HTML page", content: html } },
     },
     handle: (exchange) => sendPlainPage(exchange, 200, problemIndexPage(), cacheControl),
   },
 ];
 
-/** The page of one problem. */
 function problemPage(code: ProblemCode): string {
   const { status, title, remedy, retryAfterSeconds } = problems[code];
   const retry = retryAfterSeconds === undefined ? "" : `<p>Retry-After: ${retryAfterSeconds} s</p>`;
@@ -46,7 +50,6 @@ function problemPage(code: ProblemCode): string {
   );
 }
 
-/** The table of every problem. */
 function problemIndexPage(): string {
   const rows = problemCodes.map((code) => {
     const { status, title } = problems[code];
