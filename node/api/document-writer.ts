@@ -1,3 +1,8 @@
+/**
+ * Serializes large JSON and XML listings straight into a byte buffer. Building them as strings would take three passes
+ * over half a megabyte: to join the pieces, to measure them and to encode them.
+ */
+
 import type { ByteSlice } from "../catalog/codec/row-cursor.ts";
 
 const digits = Buffer.from("0123456789abcdef", "latin1");
@@ -7,7 +12,7 @@ const dayMs = 86_400_000;
 
 /** How a format escapes strings. */
 export interface Escaping {
-  /** 1 for each byte of UTF-8 that may need `escape`. */
+  /** Indexed by UTF-8 byte value: 1 if a string with that byte must go through `escape`. */
   readonly mustEscape: Uint8Array;
   readonly escape: (text: string) => string;
 }
@@ -18,15 +23,12 @@ export function createEscaping(plain: RegExp, escape: (text: string) => string):
   return { mustEscape, escape };
 }
 
-/**
- * Writes a document directly as bytes. As text, an answer of half a megabyte would be processed three times: to join
- * its pieces, to measure them and to encode them.
- */
+/** A growing buffer with append methods for each kind of value. */
 export class DocumentWriter {
   readonly #escaping: Escaping;
   #bytes: Buffer;
   #end = 0;
-  /** The last date that was written, because neighbouring files are often from one day. */
+  /** Caches the last formatted date, because adjacent files often share a day. */
   #day = { number: Number.NaN, text: Buffer.alloc(0) };
 
   constructor(capacityBytes: number, escaping: Escaping) {
@@ -38,19 +40,19 @@ export class DocumentWriter {
     return this.#bytes.subarray(0, this.#end);
   }
 
-  /** Writes a finished part. */
+  /** Appends bytes that are already serialized. */
   raw(bytes: Uint8Array): void {
     const { length } = bytes;
     this.#ensureCapacity(length);
     const target = this.#bytes;
     const end = this.#end;
-    // For fewer bytes a loop is faster than a call of `set`.
+    // For short inputs, a loop is faster than calling `set`.
     if (length > 24) target.set(bytes, end);
     else for (let index = 0; index < length; index += 1) target[end + index] = bytes[index] as number;
     this.#end = end + length;
   }
 
-  /** Writes a whole number from 0. */
+  /** Writes a non-negative integer. */
   integer(value: number): void {
     let length = 1;
     for (let power = 10; power <= value; power *= 10) length += 1;
@@ -71,7 +73,7 @@ export class DocumentWriter {
     this.#end = end;
   }
 
-  /** Writes a string from its UTF-8 bytes. */
+  /** Writes a string, given as UTF-8 bytes, and escapes it if necessary. */
   text({ bytes, from, to }: ByteSlice): void {
     this.#ensureCapacity(to - from);
     const { mustEscape, escape } = this.#escaping;
@@ -85,7 +87,7 @@ export class DocumentWriter {
     this.#end = end;
   }
 
-  /** Writes milliseconds since 1970 as `isoTime` does. */
+  /** Writes a Unix time in milliseconds, in the same format as `isoTime`. */
   time(wallMs: number): void {
     const day = Math.floor(wallMs / dayMs);
     if (day !== this.#day.number)

@@ -1,3 +1,8 @@
+/**
+ * Defines `Exchange`, the request and response pair that every HTTP API route and S3 operation receives, and the
+ * per-request state attached to it. Also converts between file names and URL paths.
+ */
+
 import type { Request, Response } from "express";
 import type { Clock } from "../base/clock.ts";
 import type { ClientId } from "../base/ids.ts";
@@ -6,67 +11,71 @@ import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { EventLoopThrottle } from "./admission/event-loop-throttle.ts";
 import { percentDecode, type RequestTarget } from "./request-target.ts";
 
-/** Whether the credentials of a long request are still valid (`client-access.ts`). */
+/** Checks that the credentials of a long-running request are still valid (see `admission/client-access.ts`). */
 export interface CredentialGuard {
-  /** Whether `confirm` has nothing to wait for. */
+  /** Whether the credentials were verified so recently that `confirm` resolves at once. */
   isFresh(): boolean;
-  /** Aborts the request as soon as this node knows that its credentials are not valid any more; the result ends that. */
+  /**
+   * Aborts the request as soon as this node learns that the credentials are invalid. Returns a function that stops
+   * watching.
+   */
   watch(): () => void;
   /**
-   * Await this before a body that took long has any effect.
+   * Verifies the credentials again if necessary. Await it before a slowly uploaded body takes effect.
    * @throws {DepositoError} `unauthenticated`, `no-quorum`
    */
   confirm(): Promise<void>;
 }
 
-/** Who asked, once the credentials said so. */
+/** The authenticated sender of a request. */
 export type Requester = { readonly client: ClientId; readonly key?: string } | { readonly operator: true };
 
-/** `broken-off`: there was no whole answer, and a change may have been made. */
+/** `broken-off`: no complete response was sent, and a change may or may not have been made. */
 export type AuditOutcome = "done" | "refused" | "failed" | "broken-off";
 
-/** A file that a request is about. */
+/** A file that a request targets. */
 export interface AuditedFile {
   readonly name: string;
 }
 
-/** What a request reports to the audit log (`request-audit.ts`). */
+/** How a request reports to the audit log (see `observability/request-audit.ts`). */
 export interface Audit {
   readonly onChange: ChangeListener;
   logUnchanged(name: string, outcome?: "refused" | "failed"): void;
 }
 
-/** What belongs to a reply, in Express's `locals`. */
+/** Per-request state, kept in Express's `response.locals`. */
 export interface ResponseLocals {
   readonly requestId: string;
   /** The path of the matched route, so that a metric has one label per route and not one per file. */
   route: string;
   /** Set once a client is authenticated. */
   access: CredentialGuard | undefined;
-  /** The value of `Vary`, as `varyBy` has gathered it. */
+  /** The value of the `Vary` header, as accumulated by `varyBy`. */
   vary?: string;
-  /** For the audit log: set as soon as it is known, also of a request that is refused afterwards. */
+  /** For the audit log. Set as soon as the sender is known, even if the request is refused later. */
   requester?: Requester;
-  /** For the audit log, where the path does not end with the file's name. */
+  /** For the audit log: the targeted files, if the path does not end with a file name. */
   files?: () => readonly AuditedFile[];
-  /** Left out where the node keeps no audit log. */
+  /** Absent if the node keeps no audit log. */
   audit?: Audit;
 }
 
 export type ApiResponse = Response<unknown, ResponseLocals>;
 
-/** One request and its reply, as a route handles them. */
+/** One request and its response, as passed to a handler. */
 export interface Exchange {
   readonly request: Request;
   readonly response: ApiResponse;
   readonly target: RequestTarget;
   readonly clock: Clock;
-  /** For long work, which must leave time to other requests. */
+  /** Long-running work awaits this throttle, so that other requests get time too. */
   readonly throttle: EventLoopThrottle;
 }
 
 /**
- * The file name that ends the path after `prefix`, decoded from the raw path: the router must not touch `/`, `%2F` or `..`.
+ * Returns the file name that follows `prefix` in the path. Decodes the raw path, because the router must not interpret
+ * `/`, `%2F` or `..` in a name.
  * @throws {DepositoError} `invalid-name`
  */
 export function fileNameOf(exchange: Exchange, prefix: string): FileName {

@@ -1,3 +1,8 @@
+/**
+ * The dependencies, configuration and default limits of a node's client-facing servers (the HTTP API and S3), and the
+ * admission control that the two share.
+ */
+
 import type { Server as TlsServer } from "node:tls";
 import type { Clock } from "../base/clock.ts";
 import { FairSharePool } from "../base/flow/fair-share-pool.ts";
@@ -26,57 +31,64 @@ export interface ApiOptions {
   readonly tally: Pick<RequestLatencies, "recordDeposit" | "recordRetrieval">;
   readonly traffic: Pick<TrafficHistory, "after">;
   /**
-   * The group's metadata as a backup (`node/backup/format.ts`), with everything that was acknowledged before.
-   * @throws {DepositoError} `too-many-requests` while another one is being read here; `no-quorum`
+   * Streams a backup of the cluster's metadata (see `node/backup/format.ts`) that includes every write acknowledged
+   * before the call.
+   * @throws {DepositoError} `too-many-requests` while this node is streaming another backup; `no-quorum`
    */
   readonly backup: () => AsyncIterable<Uint8Array>;
   readonly config: ApiConfig;
   readonly self: NodeId;
   readonly metrics: Metrics;
-  /** Where clients reach each member of the group; left out: only this node is known. */
+  /** The client-facing address of each cluster member. If omitted, only this node is known. */
   readonly endpoints?: (() => readonly NodeEndpoint[]) | undefined;
-  /** The address of this node's S3 door; left out if it has none. */
+  /** The address of this node's S3 port, if it has one. */
   readonly s3?: Address | undefined;
-  /** What the doors prove their name with; left out: they speak HTTP without TLS. */
+  /** The TLS certificate of both ports. If omitted, they serve plain HTTP. */
   readonly certificate?: ServerCertificate | undefined;
-  /** Metrics that are shared with another door. */
+  /** Metrics shared between the HTTP API and S3. */
   readonly httpMetrics?: HttpMetrics | undefined;
-  /** Where changes and refusals are noted; left out: nowhere. */
+  /** Records changes and refusals. If omitted, nothing is recorded. */
   readonly audit?: AuditLog | undefined;
-  /** Left out: only this node opens the places that it has sealed. */
+  /** Seals pagination cursors. If omitted, only this node can open the cursors that it has sealed. */
   readonly cursors?: SealedCursors | undefined;
-  /** Left out: there is no other door. */
+  /** Shared between the HTTP API and S3. If omitted, the server creates its own. */
   readonly admission?: AdmissionControl | undefined;
   readonly logger: Logger;
   readonly clock: Clock;
-  /** The process must end: a broken invariant, or a write or sync that failed. The request is answered already. */
+  /**
+   * Called when the process must exit: an invariant was violated, or a write or sync failed. The response has already
+   * been sent.
+   */
   readonly onFatal: (error: unknown) => void;
   readonly limits: ApiLimits;
 }
 
 export interface ServerCertificate {
-  /** Gives the server the present certificate, and each later one. */
+  /** Installs the current certificate on the server, and every renewed one later. */
   attach<S extends TlsServer>(server: S): S;
 }
 
-/** Limits that the doors of a node share, because they share its memory and its event loop. */
+/** Limits that the HTTP API and S3 share, because they share the node's memory and event loop. */
 export interface AdmissionControl {
-  /** Places for requests under way: each takes one for its address, and one for its client. */
+  /** Slots for requests in flight. Each request takes one slot for its address and one for its client. */
   readonly addresses: FairSharePool;
   readonly clients: FairSharePool;
-  /** Lets requests begin, and long ones continue, in turns, so that short ones need not wait behind long ones. */
+  /**
+   * Throttle the start of requests and the chunks of long transfers, so that short requests do not wait behind long
+   * ones.
+   */
   readonly requestStarts: EventLoopThrottle;
   readonly transfers: EventLoopThrottle;
-  /** Lets the requests that have passed a read barrier together, maybe hundreds, continue in turns. */
+  /** Throttles requests after authentication, because hundreds may pass the same read barrier at once. */
   readonly authenticated: EventLoopThrottle;
-  /** The line for requests that take much memory, some of them for as long as their clients like. */
+  /** The queue for requests that need a lot of memory. Some hold it for as long as their client likes. */
   readonly largeRequests: RequestQueue;
 }
 
-/** So many requests continue in one turn of the event loop, and share its work. */
+/** How many authenticated requests resume in one event loop tick and share its work. */
 const authenticatedPerTick = 64;
 
-/** `memoryBudget`: the memory budget for long requests, shared with others. */
+/** `memoryBudget` limits the memory of large requests; other parts of the node may share it. */
 export function createAdmissionControl(
   { limits, clock }: Pick<ApiOptions, "clock"> & { readonly limits: Pick<ApiLimits, "requestsInFlight"> },
   memoryBudget = new FairSharePool(bufferMemoryBytes),
@@ -99,39 +111,39 @@ export interface ApiConfig {
   readonly metrics?: "open" | "admin";
   readonly corsOrigins?: readonly string[];
   readonly trustedProxies?: readonly string[];
-  /** `url`: where clients find S3, if that is not this node's own address. */
+  /** `url` is the public S3 URL, if it differs from this node's own address. */
   readonly s3?: { readonly url?: string | undefined; readonly domains?: readonly string[] };
   readonly limits: Pick<Limits, "maxFileBytes" | "uploadIdleMs">;
 }
 
-/** Limits for one address, and for all together. */
+/** Rate limits per address, and limits for the whole node. */
 export interface ApiLimits {
   readonly registrationsPerMinute: number;
   readonly failedAuthenticationsPerMinute: number;
-  /** Of public files, by those who have no credentials. */
+  /** Anonymous reads of public files. */
   readonly publicReadsPerMinute: number;
-  /** Open connections, with or without a request; one address may have half of them. */
+  /** Open connections, idle or not. One address may use half of them. */
   readonly connections: number;
-  /** One address, and one client, may have half of them. */
+  /** One address, or one client, may use half of these slots. */
   readonly requestsInFlight: number;
-  /** Of clients; one client may have half of them. */
+  /** Event streams opened by clients. One client may use half of them. */
   readonly eventStreams: number;
-  /** The connection is reset when a client reads nothing of its reply for so long. */
+  /** The connection is reset if a client reads nothing of its response for this long. */
   readonly downloadIdleMs: number;
-  /** The time for a request's header fields to arrive, and to be read on a busy node. */
+  /** The time allowed for a request's headers to arrive and, on a busy node, to be read. */
   readonly headersTimeoutMs: number;
 }
 
 export const defaultApiLimits: ApiLimits = {
   registrationsPerMinute: 600,
   failedAuthenticationsPerMinute: 600,
-  // Many people may share an address, and a page may have a hundred pictures.
+  // Many people may share an address, and one page may load a hundred images.
   publicReadsPerMinute: 12_000,
-  // Leaves file descriptors to the databases: if they cannot open a file, the node ends.
+  // Reserve file descriptors for the databases: if they cannot open a file, the node exits.
   connections: Math.min(8192, Math.floor(maxOpenFiles() / 3)),
   requestsInFlight: 2000,
   eventStreams: 256,
-  // A program may do long work with what it has read: a database that is restored from a stream builds its indexes.
+  // A client may pause for a long time to process data, as when a database restored from a stream builds its indexes.
   downloadIdleMs: 600_000,
   headersTimeoutMs: 60_000,
 };

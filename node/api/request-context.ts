@@ -1,3 +1,8 @@
+/**
+ * Builds the `RequestContext` that the service layer needs for a write from an HTTP request: the grant, the idempotency
+ * key and the state of the connection.
+ */
+
 import type { FileName } from "../catalog/model/names.ts";
 import type { Grant } from "../service/request/grant.ts";
 import { RequestIdempotency, type RequestIdentity } from "../service/request/idempotency.ts";
@@ -6,7 +11,7 @@ import type { ApiResponse, Exchange } from "./exchange.ts";
 import { conditionHeaders } from "./headers/conditions.ts";
 import { idempotencyKeyOf } from "./headers/idempotency-key.ts";
 
-/** Whether the client of a request has sent more than was read, and whether and when it leaves. */
+/** Lets the service check for unread request bytes, and detect that the client has disconnected. */
 export function connectionStateOf(
   response: ApiResponse,
 ): Required<Pick<RequestContext, "isAborted" | "onAbort" | "hasUnreadBytes">> {
@@ -21,14 +26,17 @@ export function connectionStateOf(
   };
 }
 
-/** As they were sent: a date is made a tag of the present file before the request is carried out. */
+/**
+ * Serializes the conditional headers as the client sent them, before a date condition is rewritten to the current
+ * file's ETag.
+ */
 function conditionsOf(request: Exchange["request"]): string {
   // `headersDistinct` is built from all fields on first use, and most requests have no condition.
   const valuesOf = (name: string) => (request.headers[name] === undefined ? undefined : request.headersDistinct[name]);
   return JSON.stringify(conditionHeaders.map(valuesOf));
 }
 
-/** The terms that every change of a file has, by its request. @throws {DepositoError} `invalid-header` */
+/** Returns the context of a request that changes one file. @throws {DepositoError} `invalid-header` */
 export function requestContextOf(
   { request, response }: Exchange,
   grant: Grant,

@@ -1,3 +1,5 @@
+/** Splits a request URL into path and query, and percent-decodes them strictly, so that file names arrive unaltered. */
+
 import { DepositoError, type ErrorCode } from "../base/errors.ts";
 
 /** The path and query of a request as they were sent: nothing decoded, nothing normalised. */
@@ -7,7 +9,9 @@ export interface RequestTarget {
   readonly query: string;
 }
 
-/** Splits a request target; the absolute form that proxies send (RFC 9112 §3.2.2) loses its scheme and authority. */
+/**
+ * Splits a request target. Strips the scheme and authority from the absolute form that proxies send (RFC 9112 §3.2.2).
+ */
 export function requestTarget(url: string): RequestTarget {
   const local = url.startsWith("/") ? url : url.replace(/^https?:\/\/[^/?]*/i, "");
   const mark = local.indexOf("?");
@@ -15,8 +19,8 @@ export function requestTarget(url: string): RequestTarget {
 }
 
 /**
- * The query's parameters; `+` stands for a space, as forms and `curl --data-urlencode` send it.
- * @throws {DepositoError} `invalid-query`: a parameter given twice, a bad percent sign or bad UTF-8.
+ * Parses the query parameters. `+` means a space, as sent by forms and `curl --data-urlencode`.
+ * @throws {DepositoError} `invalid-query`: a repeated parameter, a malformed percent escape or invalid UTF-8.
  */
 export function parseQuery(query: string): ReadonlyMap<string, string> {
   const parameters = new Map<string, string>();
@@ -38,8 +42,9 @@ function decodeParameter(text: string): string {
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
- * Decodes `%XX` and reads the bytes as UTF-8, strictly. The HTTP parser accepts only ASCII.
- * @throws {DepositoError} `code`
+ * Decodes `%XX` escapes and reads the bytes as strict UTF-8. The input is ASCII, since the HTTP parser accepts nothing
+ * else.
+ * @throws {DepositoError} with the given `code`
  */
 export function percentDecode(text: string, code: ErrorCode): string {
   if (/^[\x20-\x24\x26-\x7e]*$/.test(text)) return text;

@@ -1,20 +1,28 @@
+/**
+ * Helpers that send HTTP responses for both the HTTP API and S3. They add the common headers, compress large documents,
+ * disconnect stalled clients and drain unread request bodies.
+ */
+
 import type { IncomingMessage, OutgoingHttpHeader, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import { constants } from "node:zlib";
 import compression from "compression";
 import type { Clock } from "../base/clock.ts";
 import type { ApiResponse, Exchange } from "./exchange.ts";
 
-/** The content of a reply. */
+/** A complete response. */
 export interface Payload {
   readonly status: number;
   readonly headers: OutgoingHttpHeaders;
   readonly body: string | Uint8Array | undefined;
 }
 
-/** Names and values in turn: as a list they cost `node:http` half of what they do as an object. */
+/** Alternating header names and values. `node:http` processes such a list twice as fast as an object. */
 export type HeaderList = readonly OutgoingHttpHeader[];
 
-/** Writes the head of every reply, with what all have. Fields that are set before would each cost `node:http` several steps. */
+/**
+ * Writes the status line and headers of any response, adding the common headers. They are added here because each
+ * header set in advance costs `node:http` extra work.
+ */
 export function startResponse(response: ApiResponse, status: number, headers: OutgoingHttpHeaders | HeaderList): void {
   const { requestId, vary } = response.locals;
   if (isList(headers))
@@ -22,7 +30,9 @@ export function startResponse(response: ApiResponse, status: number, headers: Ou
   else response.writeHead(status, { ...headers, ...(vary !== undefined && { Vary: vary }), "X-Request-Id": requestId });
 }
 
-/** Tells caches that the reply depends on this field of the request. The only way to `Vary`: `startResponse` replaces one that was set. */
+/**
+ * Adds a request header to `Vary`. Always use this function: `startResponse` overwrites a `Vary` that was set directly.
+ */
 export function varyBy({ locals }: ApiResponse, field: string): void {
   if (locals.vary === undefined) locals.vary = field;
   else if (!locals.vary.split(", ").includes(field)) locals.vary += `, ${field}`;
@@ -34,7 +44,7 @@ function isList(headers: OutgoingHttpHeaders | HeaderList): headers is HeaderLis
 
 export const jsonHeaders = { "Cache-Control": "no-store", "Content-Type": "application/json; charset=utf-8" } as const;
 
-/** Answers with JSON, with `no-store` unless `headers` have another value. */
+/** Sends JSON with `Cache-Control: no-store`, unless `headers` overrides it. */
 export function sendJson(exchange: Exchange, status: number, value: unknown, headers: OutgoingHttpHeaders = {}): void {
   send(exchange, {
     status,
@@ -43,44 +53,43 @@ export function sendJson(exchange: Exchange, status: number, value: unknown, hea
   });
 }
 
-/** The fastest settings also make a list of 1,000 records seven times smaller, in half the processor time. */
+/** Even the fastest settings shrink a list of 1,000 records sevenfold, and they take half the CPU time. */
 const compress = compression({
   threshold: 8 * 1024,
   level: constants.Z_BEST_SPEED,
   brotli: { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } },
 });
 
-/** Like `send`, for pages and documents that can grow long: compressed for clients that accept it. */
+/** Like `send`, but compresses the body if the client accepts that. For pages and documents that can be large. */
 export function sendCompressed(exchange: Exchange, payload: Payload): void {
   compress(exchange.request, exchange.response, () => send(exchange, payload));
 }
 
-/** Like `sendJson`, for documents that can grow long: compressed for clients that accept it. Never for secrets (BREACH). */
+/** Like `sendJson`, but compresses the body if the client accepts that. Never use it for secrets (BREACH attack). */
 export function sendCompressedJson(exchange: Exchange, value: unknown, headers: OutgoingHttpHeaders = {}): void {
   compress(exchange.request, exchange.response, () => sendJson(exchange, 200, value, headers));
 }
 
-/** Answers without a body. */
+/** Sends a response without a body. */
 export function sendEmpty(exchange: Exchange, status: number, headers: OutgoingHttpHeaders = {}): void {
   send(exchange, { status, headers, body: undefined });
 }
 
-/** How long an unread request body is still read after the answer, so that the client can receive that. */
+/** How long an unread request body is drained after the response, so that the client can receive the response. */
 const maxDrainMs = 2000;
-/** A client that reads nothing of its reply for so long is disconnected. */
+/** A client that reads nothing of its response for this long is disconnected. */
 const responseIdleMs = 60_000;
 
-/** Where a reply goes. */
 type ResponseTarget = { readonly request: IncomingMessage; readonly response: ApiResponse; readonly clock: Clock };
 
 /**
- * Sends a complete reply. When the request's body has not arrived in full, the connection ends afterwards: the reply is
- * written at once, and the body is read and dropped for a while before the socket closes, because closing on unread
- * bytes resets the connection and the client may lose the answer (RFC 9112 §9.6).
+ * Sends a complete response. If the request body has not fully arrived, the response is written at once, the body is
+ * drained for a while, and then the connection is closed. Closing a socket with unread bytes would reset the
+ * connection, and the client could lose the response (RFC 9112 §9.6).
  */
 export function send(target: ResponseTarget, payload: Payload): void {
   if (!hasPendingBody(target.request)) return endWith(target, payload);
-  // A body in the same packet as its header fields is parsed after this turn, and then the connection can be kept.
+  // A body in the same packet as the headers is parsed after this tick. In that case the connection can be kept alive.
   setImmediate(() => {
     if (hasPendingBody(target.request)) endAfterDrain(target, payload);
     else endWith(target, payload);
@@ -90,15 +99,17 @@ export function send(target: ResponseTarget, payload: Payload): void {
 function endWith({ response }: ResponseTarget, { status, headers, body }: Payload): void {
   startResponse(response, status, { ...defaultHeaders(status), ...headers, ...lengthOf(body) });
   response.end(body);
-  // A compressed body ends later.
+  // A compressed body finishes asynchronously.
   if (!response.writableEnded || response.writableLength > 0)
     response.prependOnceListener("finish", disconnectIdle(response, responseIdleMs));
 }
 
 /**
- * Disconnects a client that takes nothing of what was written for `idleMs`; the result ends that. It must be called before
- * `node:http` handles `finish`, which sets the time limit for the next request. Only the socket's own timer sees that a
- * part of a long write has left.
+ * Disconnects a client that reads none of the written data for `idleMs`. Uses the socket's own timer, because only that
+ * timer notices partial progress of a long write.
+ *
+ * Returns a function that cancels the timeout. Call that function before `node:http` handles `finish`, where it sets
+ * the timeout for the next request.
  */
 export function disconnectIdle({ socket }: ServerResponse, idleMs: number): () => void {
   socket?.setTimeout(idleMs);
@@ -113,7 +124,10 @@ function endAfterDrain(target: ResponseTarget, { status, headers, body }: Payloa
   drain(target, () => response.end());
 }
 
-/** Ends a reply that has begun, with its last bytes; the same goes for a body that has not arrived in full. */
+/**
+ * Finishes a response whose headers were already sent. Like `send`, it drains a request body that has not fully
+ * arrived.
+ */
 export function endStartedResponse(target: ResponseTarget, last: Uint8Array): void {
   const { request, response } = target;
   if (!hasPendingBody(request)) return void response.end(last);
@@ -140,12 +154,15 @@ function hasPendingBody(request: IncomingMessage): boolean {
   return request.headers["transfer-encoding"] !== undefined || Number(request.headers["content-length"] ?? 0) > 0;
 }
 
-/** A 304 has no such fields, because a cache would replace those of the stored answer by them (RFC 9111 §3.2). */
+/**
+ * A 304 gets no security headers, because a cache would overwrite those of its stored response with them (RFC 9111
+ * §3.2).
+ */
 function defaultHeaders(status: number): OutgoingHttpHeaders {
   return status === 304 ? {} : securityHeaders;
 }
 
-/** For replies to programs: nothing in them may run or be framed. */
+/** Headers for responses meant for programs: a browser must neither execute nor frame their content. */
 export const securityHeaders: OutgoingHttpHeaders = {
   "Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",
   "Cross-Origin-Resource-Policy": "same-origin",

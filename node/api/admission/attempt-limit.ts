@@ -1,3 +1,5 @@
+/** Per-address rate limiting, used for registrations, failed authentications and anonymous reads. */
+
 import type { Socket } from "node:net";
 import type { Request, Response } from "express";
 import { ipKeyGenerator, rateLimit } from "express-rate-limit";
@@ -7,12 +9,12 @@ import { DepositoError } from "../../base/errors.ts";
 const windowMs = 60_000;
 const maxExhausted = 10_000;
 
-/** How often one address (an IPv6 one counts as its /56) may attempt something in a minute. */
+/** Limits the attempts per minute from one address. IPv6 addresses are grouped by /56 prefix. */
 export class AttemptLimit {
   readonly #clock: Clock;
   readonly #description: string;
   readonly #middleware: ReturnType<typeof rateLimit>;
-  /** Addresses over the limit, and until when by the monotonic clock, so that a refusal is cheap. */
+  /** Maps each address over the limit to the monotonic time when its block expires, which makes refusals cheap. */
   readonly #exhausted = new Map<string, number>();
 
   constructor(options: { readonly description: string; readonly perMinute: number; readonly clock: Clock }) {
@@ -40,11 +42,11 @@ export class AttemptLimit {
     this.#exhausted.delete(address);
   }
 
-  /** Counts one attempt. @throws {DepositoError} `too-many-requests`, with `Retry-After`, when it is one too many. */
+  /** Counts one attempt. @throws {DepositoError} `too-many-requests`, with `Retry-After`, if the limit is exceeded. */
   async count(request: Request, response: Response): Promise<void> {
     this.#refuseExhausted(request, response);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    // It calls back when the attempt is within the limit; otherwise its handler has run when it resolves.
+    // The middleware calls back only if the attempt is within the limit. Otherwise it runs `handler` and then resolves.
     const done: unknown = this.#middleware(request, response, (error?: unknown) =>
       error === undefined ? resolve() : reject(error),
     );
@@ -58,10 +60,10 @@ export class AttemptLimit {
   }
 }
 
-/** The last address of each connection, which only changes behind a proxy. */
+/** Caches the client address of each connection. It changes between requests only behind a proxy. */
 const lastAddresses = new WeakMap<Socket, { readonly forwardedFor: unknown; readonly address: string }>();
 
-/** The address of a request's client, also behind trusted proxies; an IPv6 address counts as its /56. */
+/** Returns the client's address, honouring trusted proxies. An IPv6 address is reduced to its /56 prefix. */
 export function clientAddressOf(request: Request): string {
   const { socket, headers } = request;
   const forwardedFor = headers["x-forwarded-for"];

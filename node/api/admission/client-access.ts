@@ -1,3 +1,8 @@
+/**
+ * The admission step after authentication, shared by the HTTP API and S3. It limits each client to its share of the
+ * request slots, and aborts long requests whose credentials become invalid.
+ */
+
 import { repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { Grant } from "../../service/request/grant.ts";
@@ -14,7 +19,6 @@ export interface ClientAccessOptions extends Pick<ApiOptions, "clock"> {
   readonly admission: Pick<AdmissionControl, "clients" | "authenticated">;
 }
 
-/** What every client has, once a protocol knows who asks: its share of the places, and access while its secret stands. */
 export class ClientAccess {
   readonly #options: ClientAccessOptions;
 
@@ -22,33 +26,34 @@ export class ClientAccess {
     this.#options = options;
   }
 
-  /** Hundreds of requests may pass one read barrier together. They continue a few at a time. */
+  /** Resumes requests a few at a time, because hundreds may pass the same read barrier at once. */
   throttleAfterBarrier(): Promise<void> {
     return this.#options.admission.authenticated.next();
   }
 
   /**
-   * `reauthenticate` checks the request's credentials behind a new read barrier.
-   * @throws {DepositoError} `too-many-requests`; `upload-aborted`: the client has left, and may have asked another node
+   * Admits an authenticated request. `reauthenticate` checks its credentials again after a new read barrier.
+   * @throws {DepositoError} `too-many-requests`; `upload-aborted`: the client has disconnected, and may have retried on
+   * another node
    */
   admit(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): void {
-    // Those who read what is public are not its client, and take none of its places.
+    // Anonymous readers of a public folder do not use the slots of the client that owns it.
     const { anonymous, clientId } = grant;
     if (anonymous === undefined)
       response.locals.requester = { client: clientId, ...(grant.key && { key: grant.keyId }) };
-    if (response.destroyed) throw new DepositoError("upload-aborted", "the client went away before it was let in");
+    if (response.destroyed) throw new DepositoError("upload-aborted", "the client disconnected before it was admitted");
     if (!acquireSlot(this.#options.admission.clients, anonymous ? `everyone ${anonymous.name}` : clientId, response))
-      throw new DepositoError("too-many-requests", "this client has its share of this node's requests under way");
+      throw new DepositoError("too-many-requests", "this client has too many requests in flight on this node");
     if (anonymous === undefined) this.#options.service.recordUse(grant);
     grant.onChange = response.locals.audit?.onChange;
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
   }
 
-  /** Ends a long request when the secret that it began with is replaced. */
+  /** Returns a guard that aborts a long request when the secret it started with is replaced. */
   #credentialGuard(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): CredentialGuard {
     const { clock, service } = this.#options;
     const startMs = clock.monotonicMs();
-    // After a while this node may not know yet that the credentials were replaced.
+    // After the interval, the local check is not enough: this node may not know yet that the credentials were replaced.
     const isFresh = () => clock.monotonicMs() - startMs < recheckIntervalMs && service.isValid(grant);
     return {
       isFresh,

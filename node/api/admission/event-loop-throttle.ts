@@ -1,18 +1,23 @@
+/**
+ * Limits how many tasks run in each tick of the event loop, so that a busy node still accepts connections and responds
+ * to health checks promptly.
+ */
+
 import type { Server } from "node:http";
 import type { Clock } from "../../base/clock.ts";
 
-/** Pieces of some milliseconds at most. */
+/** Each task takes a few milliseconds at most. */
 const defaultPerTick = 16;
-/** As many as there are places for requests. */
+/** About the number of request slots. */
 const maxSkippedTicks = 2048;
 
 /**
- * Limits the work of each turn of the event loop. A server accepts one connection in each turn: if each turn did all
- * waiting work, a health check behind a thousand new clients would wait for all their requests. So each turn does a few
- * pieces, and after a new connection the next turn does none. Under constant connections every other turn works.
+ * A server accepts one connection per tick. If every tick ran all queued work, a health check behind a thousand new
+ * clients would wait for all their requests. So each tick runs only a few tasks, and the tick after a new connection
+ * runs none. Under a constant stream of connections, every other tick runs tasks.
  *
- *   run ──few want it──► at once
- *    └────► waits ──► so many in each turn, first come, first served
+ *   run ──not busy──► runs at once
+ *    └────► queue ──► `perTick` tasks in each tick, first in, first out
  */
 export class EventLoopThrottle {
   readonly #clock: Pick<Clock, "defer">;
@@ -20,10 +25,10 @@ export class EventLoopThrottle {
   readonly #queue: (() => void)[] = [];
   #startedThisTick = 0;
   #isTickScheduled = false;
-  /** Whether a connection came since the last turn, so that more may wait at the port. */
+  /** Whether a connection arrived since the last tick, in which case more may be waiting to be accepted. */
   #hasNewConnection = false;
   #isAccepting = false;
-  /** Turns without work that are still to be made up for; while `#mustCatchUp`, there are no new ones. */
+  /** Skipped ticks that have not been made up for yet. No tick is skipped while `#mustCatchUp` is set. */
   #skippedTicks = 0;
   #mustCatchUp = false;
 
@@ -40,12 +45,12 @@ export class EventLoopThrottle {
     });
   }
 
-  /** Whether the next piece will have to wait. */
+  /** Whether the next task will have to wait. */
   get isBusy(): boolean {
     return this.#isSkippingTick || this.#startedThisTick >= this.#perTick || this.#queue.length > 0;
   }
 
-  /** Does a piece, at once or in its turn. */
+  /** Runs a task now, or queues it for a later tick. */
   run(task: () => void): void {
     if (this.isBusy) {
       this.#scheduleTick();
@@ -56,12 +61,12 @@ export class EventLoopThrottle {
     }
   }
 
-  /** Resolves when the next piece may be done. */
+  /** Resolves when the caller may do its next unit of work. */
   next(): Promise<void> {
     return new Promise((resolve) => this.run(resolve));
   }
 
-  /** Counts a piece of work that was done without waiting for its turn. */
+  /** Counts a task that ran without going through the queue. */
   countTask(): void {
     this.#scheduleTick();
     this.#startedThisTick += 1;

@@ -1,3 +1,8 @@
+/**
+ * The first stage of every HTTP API and S3 request. It validates the headers, sets up metrics and auditing, applies the
+ * per-address limit and the throttle, and then hands the request to its `Protocol`.
+ */
+
 import type { ServerResponse } from "node:http";
 import type { Request } from "express";
 import { DepositoError } from "../../base/errors.ts";
@@ -11,40 +16,45 @@ import { requestTarget } from "../request-target.ts";
 import type { FormatRawError } from "../server/parser-errors.ts";
 import { clientAddressOf } from "./attempt-limit.ts";
 
-/** What a protocol does in its own way and says in its own words. */
+/** The protocol-specific steps of the pipeline. The HTTP API and S3 each implement them. */
 export interface Protocol {
-  /** Describes a request that could not be parsed. */
+  /** Formats the error response for a request that could not be parsed. */
   readonly formatRawError: FormatRawError;
   /** Whether an `Expect` other than `100-continue` is refused; otherwise it has no effect (RFC 9110 §10.1.1). */
   readonly refusesExpectations: boolean;
-  /** Sets the header fields that tell browsers what pages of other origins may send and read. */
+  /** Sets the CORS response headers. */
   setCorsHeaders(request: Request, response: ApiResponse): void;
-  /** What only this protocol refuses by the header fields. */
+  /** Runs the protocol's own header checks. Returns the error if the request must be refused. */
   checkHeaders(request: Request): Error | undefined;
-  /** Supervisors use health checks to decide on a restart, so they need no place and never wait for other requests. */
+  /**
+   * Health checks take no slot and never wait for other requests, because supervisors use them to decide on restarts.
+   */
   isHealthCheck(exchange: Exchange): boolean;
-  /** Resolves if the request may enter although its address has its share of the places. @throws why it may not */
+  /**
+   * Called when the request's address has used up its slots. Resolves to admit the request anyway; rejects to refuse
+   * it.
+   */
   admitOverLimit(exchange: Exchange): Promise<void>;
-  /** Finds out who asks (`ClientAccess` then lets clients in), does what is asked, and answers. */
+  /** Authenticates the request, admits a client through `ClientAccess`, runs the operation and responds. */
   serve(exchange: Exchange): void;
-  /** Answers an error. */
+  /** Sends an error response. */
   refuse(error: unknown, exchange: Exchange): void;
 }
 
 export interface RequestPipelineOptions extends Pick<ApiOptions, "clock" | "logger"> {
   readonly protocol: Protocol;
   readonly admission: AdmissionControl;
-  /** Left out while the node starts. */
+  /** Omitted while the node is starting. */
   readonly httpMetrics?: HttpMetrics | undefined;
   readonly audit?: AuditLog | undefined;
 }
 
 /**
- * The way of every request, whatever protocol it speaks:
+ * The path of every request, in either protocol:
  *
- *   well-formed? ──► a place of its address ──► its turn ──► Protocol.serve ──► a place of its client ──► answered
- *        │                   │ none left                          │                      │
- *        └───────────────────┴───────► Protocol.refuse ◄──────────┴──────────────────────┘
+ *   header checks ──► address slot ──► throttle ──► Protocol.serve ──► client slot ──► response
+ *        │                 │ none left                    │                 │
+ *        └─────────────────┴─────► Protocol.refuse ◄──────┴─────────────────┘
  */
 export class RequestPipeline {
   readonly #options: RequestPipelineOptions;
@@ -52,7 +62,7 @@ export class RequestPipeline {
 
   constructor(options: RequestPipelineOptions) {
     this.#options = options;
-    this.#onWriteError = (error) => options.logger.debug({ err: error }, "a reply could not be written");
+    this.#onWriteError = (error) => options.logger.debug({ err: error }, "a response could not be written");
   }
 
   admit(request: Request, response: ApiResponse): void {
@@ -70,7 +80,7 @@ export class RequestPipeline {
   refuseExpectation(request: Request, response: ApiResponse): void {
     const { protocol } = this.#options;
     if (!protocol.refusesExpectations) return this.admit(request, response);
-    const refusal = new DepositoError("expectation-failed", "only Expect: 100-continue can be met");
+    const refusal = new DepositoError("expectation-failed", "only Expect: 100-continue is supported");
     protocol.refuse(refusal, this.#createExchange(request, response));
   }
 
@@ -78,7 +88,7 @@ export class RequestPipeline {
     const { clock, httpMetrics, audit, protocol, admission } = this.#options;
     const exchange = { request, response, target: requestTarget(request.url), clock, throttle: admission.transfers };
     const startMs = clock.monotonicMs();
-    // A write to a closed connection fails here; the writer sees that by the response's state.
+    // A write to a closed connection emits an error here. The writer detects the failure from the response's state.
     response.on("error", this.#onWriteError);
     response.on("close", () => {
       const status = response.headersSent ? response.statusCode : 0;
@@ -99,21 +109,24 @@ export class RequestPipeline {
   }
 }
 
-/** Begins a request after the earlier ones on its connection, whose changes come first (RFC 9112 §9.3.2). */
+/**
+ * Starts a pipelined request only after the earlier requests on its connection, so changes apply in order (RFC 9112
+ * §9.3.2).
+ */
 function afterEarlierRequests(response: ServerResponse, start: () => void): void {
-  // The event comes before `node:http` has finished handing over the socket.
+  // The event fires before `node:http` has finished handing over the socket.
   if (response.socket === null) response.once("socket", () => queueMicrotask(start));
   else start();
 }
 
-/** Takes a place until the response has closed. False: its owner has its share. */
+/** Holds a slot until the response closes. Returns false if the owner has used up its share. */
 export function acquireSlot(slots: FairSharePool, owner: string, response: ApiResponse): boolean {
   if (!slots.tryAcquire(owner)) return false;
   response.once("close", () => slots.release(owner));
   return true;
 }
 
-/** What no protocol takes. */
+/** The header checks that apply to both protocols. */
 function checkCommonHeaders({ method, headers, rawHeaders, httpVersion }: Request): DepositoError | undefined {
   if (httpVersion === "1.1" && headers.host === undefined)
     return new DepositoError("invalid-request", "HTTP/1.1 requests need a Host field");
@@ -123,17 +136,23 @@ function checkCommonHeaders({ method, headers, rawHeaders, httpVersion }: Reques
   const transfer = headers["transfer-encoding"];
   // The parser decodes chunks only; bytes in another coding would be stored as they are.
   if (transfer !== undefined && transfer.toLowerCase() !== "chunked")
-    return new DepositoError("invalid-request", "Transfer-Encoding may be chunked and nothing else");
-  // `curl -C -` sends the tail of a file so, which must not take the place of the whole (RFC 9110 §14.5).
+    return new DepositoError("invalid-request", "Transfer-Encoding must be chunked");
+  // `curl -C -` sends only the tail of a file this way, and the tail must not replace the whole file (RFC 9110 §14.5).
   if (headers["content-range"] !== undefined && method !== "GET" && method !== "HEAD")
-    return new DepositoError("invalid-header", "Content-Range: a file is sent as a whole, or as an upload in parts");
-  // Once registered, it would answer for everything below its address, other clients' files too.
+    return new DepositoError(
+      "invalid-header",
+      "Content-Range: partial writes are not supported; send the whole file, or upload it in parts",
+    );
+  // A registered service worker would intercept every request below its URL, including those for other clients' files.
   if (headers["service-worker"] !== undefined)
-    return new DepositoError("forbidden", "no file is served as a service worker: register one at another origin");
+    return new DepositoError(
+      "forbidden",
+      "files cannot be used as service workers: serve the worker from another origin",
+    );
   return undefined;
 }
 
-/** `rawHeaders` are names and values in turn. */
+/** `rawHeaders` holds alternating names and values. */
 export function hasDuplicateHeader(rawHeaders: readonly string[], name: string): boolean {
   let seen = 0;
   for (let index = 0; index < rawHeaders.length; index += 2) {

@@ -1,3 +1,8 @@
+/**
+ * Limits how many expensive requests, such as large listings and archives, run at a time. The rest wait in a bounded
+ * queue.
+ */
+
 import type { ServerResponse } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
 import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
@@ -9,22 +14,22 @@ interface Waiter {
 }
 
 export interface RequestQueueOptions {
-  /** The number of requests at a time, or a budget of which each request takes a part. */
+  /** The maximum number of concurrent requests, or a shared budget from which each request takes its `size`. */
   readonly concurrency: number | FairSharePool;
   readonly maxQueued: number;
 }
 
-/** The memory of a long answer with its compression, until it has left. */
+/** The memory that a large response and its compression need until it has been sent. */
 export const largeResponseBytes = 4 << 20;
 
 /**
- * Answers few expensive requests at a time. The others wait in the order of their arrival, except that an owner (a
- * client or an address) that has its share of the places comes after the others.
+ * Requests wait in arrival order, except that an owner (a client or an address) that has used up its share of the slots
+ * goes after the others.
  *
- *   enter ──► a place ──► the answer is made, and sent ──► the next one's
- *     │         ▲
- *     └► line ──┴ its client leaves: out of it
- *         └ full: 429
+ *   acquire ──► slot ──► response is built and sent ──► slot goes to the next request
+ *     │          ▲
+ *     └► queue ──┴ client disconnects: removed from the queue
+ *          └ full: 429
  */
 export class RequestQueue {
   readonly #slots: FairSharePool;
@@ -38,8 +43,8 @@ export class RequestQueue {
   }
 
   /**
-   * Resolves when the request may be answered; its place is free again once the answer has left this process.
-   * @throws {DepositoError} `too-many-requests`; `upload-aborted`: its client has gone.
+   * Resolves when the request has a slot. The slot is released when the response has been sent.
+   * @throws {DepositoError} `too-many-requests`; `upload-aborted`: the client has disconnected.
    */
   async acquire(owner: string, response: ServerResponse, size = 1): Promise<void> {
     if (response.destroyed) throw clientDisconnected();
@@ -53,7 +58,7 @@ export class RequestQueue {
 
   #wait(owner: string, response: ServerResponse, size: number): Promise<void> {
     if (!this.#queueSlots.tryAcquire(owner))
-      throw new DepositoError("too-many-requests", "too many such requests wait already");
+      throw new DepositoError("too-many-requests", "too many requests of this kind are already queued");
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const dequeue = (): void => {
       this.#waiters.delete(waiter);
@@ -83,11 +88,11 @@ export class RequestQueue {
   #admit(): void {
     for (const { owner, size, start } of this.#waiters)
       if (this.#slots.tryAcquire(owner, size)) start();
-      // Not enough is free for the first in line: smaller requests behind it must not take that away again and again.
+      // The head of the queue does not fit yet. Stop here, so that smaller requests behind it cannot starve it.
       else if (!this.#slots.has(owner)) break;
   }
 }
 
 function clientDisconnected(): DepositoError {
-  return new DepositoError("upload-aborted", "the client went away before its answer");
+  return new DepositoError("upload-aborted", "the client disconnected before the response was sent");
 }

@@ -1,15 +1,18 @@
-/** What a `Range` field asks of a file of known size. */
+/** Parses the HTTP `Range` header for partial downloads. */
+
+/** The bytes that a `Range` header selects from a file of known size. */
 export type ParsedRange =
   | { readonly type: "whole" }
   | { readonly type: "part"; readonly start: number; readonly end: number }
   | { readonly type: "unsatisfiable" };
 
-// `range-parser` answers 416 to a suffix longer than the file, and tells 5-2 and beyond-the-end alike.
+// The `range-parser` package is not used: it treats a suffix longer than the file as unsatisfiable (416), and does not
+// distinguish a reversed range (5-2) from one beyond the end.
 const singleRange = /^bytes[ \t]*=[ \t]*(?:(\d+)-(\d*)|-(\d+))[ \t]*$/i;
 
 /**
- * Reads a `Range` field (RFC 9110 §14.2) for a file of `sizeBytes`; `end` is exclusive. One range is served. Several,
- * other units and malformed ones, `5-2` too, are ignored as the RFC allows: the whole file is the answer.
+ * Parses a `Range` header (RFC 9110 §14.2) for a file of `sizeBytes`; `end` is exclusive. Only a single byte range is
+ * supported. Multiple ranges, other units and malformed ranges such as `5-2` select the whole file, as the RFC allows.
  */
 export function parseRange(value: string | undefined, sizeBytes: number): ParsedRange {
   const [, first, last, suffix] = singleRange.exec(value ?? "") ?? [];
@@ -22,7 +25,7 @@ export function parseRange(value: string | undefined, sizeBytes: number): Parsed
 }
 
 function partOf(sizeBytes: number, start: number, end: number): ParsedRange {
-  // Players and caches ask for `bytes=0-` before they know the size: that is all of an empty file.
+  // Players and caches request `bytes=0-` before they know the size, so that range must work for an empty file.
   if (sizeBytes === 0 && start === 0) return { type: "whole" };
   return start < sizeBytes ? { type: "part", start, end } : { type: "unsatisfiable" };
 }

@@ -1,3 +1,8 @@
+/**
+ * Evaluates conditional request headers (RFC 9110 §13) for both the HTTP API and S3. Conditions on reads are decided
+ * here. Conditions on writes are decided when the log entry is applied, so dates are converted to ETags first.
+ */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { Match } from "../../catalog/commands/command-types.ts";
@@ -10,22 +15,22 @@ import { parseHttpDate } from "./http-date.ts";
 
 /** The validators of a representation. */
 export interface Validators {
-  /** Strong tags with their quotes, each of which matches. */
+  /** Strong ETags, with their quotes. A condition may match any of them. */
   readonly tags: readonly string[];
-  /** When it last changed, in milliseconds. */
+  /** The time of the last change, in Unix milliseconds. */
   readonly changedMs: number;
-  /** `Last-Modified` of that change, as the protocol tells it. */
+  /** The `Last-Modified` value that the protocol reports for that change. */
   readonly modifiedMs: number;
 }
 
-/** The whole second of a change. S3 tells it, in lists too. */
+/** Rounds down to a full second. S3 reports modification times this way, in listings too. */
 export function floorToSecondMs(ms: number): number {
   return Math.floor(ms / 1000) * 1000;
 }
 
 /**
- * `Last-Modified` of a change in the HTTP API: the first whole second after it, so that the former version never has the
- * same one. No client is sent a date in the future (RFC 9110 §8.8.2.1).
+ * The HTTP API's `Last-Modified` for a change: the first full second after it, so that it always differs from the date
+ * sent for the previous version. No client is sent a date in the future (RFC 9110 §8.8.2.1).
  */
 export function lastModifiedMs(changedMs: number): number {
   return floorToSecondMs(changedMs) + 1000;
@@ -35,8 +40,8 @@ export type ReadVerdict = "send" | "not-modified" | "precondition-failed";
 
 /**
  * Evaluates a read's preconditions in the order of RFC 9110 §13.2.2.
- * @throws {DepositoError} `invalid-header`: a condition is malformed. Only `If-Modified-Since` is ignored then, because
- * the answer has the bytes all the same.
+ * @throws {DepositoError} `invalid-header`: a condition is malformed. Only a malformed `If-Modified-Since` is ignored,
+ * because sending the file anyway is harmless.
  */
 export function evaluateReadConditions(
   headers: IncomingHttpHeaders,
@@ -54,7 +59,9 @@ export function evaluateReadConditions(
   return modifiedSince !== undefined && validators.modifiedMs <= modifiedSince ? "not-modified" : "send";
 }
 
-/** @throws {DepositoError} `invalid-header`: it is no date, and a condition that is passed over would protect nothing. */
+/**
+ * @throws {DepositoError} `invalid-header`: the value is not a date. Ignoring it would leave the client unprotected.
+ */
 function unmodifiedSince(headers: IncomingHttpHeaders, nowMs: number): number | undefined {
   const field = headers["if-unmodified-since"];
   const date = parseHttpDate(field, nowMs);
@@ -62,7 +69,10 @@ function unmodifiedSince(headers: IncomingHttpHeaders, nowMs: number): number | 
   throw new DepositoError("invalid-header", "If-Unmodified-Since must be a date: Sun, 06 Nov 1994 08:49:37 GMT");
 }
 
-/** In the first second after a change readers are told the second that has begun, which must count later, too. */
+/**
+ * Compares full seconds. During the first second after a change, readers get the current second as `Last-Modified`, and
+ * that date must keep matching later.
+ */
 function isNewer(changedMs: number, since: number | undefined): boolean {
   return since !== undefined && floorToSecondMs(changedMs) > since;
 }
@@ -70,23 +80,24 @@ function isNewer(changedMs: number, since: number | undefined): boolean {
 /** The header fields that make a change conditional. */
 export const conditionHeaders = ["if-match", "if-none-match", "if-unmodified-since"] as const;
 
-/** No file has it, so the log refuses the change. */
+/** No file has this tag, so the change is refused when it is applied. */
 const unmatchableTag = '""';
 
 /** The file that a request changes. */
 export interface ConditionTarget {
   readonly grant: Grant;
   readonly name: FileName;
-  /** The tag that its condition is compared with. */
+  /** Returns the ETag that the request's condition is compared with. */
   readonly tagOf: (record: FileRecord) => string;
   readonly changedMs: (record: FileRecord) => number;
-  /** An earlier attempt of the request may have made the newer file itself, which the log knows. */
+  /** Whether an earlier attempt of this request may have written the newer file. Only the replicated log can tell. */
   readonly mayBeRetry: boolean;
 }
 
 /**
- * The same header fields with `If-Unmodified-Since` as a condition that the log can decide (RFC 9110 §13.1.4): the date
- * is compared with the present file, whose tag becomes `If-Match`, so that a newer file that comes in between counts.
+ * Returns the headers with `If-Unmodified-Since` (RFC 9110 §13.1.4) converted to a condition that can be decided when
+ * the log entry is applied. The date is checked against the current file, whose ETag then becomes `If-Match`, so a
+ * concurrent write still fails the condition.
  * @throws {DepositoError} `invalid-header`, `precondition-failed`, `no-quorum`
  */
 export async function resolveUnmodifiedSince(
@@ -102,11 +113,15 @@ export async function resolveUnmodifiedSince(
   });
   if (current === undefined) return { ...headers, "if-none-match": "*" };
   const hasChanged = isNewer(changedMs(current), since);
-  if (hasChanged && !mayBeRetry) throw new DepositoError("precondition-failed", "the file was changed since then");
+  if (hasChanged && !mayBeRetry)
+    throw new DepositoError("precondition-failed", "the file was modified after the given date");
   return { ...headers, "if-match": hasChanged ? unmatchableTag : tagOf(current) };
 }
 
-/** Whether a `Range` may be served: without `If-Range`, or when it is the strong tag; a date is a weak one (RFC 9110 §8.8.2.2). */
+/**
+ * Whether `Range` applies: `If-Range` is absent or equals the strong ETag. A date never matches, because it is a weak
+ * validator (RFC 9110 §8.8.2.2).
+ */
 export function allowsRange(headers: IncomingHttpHeaders, etag: string): boolean {
   const ifRange = headers["if-range"];
   return ifRange === undefined || ifRange === etag;

@@ -1,25 +1,28 @@
+/** Parses the ETag lists in `If-Match` and `If-None-Match` into the preconditions that the catalog evaluates. */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
 import type { Match, Preconditions } from "../../catalog/commands/command-types.ts";
 import { maxTagLength } from "../../catalog/model/limits.ts";
 import { stripContentType } from "./browser-display.ts";
 
-/** Of a whole condition. A header field cannot be longer, but JSON, XML and archives bring conditions too. */
+/**
+ * The maximum length of a whole condition. A header cannot be longer anyway, but conditions also arrive in JSON, XML
+ * and archives.
+ */
 export const maxConditionLength = maxTagLength;
 
-// Sticky, and no two runs of spaces are adjacent, so that any text costs one pass.
+// The pattern is sticky and has no adjacent runs of whitespace, so matching takes linear time.
 const listItem = /[ \t]*(?:(?:W\/)?("[\x21\x23-\x7e\x80-\xff]*")[ \t]*)?(?:,|$)/y;
 
 /**
- * What Apache's modules put behind a tag when they compress. nginx makes the tag weak instead. No tag that is made here is weak, and each names
- * its bytes exactly: so either still does, in `If-Match` too, which would never hold again if it were compared strictly (RFC 9110 §13.1.1).
+ * The suffix that Apache's modules append to an ETag when they compress a response; nginx makes the ETag weak instead.
+ * This server issues only strong ETags that identify their bytes exactly, so both altered forms still identify them.
+ * They are accepted in `If-Match` too, which would never match under strict comparison (RFC 9110 §13.1.1).
  */
 const encodingSuffix = /-(?:gzip|br|zstd)"$/;
 
-/**
- * The preconditions of a request that may change something; tags keep their quotes.
- * @throws {DepositoError} `invalid-header`
- */
+/** Parses the preconditions of a write request. Tags keep their quotes. @throws {DepositoError} `invalid-header` */
 export function parsePreconditions(headers: IncomingHttpHeaders): Preconditions {
   const [ifMatch, ifNoneMatch] = [parseIfMatch(headers["if-match"]), parseIfNoneMatch(headers["if-none-match"])];
   return { ifMatch: stripContentTypes(ifMatch), ifNoneMatch: stripContentTypes(ifNoneMatch) };
@@ -35,12 +38,12 @@ export function parseIfNoneMatch(value: string | undefined): Match | undefined {
   return parseMatch("If-None-Match", value);
 }
 
-/** Accepts also the tags of files as browsers are shown them. */
+/** Makes the ETags sent to browsers (see `displayTagOf`) usable in preconditions. */
 function stripContentTypes(match: Match | undefined): Match | undefined {
   return match?.type === "tags" ? { type: "tags", tags: match.tags.map(stripContentType) } : match;
 }
 
-/** Whether a tag that exists is named by `match`. */
+/** Whether `match` matches the ETag of an existing file. */
 export function matchesTag(match: Match, quoted: string): boolean {
   return match.type === "any" || match.tags.includes(quoted);
 }
@@ -48,7 +51,7 @@ export function matchesTag(match: Match, quoted: string): boolean {
 function parseMatch(field: string, value: string | undefined): Match | undefined {
   if (value === undefined) return undefined;
   if (value.length > maxConditionLength)
-    throw new DepositoError("invalid-header", `${field} may have ${maxConditionLength} characters at most`);
+    throw new DepositoError("invalid-header", `${field} must have at most ${maxConditionLength} characters`);
   if (value.trim() === "*") return { type: "any" };
   const tags = parseEntityTags(value);
   if (tags === undefined || tags.length === 0) {
@@ -60,7 +63,7 @@ function parseMatch(field: string, value: string | undefined): Match | undefined
   };
 }
 
-/** The tags of a list, empty members skipped (RFC 9110 §5.6.1); undefined when it is not one. */
+/** Parses a list of ETags, skipping empty members (RFC 9110 §5.6.1). Returns undefined if the list is malformed. */
 function parseEntityTags(value: string): readonly string[] | undefined {
   const tags: string[] = [];
   listItem.lastIndex = 0;

@@ -1,8 +1,10 @@
+/** Builds the response headers that describe a downloaded file, for both the HTTP API and S3. */
+
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { metadataHeadersOf } from "./file-metadata.ts";
 import { formatReprDigest } from "./repr-digest.ts";
 
-/** Header fields that S3 keeps with a file as they came. */
+/** Headers that an S3 upload stores verbatim with the file. */
 export const storedHeaders = {
   cacheControl: "Cache-Control",
   contentDisposition: "Content-Disposition",
@@ -13,13 +15,13 @@ export const storedHeaders = {
 
 const storedHeaderKeys = Object.keys(storedHeaders) as (keyof typeof storedHeaders)[];
 
-/** What a file says of itself to its readers, whichever protocol they speak. */
+/** The headers that every download of the file carries, in either protocol. */
 export function fileHeadersOf(record: FileRecord): Record<string, string | number> {
   return {
     "Accept-Ranges": "bytes",
     "Repr-Digest": formatReprDigest(record.blob.sha256),
     "Deposito-Version": record.version,
-    // Browsers must not guess another type than the deposited one.
+    // Browsers must use the stored content type instead of guessing one.
     "X-Content-Type-Options": "nosniff",
     ...metadataHeadersOf(record),
     ...storedHeadersOf(record),
@@ -34,12 +36,12 @@ export function storedHeadersOf({ attributes = {} }: Pick<FileRecord, "attribute
   return Object.fromEntries(entries);
 }
 
-/** Whether the file says anything to caches. */
+/** Whether the file has stored caching headers. */
 export function isCacheable({ attributes }: FileRecord): boolean {
   return attributes?.cacheControl !== undefined || attributes?.expires !== undefined;
 }
 
-/** What it says to them, also in a 304. */
+/** The file's stored caching headers, which a 304 carries too. */
 export function cacheHeadersOf({ attributes }: FileRecord): Readonly<Record<string, string>> {
   const { cacheControl, expires } = attributes ?? {};
   return {

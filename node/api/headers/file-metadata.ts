@@ -1,3 +1,8 @@
+/**
+ * Converts a file's client-supplied metadata (replica count, content type and record attributes) to and from JSON and
+ * HTTP headers. Used by both the HTTP API and S3.
+ */
+
 import { isUtf8 } from "node:buffer";
 import type { IncomingHttpHeaders } from "node:http";
 import { z } from "zod";
@@ -8,17 +13,14 @@ import { recordAttributes } from "../../catalog/model/attributes.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 
-// What a client says of a file, as all doors read and answer it: its count, its type, and the attributes that are in its record.
-
 type RecordAttribute = Exclude<MetadataField, "replicas" | "contentType">;
 
-/** Out of JSON. */
 export function metadataFromJson({ replicas, contentType, ...rest }: FileMetadataJson): FileMetadata {
   const attributes: Pick<FileAttributes, RecordAttribute> = rest;
   return { replicas, contentType, ...(Object.keys(attributes).length === 0 ? {} : { attributes }) };
 }
 
-/** The same for JSON. */
+/** The metadata fields of a record's JSON representation. */
 export function metadataJson(record: FileRecord): Pick<FileRecordJson, MetadataField> {
   const { contentType, replicas } = record;
   return { contentType, replicas, ...attributesJson(record) };
@@ -33,7 +35,7 @@ export function attributesJson({
 }
 
 /**
- * Out of texts, one for each. `labelOf` is how a refusal names it.
+ * Parses metadata from one string per field. `labelOf` returns the field's name for error messages.
  * @throws {DepositoError} `invalid-header`
  */
 export function metadataFromStrings(
@@ -52,12 +54,12 @@ export function metadataFromStrings(
   return metadataFromJson(Object.fromEntries(given));
 }
 
-/** All but `Content-Type`, whose absence each protocol takes in its own way. */
+/** All metadata headers except `Content-Type`, whose absence each protocol handles differently. */
 const metadataHeaders = metadataFields.flatMap((name) =>
   name === "contentType" ? [] : [[name, metadataHeaderNames[name]] as const],
 );
 
-/** By the names of the fields in lower case. */
+/** Keyed by lower-case header name. */
 export const metadataNameByHeader: Readonly<Record<string, MetadataField>> = Object.fromEntries(
   metadataHeaders.map(([name, field]) => [field.toLowerCase(), name]),
 );
@@ -66,7 +68,7 @@ export function isMetadataHeader(name: string): boolean {
   return Object.hasOwn(metadataNameByHeader, name);
 }
 
-/** For the OpenAPI document. */
+/** The schemas of the metadata headers, for the OpenAPI document. */
 export const metadataHeaderSchemas: Readonly<Record<string, z.ZodType>> = Object.fromEntries(
   metadataHeaders.map(([name, field]) => [
     field,
@@ -77,7 +79,7 @@ export const metadataHeaderSchemas: Readonly<Record<string, z.ZodType>> = Object
   ]),
 );
 
-/** Out of header fields in UTF-8. @throws {DepositoError} `invalid-header` */
+/** Parses metadata from request headers, whose values are UTF-8. @throws {DepositoError} `invalid-header` */
 export function metadataFromHeaders(headers: IncomingHttpHeaders, contentType?: string): FileMetadata {
   const textOf = (name: MetadataField) => {
     if (name === "contentType") return contentType;
@@ -87,10 +89,10 @@ export function metadataFromHeaders(headers: IncomingHttpHeaders, contentType?: 
   return metadataFromStrings(textOf, (name) => metadataHeaderNames[name]);
 }
 
-/** As header fields of an answer. */
+/** Formats a record's metadata as response headers. */
 export function metadataHeadersOf(record: FileRecord): Record<string, string | number> {
   const entries = Object.entries(metadataJson(record)) as [MetadataField, string | number][];
-  // A type is kept as the bytes of its field already.
+  // The content type is already stored as raw header bytes.
   const headerValueOf = (name: MetadataField, value: string | number) =>
     typeof value === "string" && name !== "contentType" ? encodeHeaderValue(value) : value;
   return Object.fromEntries(entries.map(([name, value]) => [metadataHeaderNames[name], headerValueOf(name, value)]));
@@ -100,7 +102,7 @@ function encodeHeaderValue(text: string): string {
   return Buffer.from(text).toString("latin1");
 }
 
-/** Each byte of a header field comes as a character. */
+/** Decodes a header value as UTF-8 if it is valid UTF-8. `node:http` delivers each byte as one Latin-1 character. */
 export function decodeHeaderValue(field: string): string {
   const bytes = Buffer.from(field, "latin1");
   return isUtf8(bytes) ? bytes.toString() : field;

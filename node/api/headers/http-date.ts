@@ -1,10 +1,12 @@
+/** Parses the dates in HTTP headers such as `If-Modified-Since`. */
+
 const months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 const day = "(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun)";
 const month = `(?<month>${months.join("|")})`;
 const time = "(?<hours>\\d\\d):(?<minutes>\\d\\d):(?<seconds>\\d\\d)";
-/** Only GMT is in the standard. Programs write the others, too: libs3, `date -R`. */
+/** The standard allows only GMT, but libs3 and `date -R` send the other forms. */
 const zone = "(?:GMT|UTC|(?<sign>[+-])(?<zoneHours>\\d\\d)(?<zoneMinutes>[0-5]\\d))";
-/** The present form, and two obsolete ones that must be understood too. */
+/** The current format, and two obsolete ones that recipients must also accept. */
 const formats = [
   new RegExp(`^${day}, (?<date>\\d\\d) ${month} (?<year>\\d{4}) ${time} ${zone}$`),
   new RegExp(`^(?:Mon|Tues|Wednes|Thurs|Fri|Satur|Sun)day, (?<date>\\d\\d)-${month}-(?<year>\\d\\d) ${time} ${zone}$`),
@@ -12,7 +14,7 @@ const formats = [
 ];
 const maxYearsAhead = 50;
 
-/** Milliseconds since 1970 of an HTTP date (RFC 9110 §5.6.7); undefined for anything else. */
+/** Parses an HTTP date (RFC 9110 §5.6.7) into Unix milliseconds. Returns undefined for anything else. */
 export function parseHttpDate(value: string | undefined, nowMs: number): number | undefined {
   if (value === undefined) return undefined;
   for (const format of formats) {
@@ -30,7 +32,7 @@ export function parseHttpDate(value: string | undefined, nowMs: number): number 
   return undefined;
 }
 
-/** A year of two digits is the latest one that ends with them and does not make the date more than 50 years from now. */
+/** Expands a two-digit year to the latest matching year that puts the date at most 50 years in the future. */
 function fullYear(lastDigits: number, msIn: (year: number) => number, nowMs: number): number {
   const latest = new Date(nowMs);
   latest.setUTCFullYear(latest.getUTCFullYear() + maxYearsAhead);

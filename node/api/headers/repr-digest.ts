@@ -1,14 +1,19 @@
+/**
+ * Parses the checksum headers of a request (`Repr-Digest`, `Content-Digest`, `Digest` and `Content-MD5`), and verifies
+ * the body against them as it streams in.
+ */
+
 import { createHash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { parseDictionary } from "structured-headers";
 import { DepositoError } from "../../base/errors.ts";
 import { parseSha256, type Sha256 } from "../../base/ids.ts";
 
-/** Of a body that is sent whole and without a coding both say the same. */
+/** These headers are equivalent for a body that is sent in full and without a content coding. */
 type DigestField = "Repr-Digest" | "Content-Digest" | "Digest";
 const member = /(?:^|,)[ \t]*([a-z\d*_.-]+)[ \t]*=[ \t]*:([^:]*):/g;
 
-/** What a request says of its body. */
+/** A digest that a request declares for its body. */
 export interface DeclaredDigest {
   readonly field: DigestField | "Content-MD5";
   readonly algorithm: string;
@@ -24,7 +29,7 @@ const hashes: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * The sha-256 of a digest field (RFC 9530); undefined when the field is missing or has other algorithms only.
+ * Returns the SHA-256 in a digest header (RFC 9530), or undefined if the header is absent or has only other algorithms.
  * @throws {DepositoError} `invalid-header`: not a dictionary, not 32 bytes, or two different digests.
  */
 export function parseReprDigest(value: string | undefined, field: DigestField = "Repr-Digest"): Sha256 | undefined {
@@ -34,8 +39,8 @@ export function parseReprDigest(value: string | undefined, field: DigestField = 
 }
 
 /**
- * All digests that a request states of its body, to be checked. @throws {DepositoError} `invalid-header`: malformed, or one that
- * nothing here would check
+ * Returns all digests that a request declares for its body.
+ * @throws {DepositoError} `invalid-header`: a header is malformed or has no supported algorithm
  */
 export function declaredDigests(headers: IncomingHttpHeaders): readonly DeclaredDigest[] {
   const { "content-md5": md5, "content-digest": contentDigest, "repr-digest": reprDigest, digest } = headers;
@@ -52,7 +57,10 @@ export function declaredDigests(headers: IncomingHttpHeaders): readonly Declared
   return [...digests, { field: "Content-MD5", algorithm: "md5", value }];
 }
 
-/** The same bytes, the last of them only once all digests were found right. @throws {DepositoError} `digest-mismatch` */
+/**
+ * Passes the bytes through, holding back the last chunk until all digests are verified.
+ * @throws {DepositoError} `digest-mismatch`
+ */
 export async function* verifyDigests(
   bytes: AsyncIterable<Uint8Array>,
   digests: readonly DeclaredDigest[],
@@ -66,11 +74,11 @@ export async function* verifyDigests(
   }
   for (const { field, algorithm, value, hash } of running)
     if (!hash.digest().equals(value))
-      throw new DepositoError("digest-mismatch", `${field}: the body does not have this ${algorithm}`);
+      throw new DepositoError("digest-mismatch", `${field}: the body does not match this ${algorithm} digest`);
   if (heldBack !== undefined) yield heldBack;
 }
 
-/** The field for bytes with this digest. */
+/** Formats a SHA-256 as a `Repr-Digest` value. */
 export function formatReprDigest(sha256: Sha256): string {
   return `sha-256=:${Buffer.from(sha256, "hex").toString("base64")}:`;
 }
@@ -80,11 +88,11 @@ function parseDigests(given: string | readonly string[] | undefined, field: Dige
   const text = String(given);
   const declared = [...parseDigestDictionary(text, field)];
   const supported = declared.filter(([algorithm]) => hashes.has(algorithm));
-  // A client that states several leaves the choice to the server.
+  // If a client sends several algorithms, the server may choose among them.
   if (supported.length === 0)
-    throw new DepositoError("invalid-header", `${field} must state a digest that is checked here, such as sha-256`);
+    throw new DepositoError("invalid-header", `${field} must use a supported algorithm, such as sha-256`);
   return supported.map(([algorithm, [digest]]) => {
-    // A structured dictionary lets the last of equal keys win; here that would hide a contradiction.
+    // In a structured dictionary the last duplicate key wins, which would hide conflicting digests.
     const same = Array.from(text.matchAll(member)).filter(([, name]) => name === algorithm);
     if (new Set(same.map(([, , value]) => value)).size > 1)
       throw new DepositoError("invalid-header", `${field} states two different ${algorithm} digests`);
@@ -99,7 +107,7 @@ function parseDigests(given: string | readonly string[] | undefined, field: Dige
   });
 }
 
-/** The older field has the same without colons, and in capitals (RFC 3230): `SHA-256=<base64>`. */
+/** Converts the legacy `Digest` syntax (RFC 3230), `SHA-256=<base64>`, to the current one: lower case, with colons. */
 function normalizeLegacyDigest(field: string): string {
   return field.replace(/([^=,\s]+)=([^,\s]*)/g, (_, algorithm: string, value: string) => {
     return `${algorithm.toLowerCase()}=:${value}:`;

@@ -1,3 +1,5 @@
+/** The route table of the HTTP API: collects every route from `routes/` into one list. */
+
 import { fileTag, recordTag } from "../../catalog/model/preconditions.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { AttemptLimit } from "../admission/attempt-limit.ts";
@@ -53,7 +55,7 @@ interface RoutesOptions {
   readonly authenticator: Pick<Authenticator, "authenticate">;
 }
 
-/** Every route of the API, the busiest first, as they are tried in this order. */
+/** Returns all routes. They are matched in this order, so the busiest come first. */
 export function apiRoutes(
   options: ApiOptions & PageOptions,
   metrics: HttpMetrics,

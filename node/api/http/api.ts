@@ -1,3 +1,8 @@
+/**
+ * The entry point of the HTTP API for clients and operators. It wires the routes, authentication and error handling
+ * into a server.
+ */
+
 import type { Server } from "node:http";
 import type { Express } from "express";
 import { DepositoError } from "../../base/errors.ts";
@@ -18,19 +23,19 @@ export interface Api {
   readonly app: Express;
   readonly routes: readonly Route[];
   readonly server: Server;
-  /** Ends the event streams, which otherwise keep the server from closing. */
+  /** Closes the event streams, which would otherwise keep the server from closing. */
   readonly closeStreams: () => void;
 }
 
 /**
- * The door for clients and operators.
+ * Creates the HTTP API.
  *
- *   socket ─► node:http parser ─► Requests ─► Express router ─► authenticate ─► route ─► Depot
- *               │ clientError       │ 403, 417, 429│ 404, 405        │ 401, 403     │ DepositoError
- *               ▼                   ▼              ▼                 ▼              ▼
- *            raw problem          ProblemHandler.answer: the one table of problems.ts
+ *   socket ─► node:http parser ─► RequestPipeline ─► Express router ─► authenticate ─► route ─► Service
+ *               │ clientError       │ 403, 417, 429    │ 404, 405        │ 401, 403     │ DepositoError
+ *               ▼                   ▼                  ▼                 ▼              ▼
+ *            raw problem          ProblemHandler.respond, using the table in problems/problems.ts
  *
- * The server does not listen yet. Close it with `server.close()`.
+ * The server is not listening yet. Close it with `server.close()`.
  */
 export function createApi(options: ApiOptions & PageOptions): Api {
   const metrics = options.httpMetrics ?? new HttpMetrics(options.metrics);

@@ -1,3 +1,7 @@
+/**
+ * Authenticates HTTP API requests: clients with HTTP Basic (RFC 7617), and operators with a Bearer token (RFC 6750).
+ */
+
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Request, Response } from "express";
@@ -13,7 +17,7 @@ import { idempotencyKeyOf } from "../headers/idempotency-key.ts";
 import type { ApiOptions } from "../options.ts";
 import type { AuthRule } from "./route.ts";
 
-/** The sender of a request, as far as the route's rule requires it. */
+/** The sender of a request. It is identified only if the route's `AuthRule` requires that. */
 export type Caller =
   | { readonly type: "anyone" }
   | { readonly type: "client"; readonly grant: Grant }
@@ -22,7 +26,10 @@ export type Caller =
 type Authorization = ({ readonly type: "basic" } & Credentials) | { readonly type: "bearer"; readonly token: string };
 
 const basicChallenge = 'Basic realm="deposito", charset="UTF-8"';
-/** The same for the scripts of a page, in a scheme that no browser knows: it would show its own login dialog over the page. */
+/**
+ * The challenge for requests from page scripts. Its scheme is unknown to browsers, so they do not show their own login
+ * dialog over the page.
+ */
 const scriptChallenge = `X-${basicChallenge}`;
 const bearerChallenge = 'Bearer realm="deposito"';
 const challenges: Readonly<Record<AuthRule, readonly string[]>> = {
@@ -32,15 +39,12 @@ const challenges: Readonly<Record<AuthRule, readonly string[]>> = {
   either: [basicChallenge, bearerChallenge],
 };
 
-/**
- * Authenticates clients (HTTP Basic, RFC 7617) and operators (Bearer, RFC 6750), once per request. Only wrong secrets count
- * towards the limit of an address: a right one is always accepted.
- */
+/** Only failed attempts count towards an address's rate limit. Valid credentials are always accepted. */
 export class Authenticator {
   readonly #depot: Pick<Service, "authenticate" | "authenticateOptimistically">;
   readonly #adminTokenHashes: readonly Buffer[];
   readonly #failures: AttemptLimit;
-  /** The last credentials of each connection, since most send the same ones with every request. */
+  /** Caches the parsed credentials of each connection, since most connections send the same ones with every request. */
   readonly #lastByConnection = new WeakMap<Socket, { readonly field: string; readonly authorization: Authorization }>();
 
   constructor({
@@ -57,10 +61,10 @@ export class Authenticator {
   }
 
   /**
-   * `replacesSecret`: the former secret is also accepted with the `Idempotency-Key` that replaced it, because that answer may
-   * have been lost.
-   * @throws {DepositoError} `unauthenticated`, with `WWW-Authenticate`; `forbidden`: valid credentials of the wrong kind;
-   * `too-many-requests`: wrong ones again, from an address that sent too many; `no-quorum`.
+   * Authenticates a request according to `rule`. With `replacesSecret`, the previous secret is also accepted together
+   * with the `Idempotency-Key` that replaced it, because the response with the new secret may have been lost.
+   * @throws {DepositoError} `unauthenticated`, with `WWW-Authenticate`; `forbidden`: valid credentials of the wrong
+   * kind; `too-many-requests`: wrong credentials from an address that is over its limit; `no-quorum`.
    */
   async authenticate(request: Request, response: Response, rule: AuthRule, replacesSecret = false): Promise<Caller> {
     if (rule === "none") return { type: "anyone" };
@@ -84,7 +88,10 @@ export class Authenticator {
     }
   }
 
-  /** For routes that begin before the credentials are confirmed. @throws {DepositoError} the same, also from `confirm`. */
+  /**
+   * Authenticates optimistically, for routes that start work before the credentials are confirmed.
+   * @throws {DepositoError} the same errors as `authenticate`; `confirm` throws them too.
+   */
   async authenticateAhead(request: Request, response: Response): Promise<OptimisticGrant> {
     try {
       const authorization = this.#authorizationOf(request);
@@ -102,7 +109,7 @@ export class Authenticator {
     }
   }
 
-  /** `key`: of a request that may have replaced the secret before. */
+  /** `key` is the idempotency key of a request whose earlier attempt may already have replaced the secret. */
   async #authenticateClient(credentials: Credentials, key: string | undefined): Promise<Grant> {
     try {
       return await this.#depot.authenticate(credentials);
@@ -113,7 +120,7 @@ export class Authenticator {
     }
   }
 
-  /** Counts a failure against its address, sets the header fields that help, and returns the error to throw. */
+  /** Counts a failure against the request's address, sets `WWW-Authenticate`, and returns the error to throw. */
   async #handleFailure(error: unknown, request: Request, response: Response, rule: AuthRule): Promise<unknown> {
     if (!hasCode(error, "unauthenticated")) return error;
     await this.#failures.count(request, response);
@@ -143,11 +150,11 @@ export class Authenticator {
   #verifyOperator(token: string): void {
     const hash = sha256(token);
     if (this.#adminTokenHashes.some((known) => timingSafeEqual(hash, known))) return;
-    throw new DepositoError("unauthenticated", "the Bearer token is not the operators'");
+    throw new DepositoError("unauthenticated", "the Bearer token is not the admin token");
   }
 }
 
-/** The client's credentials, as they came with an authenticated request. */
+/** Returns the client credentials of an already authenticated request. */
 export function credentialsOf({ headers }: Request): Credentials {
   const authorization = parseAuthorization(headers.authorization ?? "");
   invariant(authorization.type === "basic", () => "a client was authenticated with a token");
@@ -155,7 +162,7 @@ export function credentialsOf({ headers }: Request): Credentials {
 }
 
 const basic = /^basic +([A-Za-z0-9+/]+={0,2})$/i;
-// RFC 6750 allows no spaces in it, but the configuration allows any phrase.
+// RFC 6750 forbids spaces in a token, but the configuration allows any passphrase.
 const bearer = /^bearer +([\x21-\x7e][\x20-\x7e]*)$/i;
 
 /** @throws {DepositoError} `unauthenticated`: malformed. */

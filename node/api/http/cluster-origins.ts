@@ -1,13 +1,15 @@
+/** Works out the browser origins of the other nodes in the cluster, so that the web console can fail over to them. */
+
 import { baseUrlOf } from "../../base/addresses.ts";
 import type { ApiOptions } from "../options.ts";
 
-/** What is known of the group; nothing while the node starts. */
+/** The known cluster members. `endpoints` is absent while the node is starting. */
 export type ClusterEndpoints = Pick<ApiOptions, "self"> & Partial<Pick<ApiOptions, "endpoints">>;
 
 /**
- * The origins of the other nodes' consoles, for a browser that reached this node as `host`, a `Host` field. Nodes at the
- * same address have the same name there. Behind a proxy, where the port is not this node's own, the others' addresses
- * would not help, and are not told to strangers.
+ * Returns the origins of the other nodes' consoles, for a browser that sent `host` as its `Host` header. Nodes that
+ * share this node's address get the host name that the browser used. Behind a proxy (the port is not this node's own)
+ * the result is empty: the internal addresses would be useless, and should not be revealed.
  */
 export function clusterOrigins({ self, endpoints }: ClusterEndpoints, host: string | undefined): readonly string[] {
   const nodes = endpoints?.() ?? [];

@@ -1,3 +1,5 @@
+/** The CORS policy of the HTTP API (WHATWG Fetch §3.3), and its protection against cross-site request forgery. */
+
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
 import type { ApiResponse } from "../exchange.ts";
@@ -7,32 +9,32 @@ import { type ClusterEndpoints, clusterOrigins } from "./cluster-origins.ts";
 type RequestHead = Pick<IncomingMessage, "method" | "headers">;
 
 /**
- * What pages of other sites may do here (WHATWG Fetch §3.3). A browser adds its stored credentials to the requests of
- * any page, so pages of origins that are not allowed may change nothing. The consoles of the group's other nodes may: they
- * go on here when their node is gone. Other programs send no origin, and are not affected.
+ * A browser attaches its stored credentials to requests from any page, so writes from origins that are not allowed are
+ * refused. The consoles of the other cluster nodes are allowed, because they fail over to this node when theirs is
+ * down. Programs other than browsers send no origin and are not affected.
  */
 export class CorsPolicy {
   readonly #origins: ReadonlySet<string>;
   readonly #allowsAnyOrigin: boolean;
   readonly #cluster: ClusterEndpoints;
 
-  /** `allowed`: as the configuration has them, origins, or `*` for all. */
+  /** `allowed` lists the configured origins; `*` allows all. */
   constructor(allowed: readonly string[], cluster: ClusterEndpoints) {
     this.#cluster = cluster;
     this.#origins = new Set(allowed);
     this.#allowsAnyOrigin = this.#origins.has("*");
   }
 
-  /** Sets the header fields that tell the browser what a page of another origin may send and read. */
+  /** Sets the CORS response headers. */
   setHeaders({ method, headers }: RequestHead, response: ApiResponse): void {
     const { origin } = headers;
     let allowed = "*";
     if (!this.#allowsAnyOrigin) {
-      varyBy(response, "Origin"); // a browser may keep the answer, and give it to another page later
+      varyBy(response, "Origin"); // a browser may cache the response and reuse it for another page
       if (origin === undefined || !this.#isAllowed(origin, headers)) return;
       allowed = origin;
     }
-    // Never with the browser's stored credentials: pages send their own in header fields.
+    // The browser's stored credentials are never allowed: a page must send its own in a header.
     response.setHeader("Access-Control-Allow-Origin", allowed);
     response.setHeader("Access-Control-Expose-Headers", "*");
     if (method !== "OPTIONS" || headers["access-control-request-method"] === undefined) return;
@@ -41,7 +43,7 @@ export class CorsPolicy {
     response.setHeader("Access-Control-Max-Age", "7200");
   }
 
-  /** The refusal of a change because of its origin; undefined if that is allowed. */
+  /** Returns an error if the request is a write from an origin that is not allowed. */
   checkOrigin(request: RequestHead): DepositoError | undefined {
     const { method = "", headers } = request;
     const { origin } = headers;
@@ -50,7 +52,7 @@ export class CorsPolicy {
     if (this.#allowsAnyOrigin && !mayBeForged(request)) return undefined;
     return new DepositoError(
       "forbidden",
-      `a page of ${origin ?? "another site"} may change nothing here, unless the configuration's corsOrigins name it`,
+      `a page from ${origin ?? "another site"} may not make changes here unless corsOrigins in the configuration lists its origin`,
     );
   }
 
@@ -61,12 +63,15 @@ export class CorsPolicy {
 
 const safeMethods: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 
-/** Whether a page of another origin sent it, by fields that no page can set without a preflight. */
+/**
+ * Whether a page from another origin sent the request. Relies only on headers that a page cannot set without a
+ * preflight.
+ */
 function isCrossOrigin(headers: IncomingHttpHeaders): boolean {
   const { origin, host, "sec-fetch-site": site, "x-forwarded-host": forwarded } = headers;
   if (typeof site === "string") return site !== "same-origin" && site !== "none";
   if (origin === undefined) return false;
-  // Browsers send the field above over HTTPS only, and a proxy may use another host name than the page.
+  // Browsers send `Sec-Fetch-Site` only over HTTPS, and a proxy may use a different host name than the page.
   if (requiresPreflight(headers)) return false;
   const hosts = [host ?? "", ...String(forwarded ?? "").split(",")].map(withoutPort);
   return !hosts.includes(withoutPort(origin.replace(/^https?:\/\//, "")));
@@ -81,15 +86,15 @@ function withoutPort(host: string): string {
 }
 
 /**
- * Whether a browser may have sent it without a preflight and with its stored credentials: only what a form can send.
- * Everything else goes to `*` with the page's own credentials only.
+ * Whether a browser could have sent the request with its stored credentials and without a preflight, as an HTML form
+ * can. Under `*`, any other request carries only credentials that the page itself supplied.
  */
 function mayBeForged({ method, headers }: RequestHead): boolean {
   const { authorization = "", "content-type": type = "text/plain" } = headers;
   return method === "POST" && /^basic /i.test(authorization) && formTypes.test(type) && !requiresPreflight(headers);
 }
 
-/** Has a field that a browser sends for a page of another site only after this node agreed (a preflight). */
+/** Whether the request has a header that a browser sends cross-origin only after a successful preflight. */
 function requiresPreflight(headers: IncomingHttpHeaders): boolean {
   return ["idempotency-key", "tus-resumable", "x-requested-with"].some((name) => name in headers);
 }

@@ -1,3 +1,8 @@
+/**
+ * Manages the open server-sent event streams (`text/event-stream`, WHATWG HTML §9.2): per-client limits, keep-alives
+ * and periodic credential checks.
+ */
+
 import type { ServerResponse } from "node:http";
 import { type Clock, repeatEvery } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
@@ -7,35 +12,32 @@ import type { Exchange } from "../exchange.ts";
 import { startResponse } from "../response.ts";
 
 const keepAliveMs = 15_000;
-/** The most bytes that a client may leave unread, besides those in the socket buffers. */
+/** The maximum number of bytes that a client may leave unread, beyond the socket buffers. */
 const maxUnreadBytes = 64 * 1024;
 /** How often the clients' credentials are checked again. */
 const recheckIntervalMs = 1000;
 /** The time after which clients reconnect. */
 const retryMs = 1000;
 
-/** One event as it is sent; `data` becomes one line of JSON. */
+/** One event; `data` is sent as one line of JSON. */
 export interface ServerSentEvent {
   readonly event: string;
   readonly data: unknown;
 }
 
-/**
- * The open event streams (text/event-stream, WHATWG HTML §9.2). A client that does not read is disconnected: when it
- * returns, it begins with the present state.
- */
+/** A client that stops reading is disconnected. When it reconnects, its stream starts from the current state. */
 export class EventStreams {
   readonly #open = new Set<ServerResponse>();
   readonly #slots: FairSharePool;
 
-  /** @param max of clients; operators have as many as they want. */
+  /** @param max The maximum number of client streams. Operators' streams are not limited. */
   constructor(max: number) {
     this.#slots = new FairSharePool(max);
   }
 
   /**
-   * Streams the events of `subscribe`, which returns how to stop it, until either side ends, or `isAuthorized` returns false.
-   * `client` is undefined for an operator.
+   * Streams events until either side closes or `isAuthorized` returns false. `subscribe` returns a function that
+   * unsubscribes. `client` is undefined for an operator.
    * @throws {DepositoError} `too-many-requests`
    */
   serve(
@@ -43,11 +45,11 @@ export class EventStreams {
     { client, isAuthorized }: { readonly client: ClientId | undefined; readonly isAuthorized: () => boolean },
     subscribe: (emit: (event: ServerSentEvent) => void) => () => void,
   ): void {
-    // Closed while the credentials were checked: there will be no `close` event.
+    // The connection closed during authentication, so no `close` event will follow.
     if (response.destroyed) return;
     if (client !== undefined) {
       if (!this.#slots.tryAcquire(client))
-        throw new DepositoError("too-many-requests", "this client's share of the event streams of this node is open");
+        throw new DepositoError("too-many-requests", "this client has too many event streams open on this node");
       response.once("close", () => this.#slots.release(client));
     }
     startResponse(response, 200, headers);
@@ -81,7 +83,7 @@ const headers = {
   "Content-Security-Policy": "default-src 'none'; frame-ancestors 'none'",
   "Content-Type": "text/event-stream; charset=utf-8",
   "Referrer-Policy": "no-referrer",
-  // Proxies must pass each event on as it comes.
+  // Proxies must forward each event immediately.
   "X-Accel-Buffering": "no",
   "X-Content-Type-Options": "nosniff",
 };

@@ -1,3 +1,5 @@
+/** Plugs the HTTP API into `RequestPipeline`: Express does the routing, and errors become problem documents. */
+
 import type { Express, Request } from "express";
 import { DepositoError } from "../../base/errors.ts";
 import type { Protocol } from "../admission/request-pipeline.ts";
@@ -13,13 +15,12 @@ export interface HttpProtocolOptions extends ClusterEndpoints {
   readonly authenticator: Pick<Authenticator, "authenticate">;
   readonly config: Pick<ApiConfig, "corsOrigins">;
   readonly problems: ProblemHandler;
-  /** The answer where no route is. */
+  /** Creates the error for a request that matches no route. */
   readonly noRoute: () => DepositoError;
 }
 
 const healthPath = /^\/(?:livez|readyz|metrics)$/;
 
-/** The HTTP API: problem documents, and Express, which finds the route. */
 export function httpProtocol(options: HttpProtocolOptions): Protocol {
   const { app, authenticator, config, problems, noRoute } = options;
   const cors = new CorsPolicy(config.corsOrigins ?? [], options);
@@ -31,10 +32,10 @@ export function httpProtocol(options: HttpProtocolOptions): Protocol {
     isHealthCheck: ({ target }) => healthPath.test(target.path),
     admitOverLimit: async ({ request, response }) => {
       if (!isBearer(request))
-        throw new DepositoError("too-many-requests", "this address has its share of this node's requests under way");
+        throw new DepositoError("too-many-requests", "this address has too many requests in flight on this node");
       await authenticator.authenticate(request, response, "operator");
     },
-    // Its last handler is reached by requests for no route, and by those whose path Express cannot parse at all.
+    // The final callback runs for requests that match no route, and for paths that Express cannot parse.
     serve: ({ request, response }) =>
       app(request, response, (error?: unknown) => problems.respond(error ?? noRoute(), request, response)),
     refuse: (error, { request, response }) => problems.respond(error, request, response),
@@ -45,8 +46,11 @@ function isBearer({ headers }: Request): boolean {
   return /^bearer /i.test(headers.authorization ?? "");
 }
 
-/** The form's envelope would be stored around the file, or taken for JSON. */
+/** Refuses multipart forms, whose envelope would be stored as part of the file or parsed as JSON. */
 function checkNotMultipartForm({ headers }: Request): DepositoError | undefined {
   if (!/^multipart\/form-data\b/i.test(headers["content-type"] ?? "")) return undefined;
-  return new DepositoError("unsupported-media-type", "no form is taken: send the file itself, as curl -T FILE does");
+  return new DepositoError(
+    "unsupported-media-type",
+    "multipart forms are not supported: send the file itself, as curl -T FILE does",
+  );
 }

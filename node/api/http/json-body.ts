@@ -1,3 +1,5 @@
+/** Reads the JSON body of an HTTP API request, with size and time limits, and validates it against a zod schema. */
+
 import type { z } from "zod";
 import { DepositoError } from "../../base/errors.ts";
 import type { Exchange } from "../exchange.ts";
@@ -8,28 +10,28 @@ import { describeIssues, plainMessages } from "./validation.ts";
 const defaultMaxBytes = 64 * 1024;
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
-/** The problems of routes that read a JSON body. */
+/** The problems that any route with a JSON body can return. */
 export const bodyProblems = ["invalid-body", "unsupported-media-type", "upload-timeout"] as const;
 
-/** A required body, for the OpenAPI document. */
+/** Describes a required JSON body for the OpenAPI document. */
 export function jsonBody(schema: z.ZodType) {
   return { required: true, content: { "application/json": { schema } } };
 }
 
 /** How a route reads its JSON body. */
 interface JsonBodyOptions {
-  /** The time limit for the whole body, so that a slow client cannot keep its place for ever. */
+  /** The deadline for the whole body, so that a slow client cannot hold its slot forever. */
   readonly uploadIdleMs: number;
   /** Whether a missing body counts as `{}`. */
   readonly isOptional?: boolean;
-  /** Left out: 64 KiB. */
+  /** 64 KiB by default. */
   readonly maxBytes?: number;
 }
 
 /**
  * Reads and validates a JSON body.
- * @throws {DepositoError} `unsupported-media-type`; `invalid-body`: too long, not JSON, or the member that the detail names;
- * `upload-timeout`, `upload-aborted`.
+ * @throws {DepositoError} `unsupported-media-type`; `invalid-body`: too large, not JSON, or with an invalid field,
+ * which the detail names; `upload-timeout`, `upload-aborted`.
  */
 export async function readJson<T>(exchange: Exchange, schema: z.ZodType<T>, options: JsonBodyOptions): Promise<T> {
   const { request } = exchange;
@@ -44,7 +46,7 @@ export async function readJson<T>(exchange: Exchange, schema: z.ZodType<T>, opti
   return validate(schema, parse(await readWithDeadline(exchange, options)));
 }
 
-/** @throws {DepositoError} `unsupported-media-type`, because bodies are never decoded. */
+/** Refuses a `Content-Encoding`, because bodies are never decoded. @throws {DepositoError} `unsupported-media-type` */
 export function refuseContentCoding({ request }: Exchange): void {
   const coding = request.headers["content-encoding"];
   if (coding === undefined || coding.toLowerCase() === "identity") return;
@@ -68,7 +70,7 @@ async function readWithDeadline(
 
 async function readAll({ request, response, clock }: Exchange, idleMs: number, maxBytes: number): Promise<Buffer> {
   const tooLarge = (): DepositoError =>
-    new DepositoError("invalid-body", `a JSON body may have ${maxBytes} bytes at most here`);
+    new DepositoError("invalid-body", `the JSON body must not exceed ${maxBytes} bytes`);
   if (Number(request.headers["content-length"] ?? 0) > maxBytes) throw tooLarge();
   const chunks: Uint8Array[] = [];
   const { access } = response.locals;
@@ -84,7 +86,7 @@ function parse(bytes: Buffer): unknown {
   try {
     return JSON.parse(utf8.decode(bytes));
   } catch (cause) {
-    throw new DepositoError("invalid-body", "the body is not JSON in UTF-8", { cause });
+    throw new DepositoError("invalid-body", "the body is not valid UTF-8 JSON", { cause });
   }
 }
 

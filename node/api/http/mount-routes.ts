@@ -1,3 +1,8 @@
+/**
+ * Mounts the HTTP API's routes on an Express app. Before a route's handler runs, the request's query and conditional
+ * headers are checked, and its sender is authenticated and admitted.
+ */
+
 import express from "express";
 import { DepositoError } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -22,7 +27,7 @@ export interface MountOptions {
   readonly throttle: EventLoopThrottle;
 }
 
-/** Mounts the routes; other requests are answered 405 with `Allow`, or 404. */
+/** A request that matches no route gets 404, or 405 with `Allow` if only its method is wrong. */
 export function mountRoutes(routes: readonly Route[], options: MountOptions): express.Express {
   const { clock, problems, throttle } = options;
   const app = express();
@@ -48,7 +53,7 @@ export function mountRoutes(routes: readonly Route[], options: MountOptions): ex
 
 async function handle(route: Route, { authenticator, access, clock }: MountOptions, exchange: Exchange): Promise<void> {
   const { request, response } = exchange;
-  // A client's other changes bring bytes, or pass the read barrier, which takes longer.
+  // A client's other writes need no such wait: they first read a body or pass the read barrier, which takes longer.
   const isFast = route.auth === "client" ? route.method === "delete" : route.method !== "get";
   if (isFast) await waitForCloseEvents(clock);
   if (response.destroyed) return;
@@ -64,26 +69,30 @@ async function handle(route: Route, { authenticator, access, clock }: MountOptio
   const caller = await authenticator.authenticate(request, response, route.auth, "replacesSecret" in route);
   if (caller.type === "operator") response.locals.requester = { operator: true };
   await access.throttleAfterBarrier();
-  // The client has left, perhaps long ago if this node was paused, and may have asked another node: a change would come
-  // too late.
+  // The client has disconnected, perhaps long ago if this node was paused, and may have retried on another node.
+  // Applying the change now would be too late.
   if (response.destroyed) return;
   const grant = caller.type === "client" ? caller.grant : undefined;
   if (grant !== undefined) access.admit(grant, response, reauthenticate);
   if (route.auth !== "client") return route.handle(exchange, grant);
-  invariant(grant !== undefined, () => `${route.path} was opened to ${caller.type}`);
+  invariant(grant !== undefined, () => `${route.path} requires a client, but admitted ${caller.type}`);
   return route.handle(exchange, grant);
 }
 
-/** A condition that is passed over would protect nothing. @throws {DepositoError} `invalid-header` */
+/**
+ * Refuses conditional headers, because ignoring them would leave the client unprotected.
+ * @throws {DepositoError} `invalid-header`
+ */
 function refuseConditions({ headers }: express.Request): void {
   const field = conditionHeaders.find((name) => headers[name] !== undefined);
   if (field !== undefined)
-    throw new DepositoError("invalid-header", `${field} cannot be decided for this request: leave it out`);
+    throw new DepositoError("invalid-header", `${field} is not supported for this request: remove it`);
 }
 
 /**
- * After a pause the process sees the request first, and only in the next turn of the event loop that its client has
- * left, perhaps long ago. The change may have been made through another node since, and undone.
+ * Lets pending disconnects surface before a write starts. After a pause, the process sees a request one event loop tick
+ * before it sees that the client disconnected, perhaps long ago. Since then, the change may have been made through
+ * another node and undone again.
  */
 async function waitForCloseEvents(clock: ApiOptions["clock"]): Promise<void> {
   for (let ticks = 0; ticks < 2; ticks++) await new Promise<void>((resolve) => clock.defer(resolve));
@@ -92,7 +101,7 @@ async function waitForCloseEvents(clock: ApiOptions["clock"]): Promise<void> {
 function refuseMethod(allow: string, exchange: Exchange): void {
   if (exchange.request.method === "OPTIONS") return sendEmpty(exchange, 204, { Allow: allow });
   exchange.response.setHeader("Allow", allow);
-  throw new DepositoError("method-not-allowed", `this route knows ${allow}`);
+  throw new DepositoError("method-not-allowed", `this route supports only ${allow}`);
 }
 
 function allowedMethods(pathRoutes: readonly Route[]): string {
@@ -103,8 +112,8 @@ function allowedMethods(pathRoutes: readonly Route[]): string {
 }
 
 /**
- * A `{name}` at the end becomes a prefix without a capturing group, so that Express neither decodes nor splits it; other
- * parameters become Express's own.
+ * Converts an OpenAPI path to an Express path. A trailing `{name}` becomes a prefix match without a capturing group, so
+ * that Express neither decodes nor splits the file name. Other parameters become Express parameters.
  */
 function expressPath(path: string): string | RegExp {
   if (path.endsWith("/{name}")) return new RegExp(`^${path.slice(0, -"{name}".length)}`);

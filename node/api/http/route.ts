@@ -1,3 +1,8 @@
+/**
+ * Defines `Route`, the type of every endpoint in `routes/`: its method, path, authentication rule, OpenAPI description
+ * and handler.
+ */
+
 import type { RouteConfig } from "@asteasolutions/zod-to-openapi";
 import type { Grant } from "../../service/request/grant.ts";
 import type { OptimisticGrant } from "../../service/types.ts";
@@ -13,31 +18,37 @@ export interface RouteDoc {
   /** Without a query schema, a route below `/v1` refuses any query. */
   readonly request?: NonNullable<RouteConfig["request"]>;
   readonly responses: RouteConfig["responses"];
-  /** Problems besides those of its path, its authentication rule and its JSON body. */
+  /** Problems in addition to those implied by the route's path, authentication rule and JSON body. */
   readonly problems?: readonly ProblemCode[];
 }
 
 interface RouteBase {
   readonly method: "get" | "head" | "put" | "patch" | "post" | "delete" | "options";
-  /** As in the OpenAPI document: `{parameter}` stands for a part of the path; `{name}` at the end takes all the rest, raw. */
+  /** The path in OpenAPI syntax. `{parameter}` matches one segment; a trailing `{name}` matches the rest, undecoded. */
   readonly path: string;
   readonly doc: RouteDoc;
-  /** It decides the conditions of its request, or refuses them itself; see `refusesConditions`. */
+  /** Set if the handler evaluates or refuses conditional headers itself; see `refusesConditions`. */
   readonly readsConditions?: true;
 }
 
-/** One method of one path: who may use it, what it is documented as, and what it does. */
+/** One method of one path. */
 export type Route = RouteBase &
   (
     | {
         readonly auth: "client";
-        /** It replaces the secret, and is answered again with the former one and the same key. */
+        /**
+         * Set if the route replaces the client's secret. A retry may then use the previous secret with the same
+         * idempotency key.
+         */
         readonly replacesSecret?: true;
         readonly handle: (exchange: Exchange, grant: Grant) => Promise<void>;
       }
-    /** Works while the credentials are still being confirmed, and awaits that before it answers. */
+    /**
+     * The handler starts while the credentials are still being confirmed, and awaits the confirmation before it
+     * responds.
+     */
     | { readonly auth: "client"; readonly handleAhead: (exchange: Exchange, ahead: OptimisticGrant) => Promise<void> }
-    /** Undefined for an operator. */
+    /** `grant` is undefined for an operator. */
     | {
         readonly auth: "either";
         readonly handle: (exchange: Exchange, grant: Grant | undefined) => Promise<void> | void;
@@ -45,7 +56,10 @@ export type Route = RouteBase &
     | { readonly auth: "none" | "operator"; readonly handle: (exchange: Exchange) => Promise<void> | void }
   );
 
-/** Changes refuse the conditions that they do not read, except those of clients and nodes, which released versions take with any. */
+/**
+ * Whether a route refuses conditional headers. Writes that do not evaluate them refuse them, except under `/v1/clients`
+ * and `/v1/cluster`, where released versions accept and ignore them.
+ */
 export function refusesConditions({ method, path, readsConditions }: Route): boolean {
   const isChange = method !== "get" && method !== "head" && method !== "options";
   return isChange && readsConditions !== true && !path.startsWith("/v1/clients") && !path.startsWith("/v1/cluster");

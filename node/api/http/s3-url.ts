@@ -1,13 +1,16 @@
+/** Works out the S3 endpoint URL that the HTTP API advertises to clients. */
+
 import { baseUrlOf, isWildcardAddress } from "../../base/addresses.ts";
 import type { ApiOptions } from "../options.ts";
 
-/** What is known of this node's S3; nothing while the node starts. */
+/** The optional fields are absent while the node is starting. */
 export type S3UrlOptions = Pick<ApiOptions, "self"> &
   Partial<Pick<ApiOptions, "config" | "s3" | "endpoints" | "certificate">>;
 
 /**
- * Where S3 answers: as configured, or else under the name by which a client reached this node as `host`, a `Host` field, unless S3 has an address
- * of its own. Null where it does not.
+ * Returns the configured S3 URL, if there is one. Otherwise builds a URL from the S3 port and the client's `Host`
+ * header (`host`), or from S3's own address if that differs from the API's. Returns null if this node does not serve
+ * S3.
  */
 export function s3Url(
   { config, s3, self, endpoints, certificate }: S3UrlOptions,

@@ -1,3 +1,8 @@
+/**
+ * A minimal server for the API port while the node is starting, which can take long if it waits for other nodes. It
+ * serves health checks, metrics and the console, and refuses other requests with the reasons why the node is not ready.
+ */
+
 import type { Server } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
 import { ClientAccess } from "../admission/client-access.ts";
@@ -15,17 +20,14 @@ import { problemPageRoutes } from "./routes/system/problem-pages.ts";
 
 export interface StartupServerOptions
   extends Pick<ApiOptions, "self" | "config" | "metrics" | "logger" | "clock" | "limits" | "onFatal" | "certificate"> {
-  /** Why the node does not serve yet; at least one reason. */
+  /** Why the node is not ready yet; at least one reason. */
   readonly reasons: () => readonly string[];
 }
 
-/**
- * Serves the API port while the node starts, which may take long if it waits for others: health, metrics and the
- * console; all other requests are answered with the reasons why it is not ready. It does not listen yet.
- */
+/** Returns a server that is not listening yet. */
 export function createStartupServer(options: StartupServerOptions & PageOptions): Server {
   const { reasons } = options;
-  const notReady = () => new DepositoError("no-quorum", `this node does not serve yet: ${reasons().join("; ")}`);
+  const notReady = () => new DepositoError("no-quorum", `this node is still starting: ${reasons().join("; ")}`);
   const problems = new ProblemHandler(options);
   // Credentials cannot be checked without a catalog, and none of these routes needs any.
   const refuse = () => Promise.reject(notReady());

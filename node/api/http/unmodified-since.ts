@@ -1,3 +1,8 @@
+/**
+ * Adds `If-Unmodified-Since` support to a write route of the HTTP API, by converting the date to an ETag condition
+ * before the handler runs.
+ */
+
 import { modifiedAtOf } from "../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import type { Grant } from "../../service/request/grant.ts";
@@ -6,17 +11,18 @@ import { resolveUnmodifiedSince } from "../headers/conditions.ts";
 import type { ApiOptions } from "../options.ts";
 import type { Route } from "./route.ts";
 
-/** The field's description in the OpenAPI document. */
-export const unmodifiedSinceDescription = "An HTTP date, such as Last-Modified: only if the file is no newer";
+/** The header's description in the OpenAPI document. */
+export const unmodifiedSinceDescription =
+  "An HTTP date, such as Last-Modified: apply the request only if the file has not been modified since";
 
-/** The same route, which also honours `If-Unmodified-Since`. */
+/** Wraps `route`. `tagOf` returns the ETag that the route's conditions are compared with. */
 export function withUnmodifiedSince(
   options: Pick<ApiOptions, "service" | "clock">,
   route: Route,
   tagOf: (record: FileRecord) => string,
 ): Route {
   const prefix = route.path.slice(0, -"{name}".length);
-  // A record changes with every edit, a file only with what its readers get.
+  // A record changes with every edit; a file changes only when what its readers receive changes.
   const changedMs = (record: FileRecord) => (prefix === "/v1/records/" ? record.updatedAt : modifiedAtOf(record));
   const resolveCondition = async (exchange: Exchange, grant: Grant): Promise<void> => {
     const { request } = exchange;

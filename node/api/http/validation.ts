@@ -1,3 +1,8 @@
+/**
+ * Validates query parameters against zod schemas, and turns validation errors in queries and JSON bodies into readable
+ * messages.
+ */
+
 import { z } from "zod";
 import { DepositoError } from "../../base/errors.ts";
 import type { Exchange } from "../exchange.ts";
@@ -5,7 +10,7 @@ import { parseQuery } from "../request-target.ts";
 
 const maxDetailLength = 500;
 
-/** One line that names each wrong member by its path, cut where it grows too long for a problem document. */
+/** Returns one line that names each invalid field by its path, truncated to fit a problem document. */
 export function describeIssues(error: z.ZodError): string {
   const text = error.issues
     .map(({ path, message }) => (path.length === 0 ? message : `'${z.core.toDotPath(path)}': ${message}`))
@@ -13,17 +18,17 @@ export function describeIssues(error: z.ZodError): string {
   return text.length <= maxDetailLength ? text : `${text.slice(0, maxDetailLength)}…`;
 }
 
-/** Replaces messages of the schema library that use its own terms. */
+/** Replaces zod's default messages with plain ones. */
 export const plainMessages: z.core.ParseContext<z.core.$ZodIssue> = {
   error: ({ input }) => (input === undefined ? "is missing" : undefined),
 };
 
-/** The result of each schema for an empty query, which most requests have. */
+/** Caches each schema's result for an empty query, which most requests have. */
 const emptyQueryCache = new WeakMap<z.ZodType, unknown>();
 
 /**
- * The query of the request, as `schema` describes it.
- * @throws {DepositoError} `invalid-query`: unknown, repeated or out of range; the detail names the parameter.
+ * Parses and validates the request's query.
+ * @throws {DepositoError} `invalid-query`: a parameter is unknown, repeated or out of range; the detail names it.
  */
 export function readQuery<T>({ target }: Exchange, schema: z.ZodType<T>): T {
   if (target.query === "" && emptyQueryCache.has(schema)) return emptyQueryCache.get(schema) as T;

@@ -1,14 +1,19 @@
+/**
+ * Implements `Prefer: wait=N` (RFC 7240), which delays a response until the file is fully replicated or N seconds have
+ * passed.
+ */
+
 import type { FileRecord } from "../../catalog/model/types.ts";
 import type { Service } from "../../service/service.ts";
 import type { Exchange } from "../exchange.ts";
 
-/** Proxies give up an answer that brings no byte for a minute. */
+/** Proxies time out after a minute without a byte. */
 const maxWaitSeconds = 50;
 
-/** The field's description in the OpenAPI document. */
-export const preferDescription = `wait=N: answer when the file is whole, or after N seconds, ${maxWaitSeconds} at most (RFC 7240)`;
+/** The header's description in the OpenAPI document. */
+export const preferDescription = `wait=N: respond when the file is fully replicated, or after N seconds (at most ${maxWaitSeconds}; RFC 7240)`;
 
-/** Waits as `Prefer: wait=N` asks; returns the record, and the header fields that confirm the preference. */
+/** Waits if the request has `Prefer: wait=N`. Returns the latest record and the headers that confirm the preference. */
 export async function applyWaitPreference(
   service: Pick<Service, "whenReplicated">,
   { request, response }: Exchange,
@@ -30,8 +35,8 @@ const wait = /(?:^|,)[ \t]*wait[ \t]*(?:=([^,;]*))?(?=[,;]|$)/i;
 const seconds = /^[ \t]*("?)(\d{1,9})\1[ \t]*$/;
 
 /**
- * The seconds of the preference `wait` (RFC 7240 §4.3); undefined when there is none, or none that can be understood: a
- * preference is never refused. Of several, the first counts.
+ * Returns the seconds of the first `wait` preference (RFC 7240 §4.3). Returns undefined if it is absent or malformed,
+ * because a preference never causes an error.
  */
 export function parseWait(value: string | undefined): number | undefined {
   const text = wait.exec(value ?? "")?.[1];

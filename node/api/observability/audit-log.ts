@@ -1,16 +1,21 @@
+/**
+ * Appends audit events to a file, one JSON line each. Writes are buffered and asynchronous: no request and no other
+ * part of the node waits for the audit log or fails because of it.
+ */
+
 import type { Clock } from "../../base/clock.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import { appendText } from "../../storage/system/append-text.ts";
 
-/** Lines beyond that are lost, and counted, while the disk is behind. */
+/** If the disk falls this far behind, further lines are dropped and counted as lost. */
 const maxBufferedCharacters = 16 << 20;
-/** A disk that hangs must not keep the node from ending. */
+/** A hung disk must not block shutdown. */
 const closeTimeoutMs = 2000;
 
 export interface AuditLogOptions {
-  /** Left out: nothing is noted. */
+  /** If undefined, auditing is off. */
   readonly file: string | undefined;
   readonly node: NodeId;
   readonly clock: Clock;
@@ -18,29 +23,26 @@ export interface AuditLogOptions {
   readonly metrics: Metrics;
 }
 
-/**
- * A file with a JSON line for each thing that happened. It is opened anew for each write, so rotation may rename it at any time. Neither a request
- * nor the node ever waits for it, or fails because of it.
- */
+/** The file is reopened for each write, so log rotation may rename it at any time. */
 export class AuditLog {
   readonly #options: AuditLogOptions & { readonly file: string };
   #buffered: string[] = [];
   #bufferedCharacters = 0;
   #writing: Promise<void> | undefined;
-  /** The last write may have left half a line. */
+  /** Whether the last write failed and may have left a partial line. */
   #isTorn = false;
-  /** Lines since the start. */
+  /** Lines written and lost since the node started. */
   readonly counts = { written: 0, lost: 0 };
 
   private constructor(options: AuditLogOptions & { readonly file: string }) {
     this.#options = options;
   }
 
-  /** Undefined where nothing shall be noted. */
+  /** Returns undefined if auditing is off. */
   static open({ file, ...options }: AuditLogOptions): AuditLog | undefined {
     const log = file === undefined ? undefined : new AuditLog({ ...options, file });
     const { labeledCounter } = meterOf(options.metrics);
-    labeledCounter("deposito_audit_lines_total", "Lines for the audit log, written or lost", ["result"], () => [
+    labeledCounter("deposito_audit_lines_total", "Audit log lines, written or lost", ["result"], () => [
       [{ result: "written" }, log?.counts.written ?? 0],
       [{ result: "lost" }, log?.counts.lost ?? 0],
     ]);
@@ -59,7 +61,7 @@ export class AuditLog {
     this.#writing ??= this.#write();
   }
 
-  /** Resolves when all is written, or was given up. */
+  /** Resolves when all buffered lines are written, or after a timeout. */
   async close(): Promise<void> {
     const { promise: timeout, resolve } = Promise.withResolvers<void>();
     const cancel = this.#options.clock.after(closeTimeoutMs, resolve);

@@ -1,15 +1,17 @@
+/** Prometheus metrics for client requests: counts, latencies and file bytes transferred. */
+
 import { DurationHistogram, type DurationSeries } from "../../base/telemetry/duration-histogram.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 
-/** The answers of one route, method and status. */
+/** The responses with one route, method and status. */
 interface ResponseSeries {
   readonly labels: { readonly route: string; readonly method: string; readonly status: string };
-  /** The times of all answers of the route. */
+  /** The latency histogram, shared by all responses of the route. */
   readonly seconds: DurationSeries;
   count: number;
 }
 
-/** The metrics of the API, counted in plain numbers that become series at each request for `/metrics`. */
+/** Counts in plain numbers, which are converted to series only when `/metrics` is scraped. */
 export class HttpMetrics {
   readonly #seconds: DurationHistogram;
   readonly #series = new Map<string, Map<string, Map<number, ResponseSeries>>>();
@@ -19,19 +21,19 @@ export class HttpMetrics {
     const { labeledCounter } = meterOf(registry);
     labeledCounter(
       "deposito_http_requests_total",
-      "Requests answered or broken off, by route, method and status (0: no answer)",
+      "Requests completed or aborted, by route, method and status (0: no response)",
       ["route", "method", "status"],
       () => Array.from(this.#allSeries(), ({ labels, count }) => [labels, count]),
     );
     this.#seconds = new DurationHistogram({
       name: "deposito_http_request_seconds",
-      help: "From the request's header fields to the end of its answer",
+      help: "Time from receiving a request's headers to the end of its response",
       bounds: [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 60],
       registry,
     });
     labeledCounter(
       "deposito_http_file_bytes_total",
-      "Bytes of files that clients sent (in) and received (out)",
+      "File bytes that clients uploaded (in) and downloaded (out)",
       ["direction"],
       () => Object.entries(this.#fileBytes).map(([direction, count]) => [{ direction }, count]),
     );

@@ -1,3 +1,8 @@
+/**
+ * Decides which lines one request writes to the audit log. Writes are always logged; a read is logged only if it was
+ * denied or was a backup.
+ */
+
 import { maxNameBytes } from "../../catalog/model/names.ts";
 import type { AuditChange, ChangeListener } from "../../service/request/audit-changes.ts";
 import {
@@ -11,20 +16,20 @@ import {
 import type { AuditLog } from "./audit-log.ts";
 
 const readMethods = /^(?:GET|HEAD|OPTIONS)$/;
-/** Refused for who asked, or how often. */
+/** Refusals because of the sender's identity or request rate. */
 const deniedStatuses: readonly number[] = [401, 403, 429];
-/** The only read that gives away every client's names. */
+/** The only read that reveals the file names of all clients. */
 const backupRoute = "/v1/cluster/backup";
 
 /**
- * Writes the audit lines of one request. Each change gets a line when it is applied, so a request for many files holds none back,
- * and one whose client has left loses none. The request gets a line when it ends, with its status; the change of the file
- * that it names is part of that line. A read gets one only if it was turned away, or was a backup.
+ * Logs each change as it is applied, so a bulk request buffers no lines and a client disconnect loses none. The request
+ * itself is logged with its status when it ends. A change to the file that the request targets is merged into that
+ * final line.
  */
 export class RequestAudit implements Audit {
   readonly #log: AuditLog;
   readonly #exchange: Exchange;
-  /** A closed connection has no address. */
+  /** Captured at the start, because a closed connection has no address. */
   readonly #address: string | undefined;
   readonly #targetChanges = new Map<string, AuditChange>();
   #hasEnded = false;
@@ -42,7 +47,7 @@ export class RequestAudit implements Audit {
     else this.#append({ outcome: isCertain ? "done" : "broken-off", ...change });
   };
 
-  /** For one file of many that was not changed. Its name may be anything, so it is cut. */
+  /** Logs a file of a bulk request that was not changed. The name has not been validated, so it is truncated. */
   logUnchanged(name: string, outcome: "refused" | "failed" = "refused"): void {
     this.#append({ outcome, name: name.slice(0, maxNameBytes) });
   }
@@ -78,13 +83,13 @@ function outcomeOf({ headersSent, statusCode, writableEnded }: ApiResponse): Aud
   return statusCode >= 400 ? "refused" : "done";
 }
 
-/** Where the path ends with a file's name. */
+/** Returns the targeted file if the route's path ends with a file name. */
 function filesInPath(exchange: Exchange): readonly AuditedFile[] {
   const { route } = exchange.response.locals;
   if (!route.endsWith("/{name}")) return [];
   try {
     return [{ name: fileNameOf(exchange, route.slice(0, -"{name}".length)) }];
   } catch {
-    return []; // no file can have such a name
+    return []; // not a valid file name
   }
 }

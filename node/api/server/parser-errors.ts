@@ -1,9 +1,14 @@
+/**
+ * Responds to requests that Node's HTTP parser rejects. Such a request has no request object, so the error is written
+ * directly to the socket, in the format of the port's protocol.
+ */
+
 import { type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
 import type { ProblemCode } from "../../base/errors.ts";
 import { newRequestId } from "../observability/request-id.ts";
 
-/** The answer to a request that could not be parsed. */
+/** The response to a request that could not be parsed. */
 export interface RawErrorResponse {
   readonly status: number;
   readonly mediaType: string;
@@ -12,8 +17,7 @@ export interface RawErrorResponse {
 export type FormatRawError = (code: ProblemCode, detail: string, requestId: string) => RawErrorResponse;
 
 /**
- * Answers requests that the HTTP parser refuses. They have no request object, so the answer is written to the bare
- * socket, after the answers to earlier requests on it.
+ * Installs the handler for parser errors. It responds only after earlier requests on the same connection have finished.
  */
 export function handleParserErrors(server: Server, formatError: FormatRawError): void {
   const inFlight = new WeakMap<Duplex, { request: IncomingMessage; response: ServerResponse }>();
@@ -28,19 +32,19 @@ export function handleParserErrors(server: Server, formatError: FormatRawError):
     const current = inFlight.get(socket);
     const hasResponded = current === undefined || current.response.writableFinished;
     if (code === undefined || (refused.has(socket) && hasResponded)) return void socket.destroy();
-    // Further packets cause further errors, which must not cut off the answer.
+    // Further packets cause further errors, which must not cut off the response.
     if (refused.has(socket)) return;
     refused.add(socket);
     const refuse = (): void => endWithError(socket, formatError, code, detailOf(code, error));
     if (hasResponded) return refuse();
     if (current.request.complete) return void current.response.once("finish", refuse);
-    // The body of the present request is malformed: refuse it, unless its answer has begun or waits behind an earlier one.
+    // The current request has a malformed body. Refuse it, unless its response has started or is queued behind another.
     if (current.response.headersSent || current.response.socket === null) socket.destroy();
     else refuse();
   });
 }
 
-/** `reason` is a fixed text of the parser, without any part of the request. */
+/** `reason` is a fixed message from the parser; it never contains part of the request. */
 interface ParserError extends NodeJS.ErrnoException {
   readonly reason?: unknown;
 }
@@ -52,14 +56,16 @@ function problemCodeOf(code: string | undefined): ProblemCode | undefined {
 }
 
 function detailOf(code: ProblemCode, error: ParserError): string {
-  if (code === "headers-too-large") return "the request line and header fields may have 16 KiB together";
+  if (code === "headers-too-large") return "the request line and header fields must not exceed 16 KiB in total";
   if (code === "upload-timeout") return "the header fields did not arrive in time";
-  if (error.code === "HPE_INVALID_EOF_STATE") return "the connection ended in the middle of the request";
+  if (error.code === "HPE_INVALID_EOF_STATE") return "the connection closed in the middle of the request";
   const reason = typeof error.reason === "string" ? error.reason : "the request cannot be parsed";
-  return error.code === "HPE_INVALID_URL" ? `${reason}: percent-encode what is not printable ASCII` : reason;
+  return error.code === "HPE_INVALID_URL"
+    ? `${reason}: percent-encode all characters that are not printable ASCII`
+    : reason;
 }
 
-/** Writes a refusal to a bare socket, and ends it. */
+/** Writes an error response directly to a socket and closes the socket. */
 export function endWithError(socket: Duplex, formatError: FormatRawError, code: ProblemCode, detail: string): void {
   if (!socket.writable) return void socket.destroy();
   socket.on("error", () => socket.destroy());
@@ -67,7 +73,7 @@ export function endWithError(socket: Duplex, formatError: FormatRawError, code: 
   socket.end(serializeResponse(formatError(code, detail, requestId), requestId), () => socket.destroy());
 }
 
-/** A whole HTTP/1.1 reply, which ends the connection. */
+/** Serializes a complete HTTP/1.1 response with `Connection: close`. */
 function serializeResponse({ status, mediaType, body }: RawErrorResponse, requestId: string): string {
   return [
     `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,

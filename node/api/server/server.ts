@@ -1,3 +1,8 @@
+/**
+ * Creates the `node:http` or `node:https` server for a client-facing port, for either the HTTP API or S3. It sets
+ * timeouts and connection limits, and passes each request to `RequestPipeline`.
+ */
+
 import { createServer, IncomingMessage, type Server, ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import type { Socket } from "node:net";
@@ -13,21 +18,21 @@ import { handleParserErrors } from "./parser-errors.ts";
 import { trackRawSockets } from "./tls-sockets.ts";
 
 export interface ServerOptions extends Pick<ApiOptions, "clock" | "logger"> {
-  /** What requests and answers get their methods from; the HTTP API finds its routes with it, too. */
+  /** Supplies the prototypes of requests and responses. The HTTP API also uses it for routing. */
   readonly app: Express;
   readonly protocol: Protocol;
   readonly admission: AdmissionControl;
   readonly config: Pick<ApiConfig, "trustedProxies">;
   readonly limits: Pick<ApiLimits, "headersTimeoutMs" | "connections">;
-  /** Left out while the node starts. */
+  /** Omitted while the node is starting. */
   readonly httpMetrics?: HttpMetrics | undefined;
-  /** Left out: nothing is noted. */
+  /** If omitted, requests are not audited. */
   readonly audit?: AuditLog | undefined;
-  /** Left out: the port speaks HTTP without TLS. */
+  /** If omitted, the port serves plain HTTP. */
   readonly certificate?: ServerCertificate | undefined;
 }
 
-/** The HTTP server of a port, for either protocol; it does not listen yet. */
+/** Returns a server that is not listening yet. */
 export function createApiServer(options: ServerOptions): Server {
   const { app, config, limits, admission, certificate } = options;
   const { headersTimeoutMs, connections } = limits;
@@ -36,16 +41,16 @@ export function createApiServer(options: ServerOptions): Server {
   const settings = {
     ...messageClassesFor(app),
     maxHeaderSize: 16 * 1024,
-    // Buffers so much of each body before it is read, and one piece of up to 64 KiB more.
+    // The amount of each body that is buffered before it is read, plus one chunk of up to 64 KiB.
     highWaterMark: 16 * 1024,
     headersTimeout: headersTimeoutMs,
     connectionsCheckingInterval: Math.min(1000, headersTimeoutMs),
-    // Uploads may last; the body has an idle timer of its own.
+    // Uploads may take arbitrarily long; the body has its own idle timeout.
     requestTimeout: 0,
     keepAliveTimeout: 65_000,
-    // Requests without a body need no stream, which is a good part of their cost.
+    // Skips creating a stream for requests without a body, which is a large part of their cost.
     optimizeEmptyRequests: true,
-    // Checked by `RequestPipeline` instead, so that each protocol answers in its own words.
+    // `RequestPipeline` checks this instead, so that each protocol can use its own error format.
     requireHostHeader: false,
   };
   const server = certificate === undefined ? createServer(settings) : certificate.attach(createSecureServer(settings));
@@ -67,14 +72,16 @@ export function createApiServer(options: ServerOptions): Server {
   return server;
 }
 
-/** Ends a request that was given up while it waited behind another, or the client would wait for ever. */
+/**
+ * Closes the connection of a pipelined request that was aborted while queued. Otherwise the client would wait forever.
+ */
 function closeIfAbandoned(response: ServerResponse): void {
   response.on("close", () => {
     if (!response.writableEnded && response.socket === null) response.once("socket", (socket) => socket.destroy());
   });
 }
 
-/** Closes surplus connections at once, without an answer. */
+/** Closes connections over the limit immediately, without a response. */
 function limitConnections(server: Server, slots: FairSharePool): void {
   server.prependListener("connection", (socket: Socket) => {
     const { remoteAddress = "" } = socket;
@@ -84,16 +91,16 @@ function limitConnections(server: Server, slots: FairSharePool): void {
 }
 
 /**
- * Requests and responses that have Express's prototypes from the start. Otherwise Express changes the prototypes of
- * each, which undoes V8's optimisations, and is a good part of Express's cost.
+ * Returns request and response classes that already have Express's prototypes. Otherwise Express would swap the
+ * prototype of each object, which defeats V8's optimisations and is a large part of Express's cost.
  */
 function messageClassesFor(app: Express) {
   class ExpressRequest extends IncomingMessage {}
   class ExpressResponse extends ServerResponse {
     readonly locals: ResponseLocals = { requestId: requestIdFor(this.req), route: "none", access: undefined };
   }
-  // Has CONNECT refused in its turn like any other request. Otherwise `node:http` hands over the bare socket, on which
-  // earlier requests may still wait for their answers, and never reports their end.
+  // Makes CONNECT go through the pipeline and be refused like any other request. Otherwise `node:http` hands over the
+  // raw socket and never reports the end of earlier requests that are still waiting for their responses on it.
   Object.defineProperty(ExpressRequest.prototype, "upgrade", { get: () => false, set: () => {} });
   Object.setPrototypeOf(ExpressRequest.prototype, app.request);
   Object.setPrototypeOf(ExpressResponse.prototype, app.response);

@@ -1,11 +1,12 @@
+/**
+ * Tracks the raw TCP sockets of an HTTPS server, which itself sees a connection only after the TLS handshake. This lets
+ * the node tell plain HTTP clients to use HTTPS, and close stalled handshakes at shutdown.
+ */
+
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { endWithError, type FormatRawError } from "./parser-errors.ts";
 
-/**
- * Looks after the plain sockets below a server that speaks TLS, which itself knows a connection only once it is secured:
- * requests without TLS are told how to ask, and a handshake that never ends does not keep the server from closing.
- */
 export function trackRawSockets(server: Server, formatError: FormatRawError): void {
   const sockets = new Map<string, Socket>();
   server.prependListener("connection", (socket: Socket) => {
@@ -16,7 +17,7 @@ export function trackRawSockets(server: Server, formatError: FormatRawError): vo
   server.prependListener("tlsClientError", ({ code }: NodeJS.ErrnoException, tlsSocket: Socket) => {
     const socket = sockets.get(remoteEndpointOf(tlsSocket));
     if (code !== "ERR_SSL_HTTP_REQUEST" || socket === undefined) return;
-    const detail = "this port speaks HTTP over TLS only: begin its address with https://";
+    const detail = "this port accepts only HTTPS: use a URL that starts with https://";
     endWithError(socket, formatError, "invalid-request", detail);
   });
   const closeTlsConnections = server.closeAllConnections.bind(server);
@@ -26,7 +27,7 @@ export function trackRawSockets(server: Server, formatError: FormatRawError): vo
   };
 }
 
-/** The encrypted connection has another socket, from the same place. */
+/** Matches a TLS socket to its raw socket: they are different objects with the same remote address and port. */
 function remoteEndpointOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }

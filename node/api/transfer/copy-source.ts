@@ -1,3 +1,5 @@
+/** Helpers for server-side copies, which turn an existing file into the body and attributes of a new deposit. */
+
 import { DepositoError } from "../../base/errors.ts";
 import { copyTransient } from "../../base/transient-buffers.ts";
 import { recordAttributes } from "../../catalog/model/attributes.ts";
@@ -7,18 +9,21 @@ import type { Retrieval } from "../../service/types.ts";
 import type { ApiResponse } from "../exchange.ts";
 import { storedHeaders } from "../headers/file-headers.ts";
 
-/** What takes away all that was said of a file, but for its tags. */
+/** Attribute values that clear all of a file's attributes except its tags. */
 export const clearedAttributes: FileAttributes = {
   ...Object.fromEntries([...Object.keys(storedHeaders), ...recordAttributes].map((name) => [name, ""])),
   metadata: {},
 };
 
-/** What a copy has of its source: no lock. */
+/** The attributes that a copy inherits from its source: all except the retention and the legal hold. */
 export function copiedAttributes({ attributes }: Pick<FileRecord, "attributes">): FileAttributes {
   return { ...attributes, retention: undefined, isHeld: undefined };
 }
 
-/** What makes a deposit a copy of a whole file. Its holders read their own replicas, and the door only where none can. */
+/**
+ * The request fields that make a deposit a copy of a whole file. The holders read their own replicas of the source; the
+ * coordinator reads it only if none of them can.
+ */
 export function copyDepositFields(
   response: ApiResponse,
   source: Retrieval,
@@ -37,7 +42,7 @@ export function copyDepositFields(
   };
 }
 
-/** The bytes of a file for another one, for as long as the client is here; each piece is shown to `onChunk` on the way. */
+/** Streams a range of the source file, and aborts if the client disconnects. Calls `onChunk` for each chunk. */
 export async function* readSource(
   response: ApiResponse,
   source: Retrieval,
@@ -46,7 +51,7 @@ export async function* readSource(
 ): AsyncGenerator<Uint8Array> {
   const disconnect = new AbortController();
   response.once("close", () =>
-    disconnect.abort(new DepositoError("upload-aborted", "the client went away before its copy")),
+    disconnect.abort(new DepositoError("upload-aborted", "the client disconnected before the copy finished")),
   );
   for await (const chunk of source.read(range, disconnect.signal)) {
     onChunk(chunk);

@@ -1,3 +1,8 @@
+/**
+ * Streams a file's bytes into an HTTP response, with backpressure and an idle timeout. `send-file.ts` calls it for
+ * downloads in both protocols.
+ */
+
 import { once } from "node:events";
 import { DepositoError } from "../../base/errors.ts";
 import { unlessAborted } from "../../base/flow/abort.ts";
@@ -16,18 +21,18 @@ export interface SendBytesOptions {
   readonly end: number;
   readonly status: number;
   readonly headers: HeaderList;
-  /** A client that reads nothing for so long is disconnected. */
+  /** A client that reads nothing for this long is disconnected. */
   readonly idleMs: number;
   readonly metrics: HttpMetrics;
-  /** Called once, when the answer begins. */
+  /** Called once, when the response starts. */
   readonly onFirstBytes: () => void;
 }
 
 /**
- * Sends `[start, end)` of a file with back-pressure. The header fields leave with the first verified chunk, so that a file
- * that cannot be read is still answered with a problem document. A failure later breaks the connection: a reply that
- * ends early must never look complete. Reading stops when the client goes away.
- * @throws {DepositoError} whatever the retrieval fails with.
+ * Sends bytes `[start, end)` of a file. The headers go out with the first verified chunk, so an unreadable file still
+ * gets a proper error response. A later failure resets the connection, because a truncated response must never look
+ * complete. Reading stops if the client disconnects.
+ * @throws {DepositoError} any error of the retrieval.
  */
 export async function sendBytes(options: SendBytesOptions): Promise<void> {
   const { exchange, retrieval, start, end, metrics } = options;
@@ -43,13 +48,13 @@ export async function sendBytes(options: SendBytesOptions): Promise<void> {
   });
   try {
     for await (const chunk of retrieval.read({ start, end }, disconnect.signal)) {
-      // A short transfer need not wait behind many long ones.
+      // Yield between chunks, so that a short transfer does not wait behind many long ones.
       if (sent > 0) await exchange.throttle.next();
       if (response.destroyed) return;
       sent += chunk.byteLength;
-      invariant(sent <= end - start, () => `a replica handed out ${sent} bytes of ${end - start}`);
+      invariant(sent <= end - start, () => `a replica returned ${sent} bytes, expected ${end - start}`);
       if (!response.headersSent) sendHeaders(options);
-      // The next chunk may use the same buffer, so this one must have left.
+      // The next chunk may reuse this buffer, so wait until the chunk is written.
       if (sent < end - start) await writeChunk(options, chunk, disconnect.signal);
       else {
         response.end(chunk);
@@ -57,7 +62,7 @@ export async function sendBytes(options: SendBytesOptions): Promise<void> {
       }
     }
     complete = sent === end - start;
-    invariant(complete || disconnect.signal.aborted, () => `a replica ended after ${sent} bytes of ${end - start}`);
+    invariant(complete || disconnect.signal.aborted, () => `a replica ended after ${sent} of ${end - start} bytes`);
   } catch (error) {
     if (!disconnect.signal.aborted) throw error;
   } finally {
@@ -67,8 +72,8 @@ export async function sendBytes(options: SendBytesOptions): Promise<void> {
 }
 
 /**
- * nginx stores up to 1 GiB of an answer for a slow client, and then reads nothing until all of that has left, which takes longer than a pause may
- * last here. A longer answer it passes on as it comes.
+ * nginx buffers up to 1 GiB of a response for a slow client, then stops reading until that buffer is empty, which
+ * outlasts our idle timeout. Larger responses therefore turn its buffering off.
  */
 const maxProxyBufferBytes = 2 ** 30;
 
@@ -81,7 +86,7 @@ function sendHeaders({ exchange: { response }, start, end, status, headers, onFi
   onFirstBytes();
 }
 
-/** Sends bytes that are in memory; disconnects a client that reads nothing for long. */
+/** Sends bytes that are already in memory. Disconnects a client that reads nothing for `idleMs`. */
 function sendCached(options: SendBytesOptions, bytes: Uint8Array): void {
   const { exchange, idleMs, metrics } = options;
   const { response } = exchange;
@@ -93,7 +98,7 @@ function sendCached(options: SendBytesOptions, bytes: Uint8Array): void {
 
 const emptyBytes = new Uint8Array();
 
-/** Resolves once the system has taken the chunk; disconnects a client that takes nothing of it for `idleMs`. */
+/** Resolves once the kernel has accepted the chunk. Disconnects a client that reads nothing for `idleMs`. */
 async function writeChunk(
   { exchange, idleMs }: SendBytesOptions,
   chunk: Uint8Array,
@@ -108,7 +113,7 @@ async function writeChunk(
   }
 }
 
-/** Resolves once the client has taken what was written; disconnects it when it takes nothing for `idleMs`. */
+/** Resolves once the written data is flushed to the client. Disconnects a client that reads nothing for `idleMs`. */
 export async function waitForClient(
   { exchange, idleMs }: Pick<SendBytesOptions, "exchange" | "idleMs">,
   event: "drain" | "finish",
@@ -120,7 +125,8 @@ export async function waitForClient(
 }
 
 /**
- * For HEAD: a file that is lost by its record is answered as GET would be, which may still find its bytes on some node.
+ * Makes HEAD fail whenever GET would for a file that is recorded as lost. It tries to read one byte, because some node
+ * may still have the data.
  * @throws {DepositoError} `file-lost`, `not-enough-nodes`
  */
 export async function requireReadable(
@@ -133,6 +139,6 @@ export async function requireReadable(
   if (service.health(record).state !== "lost" || retrieval.readCached({ start: 0, end: sizeBytes }) !== undefined)
     return;
   const disconnect = new AbortController();
-  response.once("close", () => disconnect.abort(new DepositoError("upload-aborted", "the client went away")));
+  response.once("close", () => disconnect.abort(new DepositoError("upload-aborted", "the client disconnected")));
   for await (const _ of retrieval.read({ start: 0, end: Math.min(1, sizeBytes) }, disconnect.signal)) return;
 }

@@ -1,3 +1,8 @@
+/**
+ * Responds to GET and HEAD of a file, for both the HTTP API and S3: selects the byte range and sends the headers and
+ * body.
+ */
+
 import type { IncomingHttpHeaders } from "node:http";
 import type { Retrieval } from "../../service/types.ts";
 import type { Exchange } from "../exchange.ts";
@@ -8,15 +13,17 @@ import type { ApiOptions } from "../options.ts";
 import { type HeaderList, startResponse } from "../response.ts";
 import { requireReadable, sendBytes } from "./send-bytes.ts";
 
-/** The bytes that a reader gets; `end` is exclusive. */
+/** The byte range to send; `end` is exclusive. */
 export interface SelectedRange {
-  /** 404 where the file stands for a missing one. */
+  /** 404 if the file is served as the error page for a missing file. */
   readonly status: 200 | 206 | 404;
   readonly start: number;
   readonly end: number;
 }
 
-/** What `Range` and `If-Range` ask for; `tags` are those of the file. Undefined: it lies beyond the end. */
+/**
+ * Applies `Range` and `If-Range`; `tags` are the file's ETags. Returns undefined if the range starts beyond the end.
+ */
 export function selectRange(
   headers: IncomingHttpHeaders,
   tags: readonly string[],
@@ -37,13 +44,13 @@ export function selectRange(
 export interface FileResponse {
   readonly retrieval: Retrieval;
   readonly bytes: SelectedRange;
-  /** Without length and range. */
+  /** All headers except `Content-Length` and `Content-Range`. */
   readonly headers: HeaderList;
-  /** By the monotonic clock. */
+  /** When the request started, on the monotonic clock. */
   readonly startMs: number;
 }
 
-/** Answers GET and HEAD of a file. @throws {DepositoError} why its bytes cannot be read */
+/** @throws {DepositoError} if the file's bytes cannot be read */
 export async function sendFile(
   options: ApiOptions,
   metrics: HttpMetrics,

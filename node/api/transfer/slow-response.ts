@@ -1,36 +1,44 @@
+/**
+ * Keeps a connection alive during a slow operation by sending one byte of whitespace every second until the JSON or XML
+ * result is ready.
+ */
+
 import type { OutgoingHttpHeaders } from "node:http";
 import { repeatEvery } from "../../base/clock.ts";
 import type { Exchange } from "../exchange.ts";
 import { securityHeaders, startResponse } from "../response.ts";
 
-/** Some SDKs give up an answer that brings no byte for three seconds, and proxies one that is silent for a minute. */
+/** Some SDKs time out after three seconds without a byte, and proxies after a minute. */
 const keepAliveIntervalMs = 1000;
 
-/** Enough for three days. */
+/** Enough keep-alive bytes for three days. */
 const maxPaddingBytes = 256 * 1024;
 const defaultMaxBytes = 64 * 1024;
 
-/** The document that an answer is to bring. */
+/** Describes the document that the response will carry. */
 export interface SlowResponseOptions<T> {
-  /** Of an answer that begins before the document is there. */
+  /** The headers to send if the response starts before the result is ready. */
   readonly headers: OutgoingHttpHeaders;
-  /** What the document begins with in any case; white space may follow it. */
+  /** The fixed start of the document. Whitespace must be allowed after it. */
   readonly preamble: string;
-  /** The whole document. */
+  /** Serializes the whole document, including the preamble. */
   readonly serialize: (result: T) => string;
-  /** Answers as usual, where the work was quick. */
+  /** Sends a normal response if the work finishes quickly. */
   readonly send: (result: T) => void;
-  /** Of the whole document; left out: 64 KiB. Infinite: no length is declared, for clients that must parse the document anyway. */
+  /**
+   * The maximum size of the document; 64 KiB by default. `Infinity` omits `Content-Length`, which suits clients that
+   * must parse the document anyway.
+   */
   readonly maxBytes?: number;
-  /** While this is false the answer does not begin, so that a late refusal keeps its status. */
+  /** While this returns false, the response does not start, so a late refusal still gets its own status. */
   readonly mayStart?: () => boolean;
 }
 
 /**
- * Answers with what `work` comes to. After a second the answer begins with 200 and white space, which says nothing yet;
- * what is refused before has its own status. A later failure breaks the connection: told in a document under the status
- * of 200, some programs would take it for a success, and delete the source of a move.
- * @throws what `work` fails with
+ * Responds with the result of `work`. After one second, the response starts with status 200 and whitespace. A failure
+ * before that gets its own status. A later failure resets the connection: some clients would mistake an error document
+ * with status 200 for success, and delete the source of a move.
+ * @throws the error of `work`
  */
 export async function respondWithKeepAlive<T>(
   exchange: Exchange,
@@ -40,8 +48,8 @@ export async function respondWithKeepAlive<T>(
   const { response, clock } = exchange;
   const { headers, preamble, serialize, send, maxBytes = defaultMaxBytes, mayStart } = options;
   const hasLength = Number.isFinite(maxBytes);
-  // The length is said, and filled with white space behind the document: a proxy that asks by HTTP/1.0, as nginx does by
-  // default, sees by nothing else that an answer was broken off.
+  // Declare a length and pad the document to it with whitespace. A proxy that uses HTTP/1.0, as nginx does by default,
+  // has no other way to detect a truncated response.
   const declaredBytes = maxPaddingBytes + maxBytes;
   let remainingBytes = declaredBytes;
   const writeText = (text: string): void => {
@@ -51,7 +59,7 @@ export async function respondWithKeepAlive<T>(
   const stop = repeatEvery(clock, keepAliveIntervalMs, () => {
     if (response.destroyed || (hasLength && remainingBytes <= maxBytes) || mayStart?.() === false) return;
     if (!response.headersSent) {
-      // A proxy that gathers the answer would keep the white space to itself.
+      // A buffering proxy would hold back the keep-alive bytes.
       const length = { ...(hasLength && { "Content-Length": declaredBytes }), "X-Accel-Buffering": "no" };
       startResponse(response, 200, { ...securityHeaders, ...headers, ...length });
       writeText(preamble);

@@ -1,3 +1,8 @@
+/**
+ * Exposes an HTTP request body as an async iterable of chunks. It handles backpressure, `100 Continue`, the idle
+ * timeout, size limits and digests, and rechecks the credentials before the last chunk.
+ */
+
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
@@ -10,24 +15,23 @@ import { type DeclaredDigest, verifyDigests } from "../headers/repr-digest.ts";
 export interface UploadBodyOptions {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  /** The most bytes, and the error for more; left out where the reader has a limit of its own. */
+  /** The maximum size, and the error for exceeding it. Omitted if the consumer enforces its own limit. */
   readonly limit?: { readonly maxBytes: number; readonly tooLarge: () => DepositoError };
-  /** The longest pause of the client while bytes are awaited. */
+  /** How long to wait for the client's next bytes. */
   readonly idleMs: number;
   readonly clock: Clock;
-  /** Lets many bodies be read in turns; left out for small ones. */
+  /** Interleaves the reading of concurrent bodies. Omitted for small bodies. */
   readonly throttle?: Pick<EventLoopThrottle, "next"> | undefined;
-  /** What the request states of these bytes, where their reader does not check it. */
+  /** Declared digests that the consumer does not verify itself. */
   readonly digests?: readonly DeclaredDigest[] | undefined;
-  /** Confirmed before the last bytes are passed on; left out if the request needs no credentials. */
+  /** Confirmed before the last bytes are passed on. Omitted if the request needs no credentials. */
   readonly access?: CredentialGuard | undefined;
 }
 
 /**
- * The body of a request, to be read once. Reading begins with the request for the first chunk, and pauses while a chunk
- * waits here, so a waiting body takes one chunk of memory. Ends with `upload-aborted` when the client leaves,
- * `upload-timeout` when it pauses too long, or the error of `tooLarge`. The time that the reader takes does not count
- * against the client.
+ * A request body that can be read once. Chunks are read on demand, so a waiting body holds only one chunk in memory.
+ * Reading fails with `upload-aborted` if the client disconnects, `upload-timeout` if it pauses too long, or the error
+ * from `tooLarge`. Time spent by the consumer does not count towards the timeout.
  */
 export class UploadBody implements Body {
   readonly #options: UploadBodyOptions;
@@ -56,7 +60,7 @@ export class UploadBody implements Body {
     return this.#clientWaitMs;
   }
 
-  /** Tells a waiting client to send the body; may be called twice. */
+  /** Sends `100 Continue` if the client is waiting for it. Idempotent. */
   sendContinue(): void {
     if (this.awaitsContinue) this.#options.response.writeContinue();
     this.#continued = true;
@@ -79,10 +83,10 @@ export class UploadBody implements Body {
     this.sendContinue();
     const { request } = this.#options;
     if (request.readableEnded) return; // an empty body emits no end
-    // Even if all of it has arrived: its end would never be emitted.
+    // A destroyed request never emits `end`, even if its whole body has arrived.
     if (request.destroyed) throw aborted();
     if (this.#isFullyBuffered) {
-      await this.#options.access?.confirm(); // the credentials may have been replaced meanwhile
+      await this.#options.access?.confirm(); // the credentials may have been replaced in the meantime
       return yield* this.#bufferedChunks();
     }
     const onReadable = (): void => this.#wake?.();
@@ -109,14 +113,14 @@ export class UploadBody implements Body {
   }
 
   /**
-   * The chunks that are here already: a small body usually arrives with the header fields. One `read` may not return
-   * all of it.
+   * Yields the chunks that are already buffered; a small body usually arrives with the headers. A single `read` may not
+   * return all of them.
    */
   *#bufferedChunks(): Generator<Uint8Array, void, undefined> {
     const { request } = this.#options;
     for (let bytes: Uint8Array | null = request.read(); bytes !== null; bytes = request.read())
       yield this.#countChunk(bytes);
-    if (!request.complete) request.resume(); // its end is still to be read
+    if (!request.complete) request.resume(); // the end of the stream must still be consumed
   }
 
   /**
@@ -138,7 +142,7 @@ export class UploadBody implements Body {
     const { request, throttle } = this.#options;
     for (;;) {
       if (request.readableLength > 0) await throttle?.next();
-      // Read even after a failure, because an upload in parts keeps all bytes that have arrived.
+      // Read even after a failure, because a resumable upload keeps every byte that arrived.
       const chunk = request.read() as Uint8Array | null;
       if (chunk !== null) return this.#countChunk(chunk);
       if (this.#failure !== undefined) throw this.#failure;
@@ -179,15 +183,15 @@ export class UploadBody implements Body {
   }
 }
 
-/** `node:http` refuses every other expectation before a route sees the request; HTTP/1.0 has none. */
+/** Any other `Expect` value is handled before a route sees the request. HTTP/1.0 has no `Expect`. */
 export function expectsContinue(request: IncomingMessage): boolean {
   return request.headers.expect !== undefined && request.httpVersion === "1.1";
 }
 
 function aborted(): DepositoError {
-  return new DepositoError("upload-aborted", "the client went away before its last byte");
+  return new DepositoError("upload-aborted", "the client disconnected before sending the whole body");
 }
 
 function timedOut(idleMs: number): DepositoError {
-  return new DepositoError("upload-timeout", `no byte of the body came for ${idleMs} ms`);
+  return new DepositoError("upload-timeout", `no bytes of the body arrived for ${idleMs} ms`);
 }

@@ -1,3 +1,8 @@
+/**
+ * Turns the body of an archive upload into a plain tar stream for `ArchiveReceiver`: checks the headers, verifies any
+ * digest of the whole body, and decompresses it.
+ */
+
 import { signatureBytes } from "../../../../client/tar/detect-format.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import type { Exchange } from "../../exchange.ts";
@@ -6,7 +11,7 @@ import { compressionOf, decoderBytes, decompress } from "./decompress.ts";
 
 /** A digest of the whole body must be verified before the first file is deposited, so such a body is held in memory. */
 const maxVerifiedBytes = 8 * 1024 * 1024;
-/** The most that is parsed without letting other requests run. */
+/** The maximum number of bytes parsed before yielding to other requests. */
 const sliceBytes = 64 * 1024;
 
 export const tarMediaType = "application/x-tar";
@@ -16,7 +21,7 @@ const mediaTypes = [
 ];
 
 /**
- * Checks what the header fields state about an archive, and returns its digests.
+ * Validates the headers of an archive upload, and returns its declared digests.
  * @throws {DepositoError} `unsupported-media-type`, `invalid-header`
  */
 export function checkArchiveHeaders({ request }: Exchange): readonly DeclaredDigest[] {
@@ -30,12 +35,12 @@ export function checkArchiveHeaders({ request }: Exchange): readonly DeclaredDig
 }
 
 /**
- * The plain tar archive in a request's body:
+ * Yields the uncompressed tar archive in a request body:
  *
- *   first bytes ──► reserve memory ──► verify all of it, if it has digests ──► decompress, if it is compressed
+ *   first bytes ──► reserve memory ──► verify the whole body, if it has digests ──► decompress, if it is compressed
  *
- * The first bytes decide the compression, because `tar -cz | curl` states none. `reserve` is called once, with the memory
- * that these steps need.
+ * The compression is detected from the first bytes, because `tar -cz | curl` declares none. `reserve` is called once,
+ * with the memory that these steps need.
  * @throws {DepositoError} `digest-mismatch` or `invalid-header` before the first byte; `invalid-body`
  */
 export async function* decodeArchive(
@@ -53,7 +58,7 @@ export async function* decodeArchive(
     const sent = prependChunk(first, chunks);
     const checked = hasDigests ? bufferAndVerify(sent, digests) : sent;
     for await (const chunk of compression === undefined ? checked : decompress(checked, compression)) {
-      // The request's own pace does not cover bytes that come from memory or from a decoder.
+      // The request body's own throttle does not cover bytes that come from memory or from a decoder.
       if (hasDigests || compression !== undefined) await throttleOrAbort(exchange);
       yield chunk;
     }

@@ -1,3 +1,8 @@
+/**
+ * Deposits the files of an uploaded tar archive as it streams in (`POST /v1/archive`). Small files are deposited in
+ * batches, and larger files one by one.
+ */
+
 import { type TarEntry, TarReader } from "../../../../client/tar/read.ts";
 import { DepositoError, type ErrorCode } from "../../../base/errors.ts";
 import type { BatchContext, ItemResult, SmallDeposit } from "../../../service/batch/types.ts";
@@ -8,19 +13,19 @@ import { parseOrRefuse, type Refused, runValidItems } from "./item-refusals.ts";
 import { type ArchiveDefaults, type ArchivedFile, fileNameOfEntry, parseArchiveEntry } from "./parse-archive-entry.ts";
 import { TarEntryBody, toArchiveError } from "./tar-entry-body.ts";
 
-/** Larger files are passed on while they come. */
+/** Larger files are streamed instead of buffered. */
 const maxSmallFileBytes = 64 * 1024;
 const maxBatchFiles = 256;
 const maxBatchBytes = 1024 * 1024;
-/** So many batches and larger files are deposited at a time. */
+/** The maximum number of batches and streamed files that are deposited concurrently. */
 const maxInFlight = 4;
 
-/** What may be in memory of one archive. */
+/** The maximum memory that one archive upload uses. */
 export const receiverMemoryBytes = (maxInFlight + 1) * maxBatchBytes;
 
-/** Where one file is refused so, all that follow would be, each after the same time. */
+/** Errors that abort the archive, because every later file would fail the same way, each after the same delay. */
 const fatalCodes: ReadonlySet<string> = new Set(["no-quorum", "unauthenticated"]);
-/** Refusals that depend on the state of the cluster or the network: the file may be deposited when the archive is sent again. */
+/** Errors that depend on the state of the cluster or the network. The file may succeed if the archive is sent again. */
 const transientCodes: ReadonlySet<ErrorCode> = new Set([
   "digest-mismatch",
   "not-enough-space",
@@ -29,26 +34,26 @@ const transientCodes: ReadonlySet<ErrorCode> = new Set([
   "too-many-requests",
   "no-quorum",
 ]);
-/** So many names are remembered of such files, and of those that went by themselves. */
+/** The maximum number of names in each of `#transientFailures` and `#streamedNames`. */
 const maxTrackedNames = 100_000;
 
-/** What came of a file of the archive. */
+/** The outcome for one file of the archive. */
 export interface EntryResult {
   readonly name: string;
   readonly result: ItemResult<DepositResult>;
 }
 
-/** Files that follow each other in the archive and are deposited together. */
+/** Consecutive files of the archive that are deposited together. */
 interface InFlightBatch {
   readonly names: ReadonlySet<string>;
   readonly results: Promise<readonly EntryResult[]>;
 }
 
 /**
- * Deposits the files of a tar archive while it comes:
+ * The flow of one archive:
  *
- *   entries ──► small ones, gathered ──────► depositMany ─┐
- *       └─────► a larger one, as it comes ──► deposit ────┴──► results, in the order of the archive
+ *   entries ──► small files, batched ─────► depositBatch ─┐
+ *       └─────► a larger file, streamed ──► deposit ──────┴──► results, in archive order
  */
 export class ArchiveReceiver {
   readonly #depot: Pick<Service, "deposit" | "depositBatch">;
@@ -58,12 +63,18 @@ export class ArchiveReceiver {
   readonly #reader: TarReader;
   readonly #inFlight: InFlightBatch[] = [];
   readonly #batch = new Map<string, SmallDeposit | Refused>();
-  /** The files that were refused in a way that may pass; undefined: the request has no key, so all of it is done anew. */
+  /**
+   * Files that failed with a transient error. Undefined if the request has no idempotency key, since a retry then
+   * redoes every file.
+   */
   readonly #transientFailures: Map<string, ErrorCode> | undefined;
-  /** A repeated request finds these among no batch, and would take a later small file of the name for an earlier one. */
+  /**
+   * Names of streamed files. A later small file with such a name is streamed too: a retry finds the streamed file in no
+   * batch, and would mistake the later file for an earlier one.
+   */
   readonly #streamedNames = new Set<string>();
   #batchBytes = 0;
-  /** Whether a group that is under way has met a refusal of all. */
+  /** Whether a batch in flight has failed with one of `fatalCodes`. */
   #hasFatalError = false;
 
   constructor(
@@ -81,8 +92,9 @@ export class ArchiveReceiver {
   }
 
   /**
-   * Results as they are there.
-   * @throws {DepositoError} why the archive could not be read, or deposited, to its end; what came before is deposited all the same
+   * Yields results as they become available.
+   * @throws {DepositoError} if the archive cannot be read or deposited to its end. Files before that point are still
+   * deposited.
    */
   async *results(): AsyncGenerator<readonly EntryResult[], void, undefined> {
     let failure: Error | undefined;
@@ -95,7 +107,7 @@ export class ArchiveReceiver {
     } catch (error) {
       failure = toArchiveError(error);
     }
-    await this.#chunks.return?.(); // else the rest of the request could not be passed over
+    await this.#chunks.return?.(); // otherwise the rest of the request body could not be drained
     if (!this.#hasFatalError) this.#flushBatch();
     while (this.#inFlight.length > 0) yield* this.#yieldOldest();
     if (failure !== undefined) throw failure;
@@ -104,12 +116,12 @@ export class ArchiveReceiver {
   async #handleEntry(entry: TarEntry): Promise<void> {
     if (entry.otherKind === "a folder") return;
     const name = fileNameOfEntry(entry, this.#defaults.prefix);
-    // Of two files of one name the later one stays.
+    // If two entries have the same name, the later one must win.
     if (this.#batch.has(name) || this.#inFlight.some(({ names }) => names.has(name))) {
       this.#flushBatch();
       await Promise.all(this.#inFlight.map(({ results }) => results));
     }
-    // A repeated request would deposit the earlier one over this one, which counts once.
+    // Refuse this entry too. Otherwise a retry would skip it as already done, and overwrite it with the earlier entry.
     const earlier = this.#transientFailures?.get(name);
     if (earlier !== undefined) return this.#addToBatch(name, { refusal: blockedByEarlierEntry(earlier) });
     const file = parseOrRefuse(() => parseArchiveEntry(entry, this.#defaults));
@@ -141,7 +153,7 @@ export class ArchiveReceiver {
     return results.map((result) => ({ name: names.next().value ?? "", result }));
   }
 
-  /** Resolves when its bytes are through, or not wanted: then the next file may come. */
+  /** Resolves when the deposit has consumed or rejected the file's bytes, so that the next entry can be read. */
   async #streamFile(name: string, file: ArchivedFile, sizeBytes: number): Promise<void> {
     if (this.#streamedNames.size < maxTrackedNames) this.#streamedNames.add(name);
     const body = new TarEntryBody(this.#reader);
@@ -170,7 +182,7 @@ export class ArchiveReceiver {
       for (const item of entries) this.#recordTransientFailure(item);
       return entries;
     });
-    results.catch(() => undefined); // whoever takes the results hears of it
+    results.catch(() => undefined); // the error surfaces when `#yieldOldest` awaits the results
     this.#inFlight.push({ names, results });
   }
 
@@ -180,7 +192,9 @@ export class ArchiveReceiver {
       this.#transientFailures.set(name, result.refusal.code);
   }
 
-  /** @throws {DepositoError} what is refused to all; what is under way besides is told to a repeated request */
+  /**
+   * @throws {DepositoError} a fatal error. The results of other batches in flight are dropped; a retry reports them.
+   */
   async *#yieldOldest(): AsyncGenerator<readonly EntryResult[], void, undefined> {
     const received = (await this.#inFlight.shift()?.results) ?? [];
     const refusals = received.map(fatalErrorOf);
@@ -195,7 +209,7 @@ export class ArchiveReceiver {
 function blockedByEarlierEntry(code: ErrorCode): DepositoError {
   return new DepositoError(
     code,
-    "an earlier file of this name in the archive was refused so: send the archive again when that has passed, or this file by itself",
+    "an earlier file with this name in the archive was refused with this error: resend the archive once the cause is resolved, or send this file separately",
   );
 }
 

@@ -1,3 +1,5 @@
+/** Streams many stored files to a client as one tar or zip archive, reading small files ahead. */
+
 import { sha256Keyword } from "../../../../client/tar/digests.ts";
 import { isFolder } from "../../../../client/tar/format.ts";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
@@ -13,34 +15,34 @@ import { disconnectIdle, securityHeaders, startResponse } from "../../response.t
 import type { ArchiveEntryInfo, ArchiveWriter } from "./archive-writer.ts";
 import { entryName } from "./entry-names.ts";
 
-/** Files up to this size are read before their turn, so many at a time. */
+/** Files up to this size are read ahead, `maxReadAhead` at a time. */
 const maxSmallFileBytes = 64 * 1024;
 const maxReadAhead = 32;
-/** What may be in memory of one archive. */
+/** The maximum memory that one archive download uses. */
 export const senderMemoryBytes = 2 * maxReadAhead * maxSmallFileBytes;
-/** What is sent at once. */
+/** Output is buffered until it reaches this size. */
 const flushBytes = 64 * 1024;
 const defaultMode = "0644";
 
 export interface ArchiveResponse {
   readonly names: AsyncIterable<FileName>;
-  /** What their names have before them in the archive is left out. */
+  /** The number of leading characters to strip from each name in the archive. */
   readonly prefixLength: number;
   readonly writer: ArchiveWriter;
   readonly headers: Readonly<Record<string, string>>;
-  /** Whether its reader looks for each file: digests are in it, and what cannot be read is left out. */
+  /** Whether the client verifies each file itself. If so, the archive includes digests and omits unreadable files. */
   readonly isChecked: boolean;
 }
 
-/** A file, with its bytes where they are few. */
+/** A file to send, with its content if it is small. */
 interface PrefetchedFile {
   readonly retrieval: Retrieval;
   readonly content: Uint8Array | undefined;
 }
 
 /**
- * Sends files as one archive. What fails before the first byte is answered as a problem; later the archive ends with what no
- * program takes for its end, and the connection breaks.
+ * A failure before the first byte gets a problem document. After a later failure, the sender writes `truncationMarker`
+ * and the connection is reset, so that no program mistakes the archive for complete.
  */
 export class ArchiveSender {
   readonly #options: ApiOptions;
@@ -59,7 +61,7 @@ export class ArchiveSender {
     this.#archive = archive;
   }
 
-  /** @throws {DepositoError} why nothing was sent */
+  /** @throws {DepositoError} if a file cannot be read */
   async send(metrics: HttpMetrics): Promise<void> {
     const { response } = this.#exchange;
     const onClose = () => this.#disconnect.abort();
@@ -81,12 +83,12 @@ export class ArchiveSender {
     }
   }
 
-  /** In their order; small ones are read while those before them are sent. */
+  /** Yields the files in order. Small files are read while earlier ones are being sent. */
   async *#files(): AsyncGenerator<PrefetchedFile, void, undefined> {
     const readAhead: Promise<PrefetchedFile | undefined>[] = [];
     for await (const name of this.#archive.names) {
       const reading = this.#read(name);
-      reading.catch(() => undefined); // its turn comes
+      reading.catch(() => undefined); // the error surfaces when the promise is awaited below
       readAhead.push(reading);
       if (readAhead.length < maxReadAhead) continue;
       const file = await readAhead.shift();
@@ -108,8 +110,8 @@ export class ArchiveSender {
           content: sizeBytes <= maxSmallFileBytes ? await this.#readAll(retrieval, sizeBytes) : undefined,
         };
       } catch (error) {
-        if (hasCode(error, "file-not-found")) return undefined; // removed since its name was read
-        // It may have been replaced since its record was read.
+        if (hasCode(error, "file-not-found")) return undefined; // deleted since it was listed
+        // The file may have been replaced since its record was read.
         if (hasCode(error, "not-enough-nodes") && attempt === 0) continue;
         if (this.#archive.isChecked && error instanceof DepositoError) return undefined;
         throw withName(error, name);
@@ -124,7 +126,7 @@ export class ArchiveSender {
     const content = Buffer.allocUnsafe(sizeBytes);
     let offset = 0;
     for await (const chunk of retrieval.read(range, this.#disconnect.signal)) {
-      content.set(chunk, offset); // the next one may use the same memory
+      content.set(chunk, offset); // the next chunk may reuse this buffer
       offset += chunk.length;
     }
     return content;
@@ -139,7 +141,7 @@ export class ArchiveSender {
       for await (const chunk of retrieval.read(range, this.#disconnect.signal)) {
         await this.#exchange.throttle.next();
         for (const piece of writer.encodeChunk(chunk)) await this.#push(piece);
-        await this.#flush(); // the next chunk may use the same memory
+        await this.#flush(); // the next chunk may reuse this buffer
       }
     } else for (const piece of writer.encodeChunk(content)) await this.#push(piece);
     await this.#push(writer.endEntry());
@@ -148,7 +150,8 @@ export class ArchiveSender {
   #entryInfoOf({ record }: Retrieval): ArchiveEntryInfo {
     const { name, blob, attributes = {} } = record;
     const { sourceModifiedAt: sourceTime, sourceMode = defaultMode } = attributes;
-    // Of a time of this cluster the fraction is of no use, and would need a record of its own.
+    // Round the cluster's own timestamps down to seconds: the fraction is of no use, and would need an extra pax
+    // record.
     const modifiedMs =
       sourceTime === undefined ? Math.floor(modifiedAtOf(record) / 1000) * 1000 : Date.parse(sourceTime);
     const { prefixLength, isChecked } = this.#archive;
@@ -169,7 +172,7 @@ export class ArchiveSender {
     if (this.#bufferedBytes >= flushBytes) await this.#flush();
   }
 
-  /** Resolves when the system has taken all. */
+  /** Resolves when the kernel has accepted all buffered bytes. */
   async #flush(): Promise<void> {
     const { response } = this.#exchange;
     const bytes = Buffer.concat(this.#buffered);
@@ -194,12 +197,15 @@ export class ArchiveSender {
   }
 }
 
-/** Where an answer without a length ends, programs of HTTP/1.0 see its end. No tar header has this checksum, and no zip file this end. */
+/**
+ * Written after a failure, because HTTP/1.0 clients treat a closed connection as the normal end of a response without a
+ * length. It is neither a valid tar header nor a valid end of a zip file.
+ */
 const truncationMarker = Buffer.alloc(512, "This archive is not complete. ");
 
 /**
- * Permissions only: any key that adds files can set `sourceMode`, and root would unpack a setuid bit as root's.
- * A folder can be entered by everyone who may read it, and filled by its owner.
+ * Keeps only the permission bits: any key that may add files can set `sourceMode`, and root would unpack a setuid file
+ * as setuid root. A folder is made searchable for everyone who may read it, and writable for its owner.
  */
 function modeOf(sourceMode: string, isDirectory: boolean): number {
   const mode = Number.parseInt(sourceMode, 8) & 0o777;

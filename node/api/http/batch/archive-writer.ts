@@ -1,26 +1,31 @@
+/**
+ * The interface through which `ArchiveSender` writes an archive format, and its tar implementation. The zip
+ * implementation is in `zip-writer.ts`.
+ */
+
 import { paddingOf } from "../../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../../client/tar/write.ts";
 
-/** What an archive says of a file. */
+/** The metadata of one archive entry. */
 export interface ArchiveEntryInfo {
   readonly name: string;
   readonly sizeBytes: number;
   readonly modifiedMs: number;
   /** As for `chmod`. */
   readonly mode: number;
-  /** For programs that ask for them; others would complain. */
+  /** Extra pax records. Included only on request, because other programs would warn about them. */
   readonly records: ReadonlyMap<string, string>;
 }
 
-/** Writes what stands around the bytes of the files, which its caller sends. */
+/** Produces the framing around the files' bytes. The caller sends whatever the methods return. */
 export interface ArchiveWriter {
-  /** What comes before the bytes; `content`: all of them, where they are at hand. */
+  /** Returns the entry's header. `content` is the whole file, if it is already in memory. */
   startEntry(info: ArchiveEntryInfo, content?: Uint8Array): Uint8Array;
-  /** What is sent for the next bytes. */
+  /** Returns the bytes to send for the next chunk of the file. */
   encodeChunk(bytes: Uint8Array): Iterable<Uint8Array>;
-  /** What comes behind them. */
+  /** Returns the entry's trailer. */
   endEntry(): Uint8Array;
-  /** What comes behind the last file. */
+  /** Returns the archive's trailer. */
   finish(): Iterable<Uint8Array>;
 }
 

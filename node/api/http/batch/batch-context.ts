@@ -1,3 +1,5 @@
+/** Builds the `BatchContext` that the service layer needs for an HTTP API request that changes many files. */
+
 import type { BatchContext } from "../../../service/batch/types.ts";
 import { BatchIdempotency } from "../../../service/request/batch-idempotency.ts";
 import type { Grant } from "../../../service/request/grant.ts";
@@ -6,7 +8,8 @@ import { idempotencyKeyOf } from "../../headers/idempotency-key.ts";
 import { connectionStateOf } from "../../request-context.ts";
 
 /**
- * What all changes of a request have in common. `fingerprint`: what makes another request of it, where its files do not.
+ * `fingerprint` holds the parameters, other than its files, that distinguish this request from others with the same
+ * idempotency key.
  * @throws {DepositoError} `invalid-header`
  */
 export function batchContextOf(

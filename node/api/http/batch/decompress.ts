@@ -1,3 +1,5 @@
+/** Streaming gzip and zstd decompression for uploaded archives, with limits that guard against decompression bombs. */
+
 import type { Transform } from "node:stream";
 import { constants, createGunzip, createZstdDecompress } from "node:zlib";
 import { type Compression, detectFormat } from "../../../../client/tar/detect-format.ts";
@@ -23,8 +25,8 @@ export function compressionOf(firstBytes: Uint8Array): Compression | undefined {
 }
 
 /**
- * Decompresses only as fast as the result is read. Unlike `pipeline` it never reads ahead, so no read of the request is
- * pending when the caller stops early.
+ * Decompresses only as fast as the output is consumed. Unlike `pipeline`, it never reads ahead, so no read of the
+ * request is pending when the caller stops early.
  * @throws {DepositoError} `invalid-body`; the errors of `body`
  */
 export async function* decompress(

@@ -1,14 +1,20 @@
-// File names are chosen by whoever may add a file. These functions percent-encode what an unpacking program would misread.
+/**
+ * Makes file names safe for downloaded archives. Anyone who may add a file chooses its name, so characters that tar or
+ * unzip would misinterpret are percent-encoded.
+ */
 
 /**
- * A name that ends in `/` is a folder to tar and unzip. If such a file has bytes, unzip drops them, and GNU tar reads them
- * as further entries.
+ * Encodes the trailing `/` of a non-empty file, which tar and unzip would treat as a folder: unzip would drop its
+ * bytes, and GNU tar would parse them as further entries.
  */
 export function entryName(name: string, sizeBytes: number): string {
   return sizeBytes > 0 ? name.replace(/\/$/, percentEncoded) : name;
 }
 
-/** On Windows a backslash separates folders, `C:` begins an absolute path, and `.. ` can mean `..`. */
+/**
+ * Encodes what is special on Windows: a backslash separates folders, `C:` starts an absolute path, and `.. ` can mean
+ * `..`.
+ */
 export function zipName(name: string): string {
   return name.replace(/\\|(?<=^[a-z]):|(?<=(?:^|\/)\.\.) (?=[. ]*(?:\/|$))/gi, percentEncoded);
 }

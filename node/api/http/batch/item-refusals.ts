@@ -1,15 +1,20 @@
+/**
+ * Per-item error handling for bulk requests: an invalid item gets its own problem document, while the other items
+ * proceed.
+ */
+
 import type { RefusedFile } from "../../../../client/batch-wire.ts";
 import { DepositoError } from "../../../base/errors.ts";
 import type { ItemResult } from "../../../service/batch/types.ts";
 import { problemDocument } from "../problems/problem-document.ts";
 import { problemOf } from "../problems/problems.ts";
 
-/** What was refused before the depot was asked. */
+/** An item that was refused before it reached the service. */
 export interface Refused {
   readonly refusal: DepositoError;
 }
 
-/** What `parse` makes of an item, or why it is refused. */
+/** Returns the parsed item, or the refusal if `parse` throws a `DepositoError`. */
 export function parseOrRefuse<Item>(parse: () => Item): Item | Refused {
   try {
     return parse();
@@ -19,7 +24,7 @@ export function parseOrRefuse<Item>(parse: () => Item): Item | Refused {
   }
 }
 
-/** Carries out what is not refused; there is one result for each item, in their order. */
+/** Runs the items that were not refused. Returns one result for every item, in the original order. */
 export async function runValidItems<Item extends object, Value>(
   items: readonly (Item | Refused)[],
   run: (items: readonly Item[]) => Promise<readonly ItemResult<Value>[]>,
@@ -29,12 +34,12 @@ export async function runValidItems<Item extends object, Value>(
   return items.flatMap((item) => (isValid(item) ? (results.next().value ?? []) : item));
 }
 
-/** A file among others that was refused. @throws {Error} what is no refusal */
+/** The response entry for a refused file. @throws {Error} `error` itself, if it is an internal error */
 export function refusedFile(name: string, error: unknown, requestId: string): RefusedFile {
   return { name, outcome: "refused", problem: problemFromError(error, requestId) };
 }
 
-/** @throws {Error} what is no refusal */
+/** @throws {Error} `error` itself, if it is an internal error */
 export function problemFromError(error: unknown, requestId: string): RefusedFile["problem"] {
   const known = error instanceof DepositoError ? problemOf(error.code) : undefined;
   if (known === undefined || known.code === "internal-error") throw error;

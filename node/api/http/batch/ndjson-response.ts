@@ -1,10 +1,12 @@
+/** Streams the results of a bulk request as newline-delimited JSON, with backpressure. */
+
 import type { Exchange } from "../../exchange.ts";
 import { endStartedResponse, securityHeaders, send, startResponse } from "../../response.ts";
 import { waitForClient } from "../../transfer/send-bytes.ts";
 
 /**
- * Many clients read nothing of an answer before they have sent all of their request, or take an early one for a refusal. So it begins
- * behind the request, unless it has grown longer than this.
+ * Many clients read no response until they have sent their whole request, or treat an early response as a refusal. So
+ * the response is held back until the request ends, unless it grows beyond this size.
  */
 const maxBufferedBytes = 1024 * 1024;
 
@@ -12,7 +14,6 @@ export const ndjsonMediaType = "application/x-ndjson";
 
 const ndjsonHeaders = { "Cache-Control": "no-store", "Content-Type": ndjsonMediaType, "X-Accel-Buffering": "no" };
 
-/** An answer of JSON documents, one in each line. */
 export class NdjsonResponse {
   readonly #exchange: Exchange;
   readonly #idleMs: number;
@@ -27,7 +28,7 @@ export class NdjsonResponse {
     exchange.response.once("close", () => this.#disconnect.abort());
   }
 
-  /** Resolves when there is room for more. */
+  /** Resolves when the caller may write more. */
   async write(documents: readonly object[]): Promise<void> {
     const { response } = this.#exchange;
     const text = documents.map((document) => `${JSON.stringify(document)}\n`).join("");
@@ -39,7 +40,7 @@ export class NdjsonResponse {
     await waitForClient({ exchange: this.#exchange, idleMs: this.#idleMs }, "drain", this.#disconnect.signal);
   }
 
-  /** `status` counts where the answer has not begun. */
+  /** Writes the last line. `status` is used only if the response has not started yet. */
   end(status: number, last: object): void {
     const body = Buffer.from(`${this.#takeBuffered()}${JSON.stringify(last)}\n`);
     if (this.#exchange.response.headersSent) endStartedResponse(this.#exchange, body);

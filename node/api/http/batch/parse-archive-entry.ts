@@ -1,3 +1,8 @@
+/**
+ * Converts one entry of an uploaded tar archive, with its pax records, into the parameters of a deposit: name, digest,
+ * metadata and preconditions.
+ */
+
 import { metadataHeaderNames } from "../../../../client/base/file-metadata.ts";
 import { recordPrefix, sha256Keyword } from "../../../../client/tar/digests.ts";
 import type { TarEntry } from "../../../../client/tar/read.ts";
@@ -10,7 +15,7 @@ import type { FileAttributes } from "../../../catalog/model/types.ts";
 import { parsePreconditions } from "../../headers/entity-tags.ts";
 import { metadataFromStrings } from "../../headers/file-metadata.ts";
 
-/** What holds for each file of an archive that says nothing else. */
+/** Request-level settings, which apply to each entry that does not override them. */
 export interface ArchiveDefaults {
   readonly prefix: string;
   readonly metadata: FileMetadata;
@@ -24,7 +29,7 @@ export interface ArchivedFile {
   readonly preconditions: Preconditions;
 }
 
-/** The records that an entry may have: the header fields of a deposit, and its digest. */
+/** The supported pax records: the headers of a deposit, and the file's digest. */
 const knownKeywords: ReadonlySet<string> = new Set([
   ...[...Object.values(metadataHeaderNames), "If-Match", "If-None-Match", "If-Unmodified-Since"].map(
     (field) => `${recordPrefix}${field}`,
@@ -32,15 +37,18 @@ const knownKeywords: ReadonlySet<string> = new Set([
   sha256Keyword,
 ]);
 
-/** As other programs unpack it: below the present folder. */
+/** Strips leading `/` and `./`, as tar does when it unpacks, and prepends `prefix`. */
 export function fileNameOfEntry(entry: TarEntry, prefix: string): string {
   return `${prefix}${entry.name.replace(/^(?:\.?\/+)+/, "")}`;
 }
 
-/** What an entry says of its file. @throws {DepositoError} `invalid-name`, `invalid-header`, `invalid-body`: it is no file */
+/** @throws {DepositoError} `invalid-name`, `invalid-header`; `invalid-body`: the entry is not a regular file */
 export function parseArchiveEntry(entry: TarEntry, { prefix, metadata, preconditions }: ArchiveDefaults): ArchivedFile {
   if (entry.otherKind !== undefined)
-    throw new DepositoError("invalid-body", `it is ${entry.otherKind} in the archive, and only whole files are kept`);
+    throw new DepositoError(
+      "invalid-body",
+      `this archive entry is ${entry.otherKind}; only regular files can be stored`,
+    );
   if (!entry.isUtf8) throw new DepositoError("invalid-name", "the name is not UTF-8 in the archive: rename the file");
   const name = parseFileName(fileNameOfEntry(entry, prefix));
   const { records } = entry;
@@ -74,14 +82,17 @@ function parseEntryDigest({ records }: TarEntry): Sha256 | undefined {
   return sha256;
 }
 
-/** Those of the request, or of one entry. @throws {DepositoError} `invalid-header` */
+/** Parses the preconditions of the whole request or of one entry. @throws {DepositoError} `invalid-header` */
 export function parseArchiveConditions(fieldOf: (field: string) => string | undefined): Preconditions {
   if (fieldOf("If-Unmodified-Since") !== undefined)
-    throw new DepositoError("invalid-header", "If-Unmodified-Since cannot be decided in an archive: say If-Match");
+    throw new DepositoError("invalid-header", "If-Unmodified-Since is not supported for archives: use If-Match");
   return parsePreconditions({ "if-match": fieldOf("If-Match"), "if-none-match": fieldOf("If-None-Match") });
 }
 
-/** The time and the permissions of the client's own file. No program could read one without any: who writes such an entry knows neither. */
+/**
+ * The modification time and permissions of the client's original file. Mode 0 would make a file unreadable, so it is
+ * taken to mean that the archive's writer knew neither value.
+ */
 function sourceAttributesOf({ mode, modifiedMs }: TarEntry): FileAttributes {
   if (mode === 0) return {};
   const time = new Date(modifiedMs);

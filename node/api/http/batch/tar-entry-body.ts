@@ -1,8 +1,10 @@
+/** Exposes one entry of an uploaded tar archive as the streaming body of a deposit. */
+
 import { TarError } from "../../../../client/tar/format.ts";
 import type { TarReader } from "../../../../client/tar/read.ts";
 import { DepositoError } from "../../../base/errors.ts";
 
-/** The bytes of one file of an archive, as its deposit reads them; the next file follows only when it is done with these. */
+/** All entries share one reader, so the next entry may be read only after `finished` resolves. */
 export class TarEntryBody implements AsyncIterableIterator<Uint8Array> {
   readonly #reader: TarReader;
   readonly #finished = Promise.withResolvers<void>();
@@ -12,7 +14,7 @@ export class TarEntryBody implements AsyncIterableIterator<Uint8Array> {
     this.#reader = reader;
   }
 
-  /** Resolves when no more of it is read. */
+  /** Resolves when the deposit has stopped reading this entry. */
   get finished(): Promise<void> {
     return this.#finished.promise;
   }
@@ -30,7 +32,7 @@ export class TarEntryBody implements AsyncIterableIterator<Uint8Array> {
       this.#finished.resolve();
       return { done: true, value };
     } catch (error) {
-      this.#finished.resolve(); // who reads the archive on gets the same error
+      this.#finished.resolve(); // the next read of the archive gets the same error
       throw toArchiveError(error);
     }
   }
@@ -42,7 +44,7 @@ export class TarEntryBody implements AsyncIterableIterator<Uint8Array> {
   }
 }
 
-/** Why an archive could not be read on, for its client. */
+/** Converts a tar parsing error into an `invalid-body` error for the client. */
 export function toArchiveError(error: unknown): Error {
   if (error instanceof TarError) return new DepositoError("invalid-body", error.message, { cause: error });
   return error instanceof Error ? error : new Error(String(error));

@@ -1,13 +1,13 @@
 /**
- * A zip archive as a stream, with files as they are (PKWARE's APPNOTE 6.3):
+ * Writes a zip archive as a stream, without compression (PKWARE's APPNOTE 6.3), for archive downloads:
  *
- *   header, name, bytes, [their checksum]   …   a list of all with their places   end of the list
+ *   header, name, bytes, [checksum]   …   central directory with all offsets   end of central directory
  *
- * The checksum of a large file is known only after its bytes. A program that reads a stream, such as Java's
- * ZipInputStream, can find the end of such an entry only if it is deflated. So these are written as deflate's uncompressed
- * blocks (RFC 1951 §3.2.4), which cost 5 bytes for each 64 KiB and no processor time.
+ * The checksum of a large file is known only after its bytes. A streaming reader, such as Java's ZipInputStream, can
+ * find the end of such an entry only if it is deflated. So large files are written as uncompressed deflate blocks (RFC
+ * 1951 §3.2.4), which cost 5 bytes per 64 KiB and no CPU time.
  *
- * Sizes and places from 4 GiB on, and more than 65,534 files, need the fields of zip64.
+ * Sizes and offsets of 4 GiB or more, and more than 65,534 files, need the zip64 fields.
  */
 import { crc32 } from "node:zlib";
 import { isFolder } from "../../../../client/tar/format.ts";
@@ -19,7 +19,7 @@ const maxUint32 = 0xffffffff;
 const maxUint16 = 0xffff;
 const nameIsUtf8 = 0x0800;
 const checksumFollows = 0x0008;
-/** Of the format, by which zip64 came. */
+/** Format version 4.5, which introduced zip64. */
 const version = 45;
 const unix = 3;
 const regularFile = 0o100000;
@@ -40,7 +40,7 @@ interface OpenEntry {
 }
 
 export class ZipWriter implements ArchiveWriter {
-  /** What the list at the end has of each file: some hundred bytes. */
+  /** One record per file, of a few hundred bytes each. */
   readonly #centralDirectory: Buffer[] = [];
   #offset = 0;
   #file: OpenEntry | undefined;
@@ -58,7 +58,7 @@ export class ZipWriter implements ArchiveWriter {
     this.#crc = 0;
     this.#entryBytes = 0;
     const isZip64 = compressedBytes >= maxUint32;
-    // Where this field is there, the sizes that follow the bytes have eight bytes each.
+    // If the zip64 field is present, the sizes in the data descriptor have eight bytes each.
     const extra = Buffer.concat([timeField(modifiedMs), ...(isZip64 ? [zip64Field(0, 0)] : [])]);
     const head = Buffer.alloc(30);
     head.writeUInt32LE(0x04034b50, 0);
@@ -77,7 +77,7 @@ export class ZipWriter implements ArchiveWriter {
   }
 
   encodeChunk(bytes: Uint8Array): readonly Uint8Array[] {
-    invariant(this.#file !== undefined, () => "bytes of a file that was not begun");
+    invariant(this.#file !== undefined, () => "encodeChunk was called before startEntry");
     this.#crc = crc32(bytes, this.#crc);
     const { method, info } = this.#file;
     const pieces = method === methods.stored ? [bytes] : [...toDeflateBlocks(bytes, this.#entryBytes, info.sizeBytes)];
@@ -87,7 +87,7 @@ export class ZipWriter implements ArchiveWriter {
   }
 
   endEntry(): Buffer {
-    invariant(this.#file !== undefined, () => "the end of a file that was not begun");
+    invariant(this.#file !== undefined, () => "endEntry was called before startEntry");
     const { sizeBytes } = this.#file.info;
     const { compressedBytes } = this.#file;
     this.#centralDirectory.push(this.#directoryRecordOf(this.#file));
@@ -163,7 +163,9 @@ export class ZipWriter implements ArchiveWriter {
   }
 }
 
-/** The bytes from `start` on of a file of `sizeBytes`, with a block header before each multiple of `maxBlockBytes`. */
+/**
+ * Frames a chunk that starts at offset `start` of a file, inserting a block header at each multiple of `maxBlockBytes`.
+ */
 function* toDeflateBlocks(bytes: Uint8Array, start: number, sizeBytes: number): Generator<Uint8Array> {
   for (let offset = 0; offset < bytes.length; ) {
     const inBlock = (start + offset) % maxBlockBytes;
@@ -183,7 +185,7 @@ function blockHeader(remainingBytes: number): Buffer {
   return header;
 }
 
-/** The sizes and the place that do not fit into their own fields. */
+/** The zip64 extra field, for sizes and offsets that do not fit into 32 bits. */
 function zip64Field(...values: readonly number[]): Buffer {
   const field = Buffer.alloc(4 + 8 * values.length);
   field.writeUInt16LE(0x0001, 0);
@@ -192,7 +194,7 @@ function zip64Field(...values: readonly number[]): Buffer {
   return field;
 }
 
-/** Seconds since 1970, as Info-ZIP has them: the time of DOS has no zone. */
+/** Info-ZIP's extra field with the Unix time in seconds. It is needed because a DOS time has no time zone. */
 function timeField(modifiedMs: number): Buffer {
   const field = Buffer.alloc(9);
   field.writeUInt16LE(0x5455, 0);
@@ -202,7 +204,7 @@ function timeField(modifiedMs: number): Buffer {
   return field;
 }
 
-/** In UTC, from 1980 to 2107. */
+/** Encodes a DOS time in UTC, clamped to the years 1980 to 2107. */
 function dosTime(modifiedMs: number): number {
   const time = new Date(Math.max(Date.UTC(1980), Math.min(Date.UTC(2107, 11, 31), modifiedMs)));
   const date = ((time.getUTCFullYear() - 1980) << 9) | ((time.getUTCMonth() + 1) << 5) | time.getUTCDate();

@@ -1,3 +1,5 @@
+/** Converts a node's cluster membership state to the JSON that the HTTP API returns. */
+
 import type { NodeMembershipJson } from "../../../../client/wire.ts";
 import type { NodeMembership } from "../../../service/types.ts";
 

@@ -1,3 +1,5 @@
+/** Converts a file's catalog record to the JSON that the HTTP API returns. */
+
 import type { FileRecordJson } from "../../../../client/wire.ts";
 import { lockedUntil } from "../../../catalog/model/locks.ts";
 import { fileTag } from "../../../catalog/model/preconditions.ts";
@@ -7,7 +9,7 @@ import type { Service } from "../../../service/service.ts";
 import { metadataJson } from "../../headers/file-metadata.ts";
 import { isoTime } from "../../iso-time.ts";
 
-/** A record as clients see it, with its present state and holders. */
+/** Includes the file's current health and placement. */
 export function recordJson(service: Pick<Service, "health">, record: FileRecord): FileRecordJson {
   return {
     name: record.name,
@@ -24,13 +26,13 @@ export function recordJson(service: Pick<Service, "health">, record: FileRecord)
   };
 }
 
-/** How long nobody can end the bytes. */
+/** The `lockedUntil` field: absent if the version was never locked, null while it is under legal hold. */
 export function lockJson(record: Pick<FileRecord, "attributes">): Pick<FileRecordJson, "lockedUntil"> {
   const until = lockedUntil(record);
   return until === 0 ? {} : { lockedUntil: Number.isFinite(until) ? isoTime(until) : null };
 }
 
-/** The fields of a record about its state. */
+/** The health fields of a record. */
 export function healthJson({
   state,
   remedy,

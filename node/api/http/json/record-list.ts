@@ -1,3 +1,8 @@
+/**
+ * Serializes a list of file records to JSON. It is a fast path for large listings, and must produce the same fields as
+ * `record-json.ts`.
+ */
+
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import { asListed, type ListedFile } from "../../../catalog/tables/listed-file.ts";
 import type { HealthView } from "../../../service/health/types.ts";
@@ -5,7 +10,7 @@ import { createEscaping, DocumentWriter } from "../../document-writer.ts";
 import { attributesJson } from "../../headers/file-metadata.ts";
 import { healthJson, lockJson } from "./record-json.ts";
 
-/** The size of a usual record with three replicas, or more. */
+/** A generous estimate for a typical record with three replicas. */
 const typicalRecordBytes = 640;
 const jsonEscaping = createEscaping(/[^\0-\x1f"\\]/, (text) => JSON.stringify(text).slice(1, -1));
 
@@ -26,8 +31,8 @@ const prefixes = {
 const comma = json(",");
 
 /**
- * `{"records":[…], …rest}`, with each record as in `recordJson`. For speed, the fields of a listed file are copied from
- * its row without being decoded, and equal standings are formatted once.
+ * Returns `{"records":[…], …rest}`. For speed, each file's fields are copied from its catalog row without decoding, and
+ * identical health values are formatted only once.
  */
 export function serializeRecordList(records: readonly FileRecord[], healthView: HealthView, rest: object): Buffer {
   const writer = new DocumentWriter(typicalRecordBytes * records.length + 4096, jsonEscaping);
@@ -72,7 +77,7 @@ function writeFile(writer: DocumentWriter, file: ListedFile, healthCache: Health
   writer.raw(healthCache.of(file));
 }
 
-/** The standings of files, formatted as the end of their records. */
+/** Caches the serialized health fields that end each record, by scrub group and placement. */
 class HealthJsonCache {
   readonly #healthView: HealthView;
   readonly #byRounds = new Map<number, Map<string, Buffer>>();

@@ -1,3 +1,5 @@
+/** Renders the OpenAPI document as the HTML reference page served at `/docs`. */
+
 import { escapeHtml, pageLayout } from "../pages/plain-page.ts";
 import type { ApiDocument, Content, Operation, Parameter, ResponseSpec, Schema } from "./document-types.ts";
 
@@ -8,7 +10,6 @@ interface Entry {
   readonly operation: Operation;
 }
 
-/** The documentation of the API as a page, made from its OpenAPI document. */
 export function docsPage(document: ApiDocument): string {
   const entries = Object.entries(document.paths).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]): Entry => ({ method: method.toUpperCase(), path, operation })),
@@ -44,11 +45,11 @@ export function docsPage(document: ApiDocument): string {
   );
 }
 
-const firstSteps = `<p>Every node answers every request. This registers a client, deposits a file with two replicas, and reads it again:</p>
+const firstSteps = `<p>Any node can serve any request. This example registers a client, deposits a file with two replicas, and reads it back:</p>
 <pre tabindex="0">curl -X POST $NODE/v1/clients
 curl -u $CLIENT:$SECRET -T cat.jpg -H 'Deposito-Replicas: 2' $NODE/v1/files/photos/cat.jpg
 curl -u $CLIENT:$SECRET $NODE/v1/files/photos/cat.jpg -o cat-again.jpg</pre>
-<p>Whatever cannot be done is answered with a <a href="#Problem">problem document</a>, whose <code>type</code> is <a href="/problems">a page that says what to do</a>. Programs read all of this at <a href="/openapi.json"><code>/openapi.json</code></a>.</p>`;
+<p>Every error response is a <a href="#Problem">problem document</a>, whose <code>type</code> links to <a href="/problems">a page that explains what to do</a>. A machine-readable version of this reference is at <a href="/openapi.json"><code>/openapi.json</code></a>.</p>`;
 
 function groupLink(id: string, name: string): string {
   return `<a class="group" href="#${id}">${name}</a>`;
@@ -67,7 +68,7 @@ function renderEntry({ method, path, operation }: Entry): string {
 <p>${renderText(summary)}. <span class="dim">${describeAccess(security)}</span></p>
 ${["path", "query", "header"].map((location) => renderParameters(location, parameters)).join("")}
 ${requestBody === undefined ? "" : `<h4>Body</h4><p>${renderContent(requestBody.content)}</p>`}
-<h4>Answers</h4><dl>${responseEntries
+<h4>Responses</h4><dl>${responseEntries
     .filter((response) => !isProblem(response))
     .map(([status, response]) => `<dt>${status}</dt><dd>${renderResponse(response)}</dd>`)
     .join("")}</dl>
@@ -75,7 +76,7 @@ ${requestBody === undefined ? "" : `<h4>Body</h4><p>${renderContent(requestBody.
 </section>`;
 }
 
-/** Begins the description of an answer that is a problem document, or to `HEAD` would be one. */
+/** Matches the description of an error response, which starts with a problem code. */
 const problemCode = /^`[a-z-]+`: /;
 
 function describeAccess(security: Operation["security"]): string {
@@ -108,7 +109,7 @@ function renderResponse({ description, content, headers = {} }: ResponseSpec): s
   return `${renderText(description)}${body}${valuesTable(fields)}`;
 }
 
-/** The problems that share a status; each has a page of its own, which says more. */
+/** Links to the page of each problem that has this status. */
 function renderProblemLinks([status, { description }]: readonly [string, ResponseSpec]): string {
   return Array.from(
     description.matchAll(/^`([a-z-]+)`/gm),
@@ -116,19 +117,19 @@ function renderProblemLinks([status, { description }]: readonly [string, Respons
   ).join("");
 }
 
-/** One value that is sent or answered. */
+/** One parameter, header or field in a table. */
 interface Row {
   readonly name: string;
   readonly schema: Schema;
   readonly isRequired: boolean;
 }
 
-/** Text in which backticks mark what is code. */
+/** Escapes text and renders spans in backticks as code. */
 export function renderText(text: string): string {
   return escapeHtml(text).replaceAll(/`([^`]+)`/g, "<code>$1</code>");
 }
 
-/** A table of values with their types and meanings; nothing where there are none. */
+/** Renders a table of names, types and descriptions, or nothing if there are no rows. */
 export function valuesTable(rows: readonly Row[]): string {
   if (rows.length === 0) return "";
   const lines = rows.map(
@@ -138,7 +139,7 @@ export function valuesTable(rows: readonly Row[]): string {
   return `<table><thead><tr><th>Name</th><th>Type</th><th>Meaning</th></tr></thead><tbody>${lines.join("")}</tbody></table>`;
 }
 
-/** Every member of an object, those of objects within it by their paths: `nodes[].api.port`. */
+/** Lists every field of an object. Nested fields are named by their path, such as `nodes[].api.port`. */
 export function membersOf(schema: Schema, path = ""): readonly Row[] {
   const { properties = {}, required = [] } = schema;
   return Object.entries(properties).flatMap(([key, member]) => {
@@ -149,7 +150,7 @@ export function membersOf(schema: Schema, path = ""): readonly Row[] {
   });
 }
 
-/** The type in words, with a link where it has a name. */
+/** Renders a type in words, or as a link if it is a named schema. */
 export function renderType(schema: Schema): string {
   const name = schema.$ref?.split("/").at(-1);
   if (name !== undefined) return `<a href="#${name}">${name}</a>`;
@@ -163,7 +164,7 @@ function renderSingleType(type: string, { items, format, minimum, maximum }: Sch
   if (type === "array") return items?.type === "object" ? "list of objects" : `list of ${renderType(items ?? {})}`;
   if (type === "string") return format === "binary" ? "bytes" : escapeHtml(format ?? "text");
   if (type !== "integer" && type !== "number") return escapeHtml(type);
-  const typeName = type === "integer" ? "whole number" : "number";
+  const typeName = type === "integer" ? "integer" : "number";
   const from = minimum === undefined || minimum === Number.MIN_SAFE_INTEGER ? "" : ` from ${minimum}`;
   return `${typeName}${from}${maximum === undefined || maximum === Number.MAX_SAFE_INTEGER ? "" : ` to ${maximum}`}`;
 }
@@ -172,7 +173,7 @@ function renderDescription({ description, pattern, example, default: defaultValu
   const parts = [
     description === undefined ? "" : renderText(description),
     pattern === undefined ? "" : `Matches <code>${escapeHtml(pattern)}</code>`,
-    defaultValue === undefined || defaultValue === "" ? "" : `${literal(defaultValue)} if left out`,
+    defaultValue === undefined || defaultValue === "" ? "" : `${literal(defaultValue)} by default`,
     example === undefined ? "" : `<span class="dim">such as</span> ${literal(example)}`,
   ];
   return parts.filter((part) => part !== "").join("<br>");

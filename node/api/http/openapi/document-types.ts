@@ -1,4 +1,5 @@
-/** The part of OpenAPI 3.1 that this API uses. */
+/** Types for the subset of OpenAPI 3.1 that this API uses. `docs-page.ts` reads the generated document through them. */
+
 export interface ApiDocument {
   readonly info: { readonly description?: string };
   readonly tags: readonly { readonly name: string; readonly description: string }[];
@@ -10,7 +11,7 @@ export interface Operation {
   readonly operationId: string;
   readonly summary: string;
   readonly tags: readonly string[];
-  /** Empty: no authentication. */
+  /** Empty if the operation needs no authentication. */
   readonly security: readonly Readonly<Record<string, unknown>>[];
   readonly parameters?: readonly Parameter[];
   readonly requestBody?: { readonly content: Content };
@@ -32,7 +33,7 @@ export interface ResponseSpec {
 
 export type Content = Readonly<Record<string, { readonly schema: Schema }>>;
 
-/** JSON Schema, as it is made from the wire types. */
+/** The JSON Schema keywords that are generated from the wire types. */
 export interface Schema {
   readonly $ref?: string;
   readonly type?: string | readonly string[];

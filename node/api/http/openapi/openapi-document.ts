@@ -1,3 +1,5 @@
+/** Generates the OpenAPI 3.1 document served at `/openapi.json` from the routes and the table of problems. */
+
 import { OpenAPIRegistry, OpenApiGeneratorV31, type ResponseConfig } from "@asteasolutions/zod-to-openapi";
 import { z } from "zod";
 import { problemDocument } from "../../../../client/wire.ts";
@@ -10,7 +12,7 @@ import { operationNames } from "./operation-names.ts";
 
 type Document = ReturnType<OpenApiGeneratorV31["generateDocument"]>;
 
-/** The problems of any request, and those of each authentication rule. */
+/** The problems that any request can get. Those of each authentication rule follow. */
 const commonProblems: readonly ProblemCode[] = [
   "invalid-request",
   "no-such-route",
@@ -33,25 +35,24 @@ const security: Readonly<Record<AuthRule, Record<string, string[]>[]>> = {
   either: [{ client: [] }, { operator: [] }],
 };
 
-/** The sections of the document, each with the beginnings of its paths. */
+/** The sections of the document. A route belongs to the first section whose prefix matches its path. */
 const sections = [
   { name: "Files", pathPrefix: "/v1/files", description: "The bytes that clients deposit, by name." },
-  { name: "Records", pathPrefix: "/v1/records", description: "What the cluster knows of a file." },
+  { name: "Records", pathPrefix: "/v1/records", description: "The metadata and health of each file." },
   {
     name: "Uploads",
     pathPrefix: "/v1/uploads",
-    description: "Large files in parts, by the tus protocol 1.0 (tus.io).",
+    description: "Resumable uploads of large files, using the tus protocol 1.0 (tus.io).",
   },
-  { name: "Clients", pathPrefix: "/v1/clients", description: "Who deposits, and with which secret." },
+  { name: "Clients", pathPrefix: "/v1/clients", description: "Client accounts and their secrets." },
   {
     name: "Cluster",
     pathPrefix: "/v1/cluster",
-    description: "The nodes, how they are, and what operators do with them.",
+    description: "The status of the nodes, and cluster administration for operators.",
   },
-  { name: "Node", pathPrefix: "/", description: "What one node tells of itself, and its pages." },
+  { name: "Node", pathPrefix: "/", description: "One node's health checks, metrics and web pages." },
 ] as const;
 
-/** The OpenAPI 3.1 document of the routes. */
 export function openApiDocument(routes: readonly Route[]): Document {
   const registry = new OpenAPIRegistry();
   registry.registerComponent("securitySchemes", "client", {
@@ -97,8 +98,8 @@ export function openApiDocument(routes: readonly Route[]): Document {
 }
 
 /**
- * Leaves out the patterns that need the flag `u`. The generator writes `/…$/u` as `…$/u`, which nothing matches, and
- * the regular expressions of Python and others do not know `\p{…}`.
+ * Removes patterns that need the `u` flag. The generator writes `/…$/u` as `…$/u`, which matches nothing, and the
+ * regular expressions of Python and other languages do not support `\p{…}`.
  */
 function dropUnicodePatterns(key: string, value: unknown): unknown {
   return key === "pattern" && typeof value === "string" && value.endsWith("$/u") ? undefined : value;
@@ -114,7 +115,7 @@ function impliedProblems(route: Route): readonly ProblemCode[] {
   ];
 }
 
-/** One response for each status; problems that share one are listed together. */
+/** Returns one response per status, listing all problems that share it. */
 function problemResponses(
   codes: readonly ProblemCode[],
   content: ResponseConfig["content"],
@@ -139,13 +140,13 @@ function responseHeaders(codes: readonly ProblemCode[]): z.ZodObject {
   const isRetried = (code: ProblemCode) => problems[code].retryAfterSeconds !== undefined;
   const retryAfter = codes.every(isRetried) ? header("Seconds") : header("Seconds").optional();
   return z.object({
-    "X-Request-Id": header("The client's own, if it sent one, else a new one"),
+    "X-Request-Id": header("The id that the client sent, or a generated one"),
     ...(codes.some(isRetried) ? { "Retry-After": retryAfter } : {}),
   });
 }
 
 function operationId(method: string, path: string): string {
   const name = operationNames[`${method} ${path}`];
-  invariant(name !== undefined, () => `${method} ${path} has no name`);
+  invariant(name !== undefined, () => `${method} ${path} is missing from operationNames`);
   return name;
 }

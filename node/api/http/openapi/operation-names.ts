@@ -1,6 +1,6 @@
 /**
- * The name of each operation in the OpenAPI document. Generators name methods after them, and `/docs` its entries, so a
- * name stays once it is released.
+ * The `operationId` of each route in the OpenAPI document. Code generators use these names for methods, and `/docs` for
+ * its anchors, so a released name must never change.
  */
 export const operationNames: Readonly<Record<string, string>> = {
   "get /v1/files/{name}": "retrieveFile",

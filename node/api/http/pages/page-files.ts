@@ -1,4 +1,6 @@
-/** One file of a built page, as it is sent. */
+/** Types for the prebuilt static files of the web console, which the HTTP API serves from memory. */
+
+/** One static file, ready to send. */
 export interface PageFile {
   readonly contentType: string;
   readonly bytes: Uint8Array;
@@ -6,11 +8,10 @@ export interface PageFile {
   readonly etag: string;
 }
 
-/** By path inside the page's folder; `index.html` is the page itself. */
+/** Keyed by path within the page's folder; `index.html` is the page itself. */
 export type PageFiles = ReadonlyMap<string, PageFile>;
 
-/** Pages that were built beforehand. */
 export interface PageOptions {
-  /** Undefined while there is none. */
+  /** Resolves to undefined if no built console is available. */
   readonly consolePage: () => Promise<PageFiles | undefined>;
 }

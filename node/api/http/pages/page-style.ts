@@ -1,4 +1,7 @@
-/** The style of all pages that are made here, with the colours of the console (`console/style/base.css`). */
+/**
+ * The stylesheet of the server-rendered pages (`/docs`, `/problems`). It uses the colours of the console
+ * (`console/style/base.css`).
+ */
 export const pageStyle = `
 :root {
   color-scheme: light dark;

@@ -1,15 +1,17 @@
+/** The shared layout and security headers of the server-rendered HTML pages, such as `/docs` and `/problems`. */
+
 import { createHash } from "node:crypto";
 import helmet from "helmet";
 import type { Exchange } from "../../exchange.ts";
 import { sendCompressed } from "../../response.ts";
 import { pageStyle } from "./page-style.ts";
 
-/** A self-contained page, without scripts; `body` is HTML, `title` text. */
+/** Renders a self-contained page without scripts. `body` is HTML; `title` is plain text. */
 export function plainPage(title: string, body: string): string {
   return pageLayout(title, `<main class="words"><h1>${escapeHtml(title)}</h1>${body}</main>`);
 }
 
-/** The same frame around the given `<main>`. */
+/** Wraps the given `<main>` element in the common layout. */
 export function pageLayout(title: string, main: string): string {
   return `<!doctype html>
 <html lang="en">
@@ -30,7 +32,7 @@ export function escapeHtml(text: string): string {
 const logo =
   '<svg viewBox="0 0 16 16" width="16" height="16" aria-hidden="true"><path fill="currentColor" d="M1 1h6v6H1zM9 1h6v6H9zM1 9h6v6H1z"/><path fill="none" stroke="currentColor" stroke-width="1.5" d="M9.75 9.75h4.5v4.5h-4.5z"/></svg>';
 
-// Header fields for pages of this origin, which may use only their own style.
+// These pages may load nothing except their own inline stylesheet.
 const setSecurityHeaders = helmet({
   contentSecurityPolicy: {
     useDefaults: false,

@@ -1,3 +1,5 @@
+/** Builds problem documents (RFC 9457), the JSON bodies of the HTTP API's error responses. */
+
 import type { ProblemDocument } from "../../../../client/wire.ts";
 import type { RawErrorResponse } from "../../server/parser-errors.ts";
 import { type ProblemCode, problems } from "./problems.ts";
@@ -11,7 +13,7 @@ export function problemDocument(code: ProblemCode, detail: string, requestId: st
   return { type: `/problems/${code}`, title, status, detail, instance: requestId };
 }
 
-/** The same for a request that could not be parsed. */
+/** The error response for a request that could not be parsed. */
 export function formatRawProblem(code: ProblemCode, detail: string, requestId: string): RawErrorResponse {
   const body = JSON.stringify(problemDocument(code, detail, requestId));
   return { status: problems[code].status, mediaType: problemMediaType, body };

@@ -1,3 +1,8 @@
+/**
+ * The error handler of the HTTP API. It turns any error into a problem document (RFC 9457), logs server errors, and
+ * stops the node after a fatal one.
+ */
+
 import type { IncomingMessage } from "node:http";
 import type { Clock } from "../../../base/clock.ts";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
@@ -17,11 +22,10 @@ interface ResolvedProblem {
 export interface ProblemHandlerOptions {
   readonly logger: Logger;
   readonly clock: Clock;
-  /** Called after the answer when the node must end: a broken invariant, or a write or sync that failed. */
+  /** Called after the response if the node must exit: an invariant was violated, or a write or sync failed. */
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Answers every error of a request with a problem document (RFC 9457). */
 export class ProblemHandler {
   readonly #logger: Logger;
   readonly #clock: Clock;
@@ -33,13 +37,15 @@ export class ProblemHandler {
     this.#onFatal = onFatal;
   }
 
-  /** Special header fields (`Allow`, `WWW-Authenticate`, …) must be set on the response before. */
+  /**
+   * Sends the error response. The caller must already have set any special headers (`Allow`, `WWW-Authenticate`, …).
+   */
   respond(error: unknown, request: IncomingMessage, response: ApiResponse): void {
     const { requestId } = response.locals;
     const { code, problem, detail } = adjustForTus(request, this.#translate(error, requestId));
     if (problem.status >= 500) this.#log(error, problem, { requestId, method: request.method, code });
     if (response.headersSent || hasCode(error, "upload-aborted")) {
-      // A reply that has begun must not look complete, and a client that has left needs none.
+      // A response that has started must not look complete, and a disconnected client needs no response.
       response.destroy();
     } else {
       const retryAfter = problem.retryAfterSeconds;
@@ -81,8 +87,8 @@ export class ProblemHandler {
 }
 
 /**
- * Answers 423 to a question about an upload that is out of reach now: after other errors tus clients begin at the first
- * byte again. After 429 to a part they would never try again.
+ * Replaces some transient errors with 423, which tus clients retry. After any other error to HEAD they restart from the
+ * first byte, and after a 429 to PATCH they give up.
  */
 function adjustForTus({ method, url = "" }: IncomingMessage, resolved: ResolvedProblem): ResolvedProblem {
   const isTransient = resolved.problem.retryAfterSeconds !== undefined;

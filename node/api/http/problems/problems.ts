@@ -1,3 +1,8 @@
+/**
+ * The table of the HTTP API's errors ("problems", RFC 9457), with the status, title and advice for each code. Error
+ * responses, the `/problems` pages and the OpenAPI document are all generated from it.
+ */
+
 import type { ErrorCode, ProblemCode } from "../../../base/errors.ts";
 
 export type { ProblemCode };
@@ -12,195 +17,202 @@ export interface Problem {
   readonly retryAfterSeconds: number | undefined;
 }
 
-/** The one table of HTTP statuses, titles and remedies: answers, pages and the OpenAPI document are made from it. */
 export const problems: Readonly<Record<ProblemCode, Problem>> = {
   "invalid-name": permanent(
     400,
     "The file name is not valid",
-    "Send 1 to 1088 bytes of percent-encoded UTF-8. A '/' may not come first, and '.' and '..' segments and NUL are refused.",
+    "Send 1 to 1088 bytes of percent-encoded UTF-8. The name must not start with '/', and must not contain NUL or a '.' or '..' segment.",
   ),
   "invalid-header": permanent(
     400,
     "A header field is not valid",
-    "Correct the header field that the detail names, or leave it out.",
+    "Correct or remove the header field named in the detail.",
   ),
   "invalid-query": permanent(
     400,
     "The query is not valid",
-    "Correct the query parameter that the detail names; every parameter may be given once, unknown ones are refused.",
+    "Correct the query parameter named in the detail. Repeated and unknown parameters are refused.",
   ),
   "invalid-body": permanent(
     400,
     "The request body is not valid",
-    "Send a JSON object of at most 64 KiB with the members that /openapi.json lists; the detail names the one that is wrong.",
+    "Send a JSON object of at most 64 KiB with the fields listed in /openapi.json. The detail names the invalid field.",
   ),
   "invalid-request": permanent(
     400,
     "The request is not valid HTTP",
-    "Send a well-formed HTTP/1.1 request with one Host field and a body as long as declared.",
+    "Send a well-formed HTTP/1.1 request with one Host field and a body of the declared length.",
   ),
   unauthenticated: permanent(
     401,
     "Credentials are missing or wrong",
-    "Send HTTP Basic credentials 'clientId:secret', or the operators' token as Bearer. POST /v1/clients makes a new client.",
+    "Send HTTP Basic credentials 'clientId:secret', or the admin token as a Bearer token. POST /v1/clients registers a new client.",
   ),
   forbidden: permanent(
     403,
-    "These credentials may not do this",
-    "Use the operators' token on operators' routes, and a client's id and secret on files, records and the client's own account. What a key was not made for needs the client's own secret.",
+    "These credentials do not allow this request",
+    "Use the admin token for operator routes, and a client's id and secret for files, records and the client's own account. For anything outside a key's permissions, use the client's own secret.",
   ),
   "file-not-found": permanent(
     404,
     "There is no such file",
-    "Check the name, or list the names there are: GET /v1/records?prefix=. A client sees its own files only.",
+    "Check the name, or list the existing files with GET /v1/records?prefix=. A client sees only its own files.",
   ),
   "upload-not-found": permanent(
     404,
     "There is no such upload",
-    "Begin it anew: POST /v1/uploads. An upload is forgotten when nothing came for long, and lost with the node that kept it. A client sees its own uploads only.",
+    "Start a new upload with POST /v1/uploads. An upload expires after a long idle period, and is lost if the node that holds it is lost. A client sees only its own uploads.",
   ),
   "node-not-found": permanent(
     404,
     "There is no such node",
-    "GET /v1/cluster lists the nodes of the group. To add one, start it first: POST /v1/cluster/nodes.",
+    "GET /v1/cluster lists the nodes of the cluster. To add a node, start it and then call POST /v1/cluster/nodes.",
   ),
   "key-not-found": permanent(404, "There is no such key", "GET /v1/keys lists the client's keys."),
-  "client-not-found": permanent(404, "There is no such client", "GET /v1/clients lists the clients, for operators."),
+  "client-not-found": permanent(404, "There is no such client", "Operators can list the clients with GET /v1/clients."),
   "name-taken": permanent(409, "The public name is taken", "Publish the folder under another name."),
-  "limit-reached": permanent(409, "The client has as many as it may", "Remove some that are not needed any more."),
+  "limit-reached": permanent(
+    409,
+    "The client has reached a limit",
+    "The detail names the limit. Remove items that you no longer need.",
+  ),
   "no-such-route": permanent(404, "There is no such route", "GET /openapi.json lists every route of this node."),
   "method-not-allowed": permanent(
     405,
-    "The route does not know this method",
+    "The route does not support this method",
     "Use one of the methods that the Allow header field lists.",
   ),
   "upload-timeout": permanent(
     408,
     "The request did not arrive in time",
-    "Send the request again without long pauses; the detail says how long a pause may be. Nothing was stored; of an upload in parts, what came is kept: HEAD tells where to go on.",
+    "Retry the request without long pauses; the detail gives the time limit. Nothing was stored, except that a resumable upload keeps the bytes that arrived: HEAD returns the offset to resume from.",
   ),
   "node-busy": retryable(
     409,
     "A membership change is already running",
-    "Wait until it is finished, then send it again. GET /v1/cluster tells the membership of each node.",
+    "Wait until it has finished, then retry the request. GET /v1/cluster shows the membership of each node.",
     5,
   ),
   "upload-conflict": permanent(
     409,
-    "The upload stands at another offset",
-    "Ask where it stands, HEAD on the upload, and go on from there.",
+    "The upload is at a different offset",
+    "Send HEAD to the upload to get its offset, and resume from there.",
   ),
   "already-a-member": permanent(
     409,
-    "The node is a member already",
-    "There is nothing to do. If its data directory is new, remove the node first, and add it when it is gone.",
+    "The node is already a member",
+    "No action is needed. If the node has a new data directory, remove the node, wait until the removal is complete, and add it again.",
   ),
   "last-voter": permanent(
     409,
     "The node is the last voter",
-    "Add another voter first: without one nothing could be decided any more.",
+    "Add another voter first: the cluster cannot commit anything without a voter.",
   ),
-  // Not 5xx, at which programs would repeat the request for ever.
+  // Not 5xx, which clients would retry forever.
   "file-lost": permanent(
     410,
     "Every replica of the file is lost",
-    "No node has its bytes any more; the record still says what they were. Deposit the file again, under the same name. If a node that had a replica was removed or restored, bring its disk back first.",
+    "No node has the file's bytes; only its record remains. Deposit the file again under the same name. If a node that had a replica was removed or restored, bring its disk back first.",
   ),
   "precondition-failed": permanent(
     412,
     "A precondition was not met",
-    "The file is not as If-Match, If-None-Match or If-Unmodified-Since expects: read its record, then decide again.",
+    "The file does not satisfy If-Match, If-None-Match or If-Unmodified-Since. Read its current record before you retry.",
   ),
   "file-too-large": permanent(
     413,
     "The file is too large",
-    "Deposit at most as many bytes as the detail says, or ask the operator to raise limits.maxFileBytes.",
+    "Stay within the size given in the detail, or ask the operator to raise limits.maxFileBytes.",
   ),
   "unsupported-media-type": permanent(
     415,
     "The media type or content coding is not supported",
-    "Send JSON as application/json where a JSON body is expected, and bodies without Content-Encoding.",
+    "Send JSON bodies as application/json, and do not use Content-Encoding.",
   ),
   "range-not-satisfiable": permanent(
     416,
-    "The range lies beyond the end of the file",
-    "Content-Range has the size of the file: ask for a range that begins before it.",
+    "The range starts beyond the end of the file",
+    "Content-Range gives the size of the file. Request a range that starts within it.",
   ),
-  "expectation-failed": permanent(417, "The expectation cannot be met", "Expect 100-continue or nothing."),
+  "expectation-failed": permanent(
+    417,
+    "The expectation cannot be met",
+    "Send Expect: 100-continue, or no Expect header.",
+  ),
   "digest-mismatch": permanent(
     422,
-    "The bytes do not have the declared digest",
-    "Nothing was stored. The detail has both digests: compute Repr-Digest over the bytes you send, and deposit again.",
+    "The bytes do not match the declared digest",
+    "Nothing was stored. The detail gives both digests. Compute Repr-Digest over the bytes you send, and deposit again.",
   ),
   "size-mismatch": permanent(
     422,
-    "The bytes are not as many as declared",
-    "Nothing was stored. The detail has both sizes: deposit again.",
+    "The size does not match the declared size",
+    "Nothing was stored. The detail gives both sizes. Deposit the file again.",
   ),
   "node-mismatch": permanent(
     422,
-    "The node is not what the request takes it for",
-    "The detail says what it is: correct the id or the address, give the node the cluster's secret, or an empty data directory.",
+    "The node does not match the request",
+    "The detail describes the mismatch. Correct the id or the address, or give the node the cluster's secret or an empty data directory.",
   ),
   "replicas-out-of-range": permanent(
     422,
-    "So many replicas are not possible",
-    "Ask for a number in the range of the detail: from 1 to the number of storing members.",
+    "The replica count is out of range",
+    "Request a count in the range given in the detail: from 1 to the number of nodes that store replicas.",
   ),
-  // Not 503, at which tus clients begin anew at once; at 423 they ask again.
+  // Not 503, which makes tus clients restart the upload at once. After 423 they retry.
   "upload-unreachable": retryable(
     423,
-    "The node with the upload cannot be reached",
-    "What came so far lies with one node: go on when it is back, at whatever node you like. If it stays away the upload is gone, and you begin anew.",
+    "The node that holds the upload cannot be reached",
+    "The bytes received so far are stored on one node. When that node is back, resume through any node. If it does not come back, the upload is lost and you must start a new one.",
     2,
   ),
   "too-many-requests": retryable(
     429,
     "Too many requests",
-    "Wait as many seconds as Retry-After says, then send the request again.",
+    "Wait for the number of seconds in Retry-After, then retry the request.",
     1,
   ),
   "headers-too-large": permanent(
     431,
     "The header fields are too large",
-    "Send a request line and header fields of at most 16 KiB together.",
+    "Keep the request line and header fields within 16 KiB in total.",
   ),
   "checksum-mismatch": permanent(
     460,
-    "The part does not have the stated checksum",
-    "Nothing of it was kept: send it again from the same offset.",
+    "The part does not match the declared checksum",
+    "The part was discarded. Send it again from the same offset.",
   ),
   "internal-error": permanent(
     500,
     "The node failed",
-    "This is a bug. Tell the operator the request id: the node's log has the rest under it.",
+    "This is a bug. Give the operator the request id, which identifies the details in the node's log.",
   ),
   "no-quorum": retryable(
     503,
-    "No majority of voters can be reached",
-    "Send the request again in a moment, to this node or another. A deposit may or may not have happened; sending it again is always safe.",
+    "The cluster cannot handle the request right now",
+    "The detail names the cause: no majority of voters is reachable, the node is starting or stopping, the cluster is being upgraded, or the request is contending with a concurrent one. Retry in a moment, on this node or another. A deposit may or may not have happened; retrying it is always safe.",
     1,
   ),
   "not-enough-nodes": retryable(
     503,
     "Too few nodes can be reached for the replicas",
-    "A deposit or a change: nothing was stored; try again in a moment, or ask for fewer replicas. A read: the detail says how each replica is; ask again when a node that has one is back.",
+    "For a deposit or a change: nothing was stored; retry in a moment, or request fewer replicas. For a read: the detail gives the state of each replica; retry when a node that holds one is back.",
     5,
   ),
   "node-unreachable": retryable(
     503,
-    "The node cannot be reached, or did not do it in time",
-    "See that it runs, that its peer port is reachable from every node, and that the address is right; then send the request again.",
+    "The node cannot be reached or did not finish in time",
+    "Check that the node is running, that every node can reach its peer port, and that the address is correct. Then retry the request.",
     5,
   ),
   "not-enough-space": permanent(
     507,
-    "There is no room for it",
-    "Nothing was stored or changed. The nodes lack room, or the client has reached its quota. Delete files, ask for fewer replicas, or ask the operator for more.",
+    "There is not enough space",
+    "Nothing was stored or changed. The nodes are out of space, or the client has reached its quota. Delete files, request fewer replicas, or ask the operator for more space.",
   ),
 };
 
-/** The problem of an error code; undefined for internal codes. */
+/** Looks up the problem for an error code. Returns undefined for internal codes. */
 export function problemOf(code: ErrorCode): { readonly code: ProblemCode; readonly problem: Problem } | undefined {
   return isProblemCode(code) ? { code, problem: problems[code] } : undefined;
 }

@@ -1,3 +1,8 @@
+/**
+ * Adapts the service's resumable uploads to the `DataStore` interface of `@tus/server`. `tus.ts` creates one store per
+ * request.
+ */
+
 import type { Readable } from "node:stream";
 import { DataStore, Metadata, Upload } from "@tus/server";
 import { type Clock, repeatEvery } from "../../../base/clock.ts";
@@ -15,39 +20,43 @@ export const tusExtensions = ["creation", "creation-with-upload", "checksum", "e
 export interface TusStoreOptions {
   readonly uploads: Service["uploads"];
   readonly grant: Grant;
-  /** `Upload-Offset` of the request; undefined where it has none. */
+  /** The request's `Upload-Offset`, if any. */
   readonly offset: number | undefined;
   /** The checksum of the request's part. */
   readonly checksum: PartChecksum | undefined;
   readonly bytes: AsyncIterable<Uint8Array>;
-  /** The length of the part, once all of it has come. */
+  /** Returns the length of the part once all of it has arrived. */
   readonly arrivedBytes: () => number | undefined;
-  /** Aborted when the client leaves after it has sent its whole request. */
+  /** Aborted if the client disconnects after sending its whole request. */
   readonly signal: AbortSignal;
   readonly clock: Clock;
-  /** Whether the question may wait for the upload's node. */
+  /** Whether a status lookup may wait for the node that holds the upload. */
   readonly mayWait: boolean;
-  /** Called when the part has completed the file, maybe after the answer. */
+  /** Called when the part has completed the file, possibly after the response was sent. */
   readonly onDeposited: () => void;
 }
 
-/** Clients and proxies give up an answer that is silent for a minute. */
+/** Clients and proxies time out after a minute without a response. */
 const maxSilenceMs = 20_000;
 /**
- * A client that is answered before its file is deposited is asked for some of the last bytes again, each time for one less: an offset
- * that does not grow is a failure to some.
+ * If the response must be sent before the deposit finishes, it reports an offset up to this many bytes before the end,
+ * so that the client resends those bytes. Each further response advances the offset by one, because some clients treat
+ * an offset that does not grow as a failure.
  */
 const resendBytes = 256;
 
 const retryDelayMs = 500;
 
-/** The uploads of one client as a store of `@tus/server`, for one request. */
+/** Gives access to the uploads of the requesting client only. */
 export class TusStore extends DataStore {
   override readonly extensions = tusExtensions;
   readonly #options: TusStoreOptions;
   /** The upload's last known state. */
   state: UploadState | undefined;
-  /** Whether the client is answered before its file is deposited, and so comes back for the outcome. */
+  /**
+   * Whether the response was sent before the deposit finished, so that the client will send another request for the
+   * outcome.
+   */
   respondedEarly = false;
 
   constructor(options: TusStoreOptions) {
@@ -55,7 +64,7 @@ export class TusStore extends DataStore {
     this.#options = options;
   }
 
-  /** For the audit log; none where the upload is not known. */
+  /** The upload's file, for the audit log. Empty if the upload is unknown. */
   get files(): readonly AuditedFile[] {
     return this.state === undefined ? [] : [{ name: uploadName(Metadata.parse(this.state.metadata)) }];
   }
@@ -69,7 +78,7 @@ export class TusStore extends DataStore {
       metadata: Metadata.stringify(metadata),
     };
     const { uploadId } = this.#acceptState(await uploads.create(grant, info, signal));
-    upload.id = uploadId; // the package makes the URL from it
+    upload.id = uploadId; // `@tus/server` builds the upload's URL from this id
     return upload;
   }
 
@@ -80,14 +89,14 @@ export class TusStore extends DataStore {
   }
 
   override async write(emptyBody: Readable, id: string, offset: number): Promise<number> {
-    emptyBody.resume(); // its end is awaited
+    emptyBody.resume(); // `@tus/server` waits for this stream to end
     const { uploads, grant, checksum, bytes, signal, onDeposited } = this.#options;
     const storedOffset = Math.max(offset, this.state?.offset ?? 0);
     const part = { offset: storedOffset, checksum, bytes: skipBytes(storedOffset - offset, bytes), signal };
     const appended = uploads.append(grant, idOf(id), part);
     appended.then(
       ({ end }) => end?.type === "deposited" && onDeposited(),
-      () => undefined, // told to the client, now or when it comes back
+      () => undefined, // the client gets the error from this request or its next one
     );
     const early = this.#scheduleEarlyResponse(offset);
     try {
@@ -102,8 +111,8 @@ export class TusStore extends DataStore {
   }
 
   /**
-   * tus clients ask a few times within seconds, and then give up. So a question about an upload whose node is down waits: either the node
-   * is back soon, or it is noted as away, and they begin anew.
+   * Retries while the upload's node is unreachable, because tus clients themselves give up after a few seconds. Either
+   * the node returns soon, or it is marked as away and the client restarts the upload.
    */
   async #fetchState(uploadId: UploadId): Promise<UploadState> {
     const { uploads, grant, clock, signal, mayWait } = this.#options;
@@ -118,7 +127,7 @@ export class TusStore extends DataStore {
     }
   }
 
-  /** Where a client goes on: at bytes that are here already if it was told so by an early answer. */
+  /** The offset at which the client resumes. After an early response, it can be lower than the stored offset. */
   #resumeOffset({ offset: storedOffset, sizeBytes }: UploadState): number {
     const { offset = 0, checksum } = this.#options;
     const isFullyReceived = storedOffset >= sizeBytes - 1 && checksum === undefined;
@@ -127,7 +136,10 @@ export class TusStore extends DataStore {
       : storedOffset;
   }
 
-  /** The state to tell when all bytes have come and the deposit takes long; never of a part that is the last byte alone. */
+  /**
+   * Resolves `state` with an earlier offset if all bytes have arrived but the deposit is slow. Never does so for a part
+   * that consists of only the last byte.
+   */
   #scheduleEarlyResponse(offset: number): { readonly state: Promise<UploadState>; readonly cancel: () => void } {
     const { clock, arrivedBytes, checksum } = this.#options;
     const early = Promise.withResolvers<UploadState>();
@@ -155,11 +167,12 @@ export class TusStore extends DataStore {
 
 function idOf(id: string): UploadId {
   const uploadId = parseUploadId(id);
-  if (uploadId === undefined) throw new DepositoError("upload-not-found", `there is no upload ${id}: begin it anew`);
+  if (uploadId === undefined)
+    throw new DepositoError("upload-not-found", `there is no upload ${id}: start a new upload`);
   return uploadId;
 }
 
-/** The bytes after the first `count`. */
+/** Yields `bytes` without the first `count` bytes. */
 async function* skipBytes(count: number, bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let remaining = count;
   for await (const chunk of bytes) {

@@ -1,3 +1,8 @@
+/**
+ * Serves resumable uploads with the tus protocol 1.0. It wraps `@tus/server` and adds what that package lacks:
+ * checksums, problem documents and the result of the deposit.
+ */
+
 import type { IncomingHttpHeaders } from "node:http";
 import { ERRORS, type Locker, Metadata, Server } from "@tus/server";
 import { DepositoError, type ErrorCode, hasCode } from "../../../base/errors.ts";
@@ -15,7 +20,7 @@ import { requireUtf8Metadata, uploadName } from "./upload-metadata.ts";
 export const uploadsPath = "/v1/uploads";
 const version = "1.0.0";
 const partType = "application/offset+octet-stream";
-/** A client that was answered before its file is deposited has left if it does not come back within this time. */
+/** After an early response, the deposit is aborted if the client does not send another request within this time. */
 const reconnectTimeoutMs = 60_000;
 
 export interface TusRequest {
@@ -28,15 +33,14 @@ export interface TusRequest {
 }
 
 /**
- * Answers by the tus protocol 1.0, with `@tus/server`. This adds what the package lacks: checksums, problem documents,
- * and the result of the deposit. Its locks are not used, because they would hold for one node only.
+ * Handles one tus request. The package's locks are not used, because they would cover only one node.
  * @throws {DepositoError}
  */
 export async function handleTus({ service, config }: ApiOptions, request: TusRequest): Promise<void> {
   const { exchange, grant, method, body, onDeposited } = request;
   const { headers } = exchange.request;
   exchange.response.setHeader("Tus-Resumable", version);
-  // The library writes the head of its answers itself.
+  // `@tus/server` builds its response headers itself.
   const { vary } = exchange.response.locals;
   if (vary !== undefined) exchange.response.setHeader("Vary", vary);
   if (headers["tus-resumable"] !== version) {
@@ -47,7 +51,7 @@ export async function handleTus({ service, config }: ApiOptions, request: TusReq
     throw new DepositoError("unsupported-media-type", `a part must be sent as Content-Type: ${partType}`);
   requireUtf8Metadata(headers["upload-metadata"]);
   const disconnect = new AbortController();
-  const abort = () => disconnect.abort(new DepositoError("upload-aborted", "the client went away"));
+  const abort = () => disconnect.abort(new DepositoError("upload-aborted", "the client disconnected"));
   const received = captureFailure(body);
   const datastore = new TusStore({
     uploads: service.uploads,
@@ -59,13 +63,13 @@ export async function handleTus({ service, config }: ApiOptions, request: TusReq
       exchange.request.complete ? Number(headers["content-length"] ?? body.receivedBytes) : undefined,
     signal: disconnect.signal,
     clock: exchange.clock,
-    // The library names the method in a header field, and knows by itself how long waiting is worth while.
+    // Our client library sends POST with a method override header, and decides for itself how long to wait.
     mayWait: exchange.request.method !== "POST",
     onDeposited: () => body.receivedBytes > 0 && onDeposited(),
   });
   exchange.response.locals.files = () => datastore.files;
   exchange.response.once("close", () => {
-    // A part that broke off is kept, and the client continues after it.
+    // An interrupted part is kept, and the client resumes after it.
     if (!exchange.request.complete) return;
     if (datastore.respondedEarly) exchange.clock.after(reconnectTimeoutMs, abort);
     else abort();
@@ -78,13 +82,14 @@ export async function handleTus({ service, config }: ApiOptions, request: TusReq
     maxSize: config.limits.maxFileBytes,
     onResponseError: (_request, error) => {
       const isLostWithNode = hasCode(error, "upload-not-found") && hasCode(error.cause, "peer-unreachable");
-      // After 404 to a part tus clients do not begin anew; to a question they do.
+      // tus clients restart an upload after a 404 to HEAD, but not after a 404 to PATCH. A conflict makes them send
+      // HEAD.
       if (method === "PATCH" && isLostWithNode) throw new DepositoError("upload-conflict", error.message);
       throw received.failure() ?? translate(error, datastore.state, config.limits.maxFileBytes);
     },
   });
   const tusResponse = await server.handleWeb(
-    // Without the body, of which the package would keep several pieces in memory.
+    // Omit the body, because the package would buffer several chunks of it.
     new Request(`http://node${exchange.target.path}`, { method, headers: tusRequestHeaders(headers) }),
   );
   if (received.failure() !== undefined) throw received.failure();
@@ -95,7 +100,7 @@ export async function handleTus({ service, config }: ApiOptions, request: TusReq
   });
 }
 
-/** Answers `OPTIONS` with the supported versions and extensions. */
+/** Responds to `OPTIONS` with the supported versions and extensions. */
 export function handleTusOptions({ config }: ApiOptions, exchange: Exchange): void {
   sendEmpty(exchange, 204, {
     Allow: "POST, OPTIONS",
@@ -107,7 +112,7 @@ export function handleTusOptions({ config }: ApiOptions, exchange: Exchange): vo
   });
 }
 
-/** `Upload-Checksum`: the algorithm, a space, and the digest in Base64. */
+/** Parses `Upload-Checksum`: the algorithm, a space, and the digest in Base64. */
 function parseChecksum(headers: IncomingHttpHeaders): PartChecksum | undefined {
   const field = headers["upload-checksum"];
   if (field === undefined) return undefined;
@@ -120,8 +125,8 @@ function parseChecksum(headers: IncomingHttpHeaders): PartChecksum | undefined {
 }
 
 /**
- * The body without its failure, so that all bytes that arrived are kept; `failure` returns it afterwards. A client that paused too long
- * is told to ask where to go on: after 408 tus clients never try again.
+ * Ends the body normally on an error, so that all bytes that arrived are kept; `failure` returns the error afterwards.
+ * A timeout is reported as a conflict, which makes tus clients query the offset and resume. They never retry after 408.
  */
 function captureFailure(body: UploadBody): { bytes: AsyncIterable<Uint8Array>; failure: () => unknown } {
   let failure: unknown;
@@ -130,14 +135,14 @@ function captureFailure(body: UploadBody): { bytes: AsyncIterable<Uint8Array>; f
       yield* body;
     } catch (error) {
       failure = hasCode(error, "upload-timeout")
-        ? new DepositoError("upload-conflict", `${error.message}: go on after those that are kept`)
+        ? new DepositoError("upload-conflict", `${error.message}: resume from the stored offset`)
         : error;
     }
   }
   return { bytes: bytes(), failure: () => failure };
 }
 
-/** Drops the fields of proxies, with which the package would build addresses, and fails at repeated ones. */
+/** Keeps only the tus headers. The package would build URLs from proxy headers, and fails if they are repeated. */
 function tusRequestHeaders(headers: IncomingHttpHeaders): Record<string, string> {
   const isTusHeader = ([name]: [string, unknown]) => /^(?:tus-|upload-|content-(?:type|length)$)/.test(name);
   return Object.fromEntries(Object.entries(headers).filter(isTusHeader)) as Record<string, string>;
@@ -148,7 +153,7 @@ function tusResponseHeaders({ headers }: Response): Record<string, string> {
   return Object.fromEntries([...headers].filter(([name]) => /^(location|cache-control|upload-.*)$/.test(name)));
 }
 
-/** When the upload expires; or, once the file is deposited, the header fields of an answer to `PUT`. */
+/** Returns the upload's expiry or, once the file is deposited, the headers that a `PUT` response would have. */
 function uploadStateHeaders(state: UploadState | undefined): Record<string, string | number> {
   if (state === undefined) return {};
   const { end, expiresAt, metadata } = state;
@@ -173,9 +178,12 @@ const codes: readonly (readonly [{ readonly body: string }, ErrorCode])[] = [
   [ERRORS.UNSUPPORTED_CREATION_DEFER_LENGTH_EXTENSION, "invalid-header"],
 ];
 
-/** Translates the package's failures, which are entries of a table, or errors with the text of an entry. */
+/**
+ * Translates the package's failures to `DepositoError`. They are entries of its `ERRORS` table, or errors with an
+ * entry's text.
+ */
 function translate(error: unknown, state: UploadState | undefined, maxFileBytes: number): unknown {
-  // The package reports the same for a part with a declared length.
+  // Use the same error that the package reports for an oversized part with a declared length.
   if (hasCode(error, "size-mismatch")) return new DepositoError("file-too-large", error.message);
   if (typeof error !== "object" || error === null || !("body" in error)) return error;
   if (error.body === ERRORS.ERR_MAX_SIZE_EXCEEDED.body) return tooLarge(maxFileBytes);
@@ -183,9 +191,9 @@ function translate(error: unknown, state: UploadState | undefined, maxFileBytes:
   if (entry === undefined || code === undefined) return error;
   return new DepositoError(
     code,
-    code === "upload-conflict" ? `the upload stands at offset ${state?.offset}` : entry.body.trim(),
+    code === "upload-conflict" ? `the upload is at offset ${state?.offset}` : entry.body.trim(),
   );
 }
 
-/** The node that keeps an upload lets one request at a time work on it. */
+/** No locks are needed here: the node that holds an upload serializes the requests for it. */
 const noLocks: Locker = { newLock: () => ({ lock: async () => undefined, unlock: async () => undefined }) };

@@ -1,3 +1,5 @@
+/** Parses the `Upload-Metadata` header of a tus upload into the file's name, metadata, digest and preconditions. */
+
 import { isUtf8 } from "node:buffer";
 import { type MetadataField, tusMetadataKeys } from "../../../../client/base/file-metadata.ts";
 import { DepositoError } from "../../../base/errors.ts";
@@ -13,20 +15,21 @@ import { parseIdempotencyKey } from "../../headers/idempotency-key.ts";
 export type UploadMetadata = Readonly<Record<string, string | null>>;
 
 /**
- * The terms of the deposit. The keys are those of the record; `filename`, `filetype`, `type` and `relativePath` are sent by tus
- * clients by default. Others are kept and returned, without any effect.
+ * Returns the parameters of the deposit. The keys are named like the record's fields. `filename`, `filetype`, `type`
+ * and `relativePath` are accepted too, because tus clients send them by default. Other keys are stored and returned,
+ * but have no effect.
  * @throws {DepositoError} `invalid-name`, `invalid-header`
  */
 export function parseUploadMetadata(metadata: UploadMetadata): Omit<UploadInfo, "clientId" | "sizeBytes" | "metadata"> {
   const lookup = metadataReader(metadata);
   const name = uploadName(metadata);
   const guessed = lookup("filetype", "type");
-  // A type that a browser derived from the name alone is worse than one found by the bytes.
+  // Ignore a type that a browser derived from the name alone: detecting it from the content is more reliable.
   const type = guessed === undefined || isDerivedType(name, guessed) ? undefined : guessed;
   const textOf = (field: MetadataField) => {
     if (field === "replicas") return lookup(tusMetadataKeys[field]);
     if (field === "contentType") return lookup(tusMetadataKeys[field]) ?? type;
-    // An empty one removes what the file has, as in a header field.
+    // As in a header, an empty value clears the file's attribute.
     const text = metadata[tusMetadataKeys[field]];
     return text === null ? "" : text;
   };
@@ -39,21 +42,24 @@ export function parseUploadMetadata(metadata: UploadMetadata): Omit<UploadInfo, 
   };
 }
 
-/** The name alone. @throws {DepositoError} `invalid-name` */
+/** Parses only the file name. @throws {DepositoError} `invalid-name` */
 export function uploadName(metadata: UploadMetadata): FileName {
   const lookup = metadataReader(metadata);
   const name = lookup("name", "filename");
   if (name === undefined)
-    throw new DepositoError("invalid-name", "Upload-Metadata must have the file's name: name <base64 of it>");
+    throw new DepositoError("invalid-name", "Upload-Metadata must contain the file name: name <name in Base64>");
   return parseFileName(folderOf(lookup("relativePath"), name) + name);
 }
 
-/** Gives the first of the keys that has a value. */
+/** Returns a function that looks up the first non-empty value among the given keys. */
 function metadataReader(metadata: UploadMetadata): (...keys: readonly string[]) => string | undefined {
   return (...keys) => keys.map((key) => metadata[key]).find((text) => text) ?? undefined;
 }
 
-/** The folder of a file that Uppy names without it: `relativePath` begins with a slash in older releases, and is "null" for a file of no folder. */
+/**
+ * Returns the folder that Uppy sends separately from the name. `relativePath` starts with a slash in older Uppy
+ * releases, and is "null" for a file outside any folder.
+ */
 function folderOf(relativePath = "", name: string): string {
   return name.includes("/") ? "" : relativePath.slice(0, relativePath.lastIndexOf("/") + 1).replace(/^\/+/, "");
 }
@@ -68,7 +74,7 @@ function malformed(key: string, what: string): DepositoError {
   return new DepositoError("invalid-header", `Upload-Metadata: ${key} must be ${what}`);
 }
 
-/** Header fields of `PUT /v1/files/{name}`, and what an upload has instead. */
+/** Maps headers of `PUT /v1/files/{name}` to their tus equivalents. */
 const misplacedHeaders = {
   "if-match": "ifMatch in Upload-Metadata",
   "if-none-match": "ifNoneMatch in Upload-Metadata",
@@ -89,11 +95,11 @@ const misplacedHeaders = {
 export function refuseMisplacedHeaders(headers: Readonly<Record<string, unknown>>): void {
   for (const [field, instead] of Object.entries(misplacedHeaders))
     if (headers[field] !== undefined)
-      throw new DepositoError("invalid-header", `${field} has no effect on an upload: say it as ${instead}`);
+      throw new DepositoError("invalid-header", `${field} has no effect on an upload: use ${instead} instead`);
 }
 
 /**
- * Refuses values that are not UTF-8, which would be kept as another text. Other malformed fields are left to the protocol.
+ * Refuses values that are not UTF-8, because decoding would corrupt them. `@tus/server` checks the rest of the syntax.
  * @throws {DepositoError} `invalid-header`
  */
 export function requireUtf8Metadata(field: string | readonly string[] | undefined): void {
