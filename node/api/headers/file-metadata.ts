@@ -9,6 +9,7 @@ import { z } from "zod";
 import { type MetadataField, metadataFields, metadataHeaderNames } from "../../../client/base/file-metadata.ts";
 import { type FileMetadataJson, type FileRecordJson, fileMetadata } from "../../../client/wire.ts";
 import { DepositoError } from "../../base/errors.ts";
+import { settingsErrorMap } from "../../base/settings-errors.ts";
 import { recordAttributes } from "../../catalog/model/attributes.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
@@ -47,7 +48,7 @@ export function metadataFromStrings(
     if (text === undefined) return [];
     const schema = fileMetadata[name];
     const isNumber = schema.type === "number" && /^-?\d{1,15}$/.test(text);
-    const { data, error } = schema.safeParse(isNumber ? Number(text) : text);
+    const { data, error } = schema.safeParse(isNumber ? Number(text) : text, { error: settingsErrorMap });
     if (error !== undefined) throw new DepositoError("invalid-header", `${labelOf(name)} ${error.issues[0]?.message}`);
     return [[name, data] as const];
   });

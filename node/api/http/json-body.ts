@@ -93,5 +93,5 @@ function parse(bytes: Buffer): unknown {
 function validate<T>(schema: z.ZodType<T>, value: unknown): T {
   const result = schema.safeParse(value, plainMessages);
   if (result.success) return result.data;
-  throw new DepositoError("invalid-body", describeIssues(result.error), { cause: result.error });
+  throw new DepositoError("invalid-body", describeIssues(result.error, "the body"), { cause: result.error });
 }
