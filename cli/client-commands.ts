@@ -1,3 +1,8 @@
+/**
+ * Registers every `deposito` command except those that run on a node's own data (see `program.ts`), and groups them for
+ * `--help`.
+ */
+
 import type { Command } from "commander";
 import { version } from "../node/base/version.ts";
 import { addKey } from "./commands/access/key.ts";
@@ -32,7 +37,7 @@ import { addInit } from "./commands/machine/init.ts";
 import { exitCodes } from "./errors/exit-codes.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 
-/** The groups of commands in the help. */
+/** The commands under each heading of `--help`, in display order. */
 const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[]>> = {
   "Files:": [
     addPut,
@@ -59,7 +64,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
   "On this machine:": [addDev, addInit, addCompletion],
 };
 
-/** Adds every command that speaks to a cluster as a client or an operator. */
+/** Adds the client and operator commands, and appends the exit codes to the help. */
 export function addClientCommands(program: Command): void {
   for (const [title, commands] of Object.entries(helpGroups)) {
     program.commandsGroup(title);
@@ -68,6 +73,6 @@ export function addClientCommands(program: Command): void {
   withOptionRules(program.version(version), { "--version": "always" });
   program.addHelpText("after", () => {
     const lines = Object.values(exitCodes).map(({ code, meaning }) => `  ${String(code).padEnd(5)}${meaning}`);
-    return `\nExit codes:\n${lines.join("\n")}\n\nWithout a command, on a terminal: a menu.`;
+    return `\nExit codes:\n${lines.join("\n")}\n\nRun deposito without a command in a terminal to open an interactive menu.`;
   });
 }

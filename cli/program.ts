@@ -1,3 +1,8 @@
+/**
+ * Builds the `deposito` command-line program. The node commands (`serve`, `check-config`, `backup`, `restore`) are
+ * declared here; all others come from `client-commands.ts`.
+ */
+
 import { styleText } from "node:util";
 import { Command } from "commander";
 import type { CheckOptions } from "./node/check-config.ts";
@@ -5,18 +10,18 @@ import type { BackupOptions, NodeSelection, RestoreOptions } from "./node/comman
 import { exitWithError } from "./node/exit-with-error.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 
-/** Those that a node's machine runs; all others speak to nodes. */
+/** The commands that run on a node's machine and need none of the client's code. */
 const nodeCommands = ["serve", "check-config", "backup", "restore"];
 
 /**
- * What the `deposito` command takes. Its two halves, the node's and the client's, are loaded only where they are needed: a node starts without
- * the client's packages, and `deposito ls` without LevelDB. `first` is the first argument.
+ * Creates the program for a command line whose first argument is `first`. Node code and client code are loaded on
+ * demand, so a node starts without the client's packages, and `deposito ls` without LevelDB.
  */
 export async function createProgram(first?: string): Promise<Command> {
   const program = new Command("deposito")
-    .description("A replicated file depository.")
+    .description("A replicated, S3-compatible file store.")
     .configureHelp({ styleTitle: (title) => styleText("bold", title) })
-    .showHelpAfterError("hint: add --help to see what there is; names that begin with - follow a --")
+    .showHelpAfterError("hint: add --help for usage; put -- before names that start with -")
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
   if (first === undefined || !nodeCommands.includes(first)) {
     const { addClientCommands } = await import("./client-commands.ts");
@@ -26,30 +31,33 @@ export async function createProgram(first?: string): Promise<Command> {
   return program;
 }
 
-const secrets = ["--secrets <file>", "lines such as DEPOSITO_SECRET=…, for what the environment does not set"] as const;
+const secrets = [
+  "--secrets <file>",
+  "read variables such as DEPOSITO_SECRET from this file; the environment takes precedence",
+] as const;
 
 const nodeSelectionRules = { "--config": "always", "--node": "always", "--secrets": "always" } as const;
 
 function addNodeCommands(program: Command): void {
-  program.commandsGroup("A node:");
+  program.commandsGroup("Node:");
   withOptionRules(
     program
       .command("serve")
       .description("run one node in the foreground")
       .requiredOption("--config <file>", "the cluster's configuration file")
-      .requiredOption("--node <id>", "which of its nodes to run")
+      .requiredOption("--node <id>", "the id of the node to run")
       .option(...secrets),
     nodeSelectionRules,
   ).action((options: NodeSelection) => runOrExit(async () => (await import("./node/commands.ts")).serve(options)));
   withOptionRules(
     program
       .command("check-config <file>")
-      .summary("say all that is wrong with a configuration, or what the nodes would do")
+      .summary("validate a configuration file and show the resulting settings")
       .description(
-        "Reads a configuration as the node does, and starts nothing. Says all that is wrong with it at once, and ends with 1; or says what the " +
-          "nodes would do with it.",
+        "Validates a configuration file as a node would, without starting anything. If the file is invalid, lists every error and exits with 1. " +
+          "Otherwise shows the settings that the nodes would use.",
       )
-      .option("--node <id>", "only what this node would do")
+      .option("--node <id>", "show the settings of this node only")
       .option(...secrets),
     { "--node": "always", "--secrets": "always" },
   ).action((config: string, options: Omit<CheckOptions, "config">) =>
@@ -58,24 +66,24 @@ function addNodeCommands(program: Command): void {
   withOptionRules(
     program
       .command("backup")
-      .description("save the metadata of the group, without the files' bytes, to a file")
+      .description("back up the cluster's metadata, without file contents, to a file")
       .requiredOption("--config <file>", "the cluster's configuration file")
-      .requiredOption("--node <id>", "which of its nodes to ask")
+      .requiredOption("--node <id>", "the id of the node to back up from")
       .option(...secrets)
-      .requiredOption("--out <file>", "where the backup goes")
-      .option("--offline", "read the directory of the node, which must be stopped, instead of asking it", false)
-      .option("--ca <file>", "the certificate of the authority that the node's certificate comes from"),
+      .requiredOption("--out <file>", "the backup file to write")
+      .option("--offline", "read the node's data directory directly; the node must be stopped", false)
+      .option("--ca <file>", "the CA certificate to verify the node with"),
     { ...nodeSelectionRules, "--out": "always", "--offline": "always", "--ca": { conflicts: ["--offline"] } },
   ).action((options: BackupOptions) => runOrExit(async () => (await import("./node/commands.ts")).backup(options)));
   withOptionRules(
     program
       .command("restore")
-      .description("prepare the directory of one node for a new group that begins with a backup")
-      .requiredOption("--config <file>", "the configuration of the new group")
-      .requiredOption("--node <id>", "which of its nodes to prepare")
+      .description("prepare a node's data directory to start a new cluster from a backup")
+      .requiredOption("--config <file>", "the new cluster's configuration file")
+      .requiredOption("--node <id>", "the id of the node to prepare")
       .option(...secrets)
-      .requiredOption("--from <file>", "the backup, the same for every node")
-      .option("--replace", "give up the metadata that the directory holds; blobs are kept in any case", false),
+      .requiredOption("--from <file>", "the backup file; use the same one on every node")
+      .option("--replace", "discard the metadata already in the data directory; blobs are always kept", false),
     { ...nodeSelectionRules, "--from": "always", "--replace": "always" },
   ).action((options: RestoreOptions) => runOrExit(async () => (await import("./node/commands.ts")).restore(options)));
 }

@@ -1,3 +1,8 @@
+/**
+ * The context in which every client command runs. A `Session` resolves the profile, creates the API clients, reports
+ * failures and tracks the exit code; `inSession` runs a command in one and handles Ctrl-C.
+ */
+
 import { dirname } from "node:path";
 import {
   type ConnectionOptions,
@@ -23,13 +28,13 @@ import { textsFor } from "./texts/texts.ts";
 import { RateLimit } from "./transfer/rate-limit.ts";
 import { PausedUploads } from "./upload/paused-uploads.ts";
 
-/** What every command that speaks to a cluster takes. */
+/** The options shared by all commands that connect to a cluster. */
 export interface CommonOptions extends ProfileSelection {
-  /** Seconds. */
-  readonly patience?: number;
+  /** In seconds. */
+  readonly retryTimeout?: number;
   readonly json?: boolean;
   readonly quiet?: boolean;
-  /** Bytes a second. */
+  /** In bytes per second. */
   readonly limitRate?: number;
 }
 
@@ -39,12 +44,12 @@ export class Session {
   readonly profiles: Profiles;
   /** Aborts on Ctrl-C. */
   readonly signal: AbortSignal;
-  /** For all that is sent and retrieved. */
+  /** The bandwidth limit shared by all uploads and downloads. */
   readonly rate: RateLimit;
   readonly #options: CommonOptions;
   readonly #environment: NodeJS.ProcessEnv;
   readonly #unreachableNodes: UnreachableNodes;
-  /** Endpoints that were reported as not answering. */
+  /** Endpoints for which a retry has already been reported. */
   readonly #reportedEndpoints = new Set<string>();
   #hasUnreachableNode = false;
   #profile: Profile | undefined;
@@ -56,9 +61,9 @@ export class Session {
   #attempts = 0;
   #succeeded = 0;
   #failed = 0;
-  /** The first ones. */
+  /** The first `maxRepeatedFailures` failures, for the final summary. */
   readonly #failures: Failure[] = [];
-  /** How many things were attempted before the first one. */
+  /** The value of `#attempts` when the first failure occurred. */
   #attemptsAtFirstFailure = 0;
 
   constructor(options: CommonOptions, environment: NodeJS.ProcessEnv, signal: AbortSignal) {
@@ -75,33 +80,33 @@ export class Session {
     });
   }
 
-  /** The nodes that this command speaks to. */
+  /** The URLs of the nodes that this command uses. */
   get endpoints(): readonly string[] {
     return this.#resolveProfile().endpoints;
   }
 
-  /** What this client was interrupted in the middle of depositing, on this machine. */
+  /** This client's interrupted uploads that can be resumed from this machine. */
   get pausedUploads(): PausedUploads {
     this.#pausedUploads ??= new PausedUploads(dirname(this.profiles.file), this.#resolveProfile().clientId ?? "");
     return this.#pausedUploads;
   }
 
-  /** @throws {CommandError} `usage` where no cluster or no client is known */
+  /** @throws {CommandError} `usage` if no cluster or no client is configured */
   client(): DepositoClient {
     const { clientId, secret } = this.#resolveProfile();
     if (clientId === undefined || secret === undefined) throw this.notLoggedIn();
-    // One for the whole command: it remembers which node answers.
+    // One instance serves the whole command, because it remembers which node responds.
     this.#client ??= new DepositoClient({ ...this.#connection(), clientId, secret });
     return this.#client;
   }
 
-  /** The same client, for what is asked of it for many files at a time. @throws likewise */
+  /** The client, with concurrent operations sent in batches. @throws {CommandError} as `client()` does */
   batch(): Together {
     this.#batch ??= this.client().together({ signal: this.signal });
     return this.#batch;
   }
 
-  /** @throws {CommandError} `refused` where no admin token is known */
+  /** @throws {CommandError} `refused` if no admin token is configured */
   operator(): OperatorClient {
     const { adminToken } = this.#resolveProfile();
     const { needsOperator, needsOperatorHint } = this.output.texts;
@@ -110,12 +115,12 @@ export class Session {
     return this.#operator;
   }
 
-  /** For reading the state of the cluster: an operator sees more of it than a client. */
+  /** The client for reading cluster state: the operator's if there is an admin token, because operators see more. */
   clusterView(): Pick<OperatorClient, "cluster" | "events" | "whatIf"> {
     return this.#resolveProfile().adminToken === undefined ? this.client() : this.operator();
   }
 
-  /** @throws {CommandError} `failed` for a link that leads past the TLS proxy through which the nodes are reached */
+  /** @throws {CommandError} `failed` for a link that bypasses the TLS proxy in front of the nodes */
   refusePlaintextLink(url: string): void {
     const { plaintextLink, plaintextLinkHint } = this.output.texts;
     const isSecure = this.endpoints.every((endpoint) => endpoint.startsWith("https:"));
@@ -123,7 +128,10 @@ export class Session {
       throw new CommandError("failed", plaintextLink(new URL(url).origin), plaintextLinkHint);
   }
 
-  /** Does one of several things. A failure is reported, and is thrown only if the others would fail for the same reason. */
+  /**
+   * Runs one item of a multi-item command. A failure is reported and the command continues, unless the remaining items
+   * would fail for the same reason; then the error is rethrown.
+   */
   async attempt(subject: string, action: () => Promise<void>): Promise<void> {
     this.#attempts += 1;
     const succeededBefore = this.#succeeded;
@@ -132,7 +140,7 @@ export class Session {
       this.#succeeded += 1;
     } catch (error) {
       const { exitReason, slug } = toFailure(error, this.output.texts);
-      // Nothing got through while this was retried: each of the others would wait out the timeout too.
+      // No other item succeeded while this one was retried, so each remaining item would wait out the timeout too.
       const isStuck = slug === "no-quorum" && this.#succeeded === succeededBefore;
       if (exitReason === "interrupted" || exitReason === "refused" || error instanceof NodesUnreachable || isStuck)
         throw error;
@@ -140,7 +148,7 @@ export class Session {
     }
   }
 
-  /** Reports a failure; the command ends with the code of the first one. */
+  /** Reports a failure. The first failure determines the exit code. */
   fail(error: unknown, subject?: string): void {
     const { texts } = this.output;
     const failure = toFailure(error, texts, subject);
@@ -152,7 +160,7 @@ export class Session {
     this.output.failure(failure.slug === "unauthenticated" ? { ...failure, hint: this.#hintForRefusal() } : failure);
   }
 
-  /** At the end, where so much came after them that they are out of sight. */
+  /** Prints the failures again at the end, if later output has scrolled them off the screen. */
   repeatFailures(): void {
     const [first] = this.#failures;
     const { isJson, texts } = this.output;
@@ -165,29 +173,29 @@ export class Session {
     });
   }
 
-  /** What helps where the credentials were refused, by where they are from. */
+  /** The hint for rejected credentials, which depends on whether they came from the environment or a profile. */
   #hintForRefusal(): string | undefined {
     const { texts } = this.output;
     const isSet = (name: string) => Boolean(this.#environment[name]?.trim());
     const isFromEnvironment = this.#options.profile === undefined;
-    // Where both are used, the operator's requests come last.
+    // A command that uses both clients sends the operator's requests last, so the admin token was rejected.
     if (this.#operator !== undefined)
       return isFromEnvironment && isSet("DEPOSITO_ADMIN_TOKEN")
         ? texts.wrongVariableHint("DEPOSITO_ADMIN_TOKEN")
         : texts.renewTokenHint;
     if (isFromEnvironment && isSet("DEPOSITO_CLIENT_SECRET")) return texts.wrongVariableHint("DEPOSITO_CLIENT_SECRET");
-    // Another login would make another client, without the files of this one.
+    // After an unfinished rotation, a new login would register another client, without this client's files.
     return this.#profile?.rotationKey === undefined ? texts.hints["unauthenticated"] : texts.rotateAgainHint;
   }
 
-  /** Reports a failure that does not end the command. @throws the error itself after Ctrl-C */
+  /** Reports a failure without affecting the exit code. @throws the error itself after Ctrl-C */
   warn(error: unknown): void {
     const failure = toFailure(error, this.output.texts);
     if (failure.exitReason === "interrupted") throw error;
     this.output.failure(failure);
   }
 
-  /** Sets how the command ends, unless something failed already. */
+  /** Sets the exit reason, unless an earlier failure has already set one. */
   setExitReason(exitReason: ExitReason): void {
     if (this.#exitReason === "done") this.#exitReason = exitReason;
   }
@@ -207,15 +215,15 @@ export class Session {
   #connection(): ConnectionOptions {
     const { endpoints } = this.#resolveProfile();
     if (endpoints.length === 0) throw this.notLoggedIn();
-    const { patience } = this.#options;
-    const limitMs = patience === undefined ? undefined : 1000 * patience;
+    const { retryTimeout } = this.#options;
+    const limitMs = retryTimeout === undefined ? undefined : 1000 * retryTimeout;
     return {
       endpoints: this.#unreachableNodes.reachableFirst(endpoints),
       retry: { limitMs, onRetry: (retry) => this.#reportRetry(retry) },
     };
   }
 
-  /** The error where no cluster or no client is known. */
+  /** The error to throw if no cluster or no client is configured. */
   notLoggedIn(): CommandError {
     const { notLoggedIn, notLoggedInHint, noCurrentProfile, noCurrentProfileHint } = this.output.texts;
     const { current, names } = this.profiles;
@@ -224,7 +232,10 @@ export class Session {
     return new CommandError("usage", notLoggedIn, notLoggedInHint);
   }
 
-  /** Updates the profile's nodes: new ones take over when the old ones are gone, and a removed one would be waited for again and again. */
+  /**
+   * Updates the profile's node list. Adding new nodes keeps the profile usable after the old ones are gone; dropping
+   * removed nodes spares later commands a timeout.
+   */
   async refreshNodes(): Promise<void> {
     const client = this.#client ?? this.#operator;
     const hasExplicitEndpoints =
@@ -233,17 +244,17 @@ export class Session {
     if (client === undefined || hasExplicitEndpoints || shouldSkip) return;
     try {
       const { profile = this.profiles.current } = this.#options;
-      // During a long command, a profile of another cluster may have become the one in use.
+      // During a long command, the user may have switched to a profile of another cluster.
       if (profile === undefined || this.profiles.find(profile)?.endpoints.join() !== this.endpoints.join()) return;
       if (this.#hasUnreachableNode && this.#client !== undefined)
         await pruneRemovedNodes(this.profiles, profile, this.#client, this.signal);
       await addJoinedNodes(this.profiles, profile, { client, unreachableNodes: this.#unreachableNodes }, this.signal);
     } catch {
-      // The command itself is done, and the next one tries again.
+      // The command itself has finished, and the next command tries the refresh again.
     }
   }
 
-  /** Reports each node once, however often it is asked again. */
+  /** Reports only the first retry for each node. */
   #reportRetry({ endpoint, error, pauseMs }: Retry): void {
     if (this.#reportedEndpoints.has(endpoint)) return;
     this.#reportedEndpoints.add(endpoint);
@@ -258,14 +269,14 @@ export class Session {
   }
 }
 
-/** So many lines are about a screen. */
+/** Roughly the height of a terminal. */
 const screenLines = 20;
 const maxRepeatedFailures = 100;
 
-/** A terminal and npx may both deliver one Ctrl-C; only a later one is a second. */
+/** The terminal and npx may both deliver the same Ctrl-C, so a signal counts as a second one only after this delay. */
 const secondSignalMs = 500;
 
-/** Runs a command to its end, whatever happens in it, and leaves its exit code to the process. */
+/** Runs a command in a new session, reports any error that it throws, and sets `process.exitCode`. */
 export async function inSession(
   options: CommonOptions,
   action: (session: Session) => Promise<void>,
@@ -278,7 +289,7 @@ export async function inSession(
       interruptedAtMs = performance.now();
       interruption.abort();
     } else if (performance.now() - interruptedAtMs > secondSignalMs) {
-      forceExit(exitCodes.interrupted.code); // who asks again does not want to wait
+      forceExit(exitCodes.interrupted.code); // a second Ctrl-C skips the cleanup
     }
   };
   const stopListening = isInterruptible ? onExitSignal(interrupt) : () => undefined;

@@ -1,3 +1,8 @@
+/**
+ * The actions of the interactive client menu: deposit, retrieve, change a replica count, and list. Each prompts for its
+ * input and prints its result.
+ */
+
 import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, posix } from "node:path";
@@ -11,12 +16,10 @@ import type { Session } from "../session.ts";
 import { depositFile } from "../upload/deposit-file.ts";
 import { withRecords } from "../upload/remote-records.ts";
 
-// The actions of a client in the menu. Each asks for what it needs, and prints the result.
-
-/** How long to wait for replicas, which a node that is down never makes. */
+/** Limits the wait for replicas, because a node that is down never creates its replica. */
 const waitMs = 10_000;
 
-/** Asks for path, name and replica count; size and hash are computed. */
+/** Prompts for a path, a name and a replica count, shows the file's size and hash, and deposits it. */
 export async function depositOne(session: Session): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
@@ -40,7 +43,7 @@ export async function depositOne(session: Session): Promise<void> {
   }
 }
 
-/** Asks for the name; the file comes into this folder. */
+/** Prompts for a name and downloads that file into the current folder. */
 export async function retrieveOne(session: Session): Promise<void> {
   const { output } = session;
   const { texts } = output;
@@ -55,7 +58,7 @@ export async function retrieveOne(session: Session): Promise<void> {
   output.result({ name, path, size }, `${outcome}  ./${path}  ${sizeText(size, texts.locale)}`);
 }
 
-/** Asks for name and count, and shows the replicas come. */
+/** Prompts for a name and a replica count, and shows the progress of replication. */
 export async function changeReplicaCount(session: Session): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
@@ -70,7 +73,7 @@ export async function changeReplicaCount(session: Session): Promise<void> {
   output.result(replicated, `${name}  ${replicasText(replicated, texts)}`);
 }
 
-/** Every file of this client, with its size and its replicas. */
+/** Lists all of the client's files with their sizes and replica counts. */
 export async function listAll(session: Session): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
@@ -82,7 +85,7 @@ export async function listAll(session: Session): Promise<void> {
   output.result({}, await output.table([fields.size, columns.replicas, menu.name], rows));
 }
 
-/** From 1 to the number of nodes that keep files. */
+/** Prompts for a count between 1 and the number of nodes that can store replicas. */
 async function promptReplicaCount(session: Session, current?: number): Promise<number> {
   const { output, signal } = session;
   const { menu, prompts } = output.texts;
@@ -97,7 +100,9 @@ async function promptReplicaCount(session: Session, current?: number): Promise<n
   return Number(text);
 }
 
-/** A path as it was typed or dropped on a terminal: with `~`, in quotes, or with backslashes as a shell wants them. */
+/**
+ * Parses a path that was typed or dragged into a terminal: expands `~`, and removes shell quotes or backslash escapes.
+ */
 export function parseTypedPath(text: string): string {
   const [, , quoted] = /^(['"])(.*)\1$/.exec(text.trim()) ?? [];
   const path = (quoted ?? text.trim()).replace(/^~(?=$|\/)/, homeFolder());

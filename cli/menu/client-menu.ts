@@ -1,3 +1,5 @@
+/** The client side of the interactive menu: logs in to a server, then offers the actions in `actions.ts`. */
+
 import { isIPv6 } from "node:net";
 import type { ClientOptions } from "../../client/index.ts";
 import { DepositoClient } from "../../client/index.ts";
@@ -10,10 +12,10 @@ import { Session } from "../session.ts";
 import { changeReplicaCount, depositOne, listAll, retrieveOne } from "./actions.ts";
 
 const clientIdPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
-/** Typed where an identifier is proposed. */
+/** Typed to register a new client when the prompt defaults to an existing id. */
 const newClient = "-";
 
-/** Asks for the server and the client, and then repeatedly for an action, until the user quits. */
+/** Prompts for the server and the client, then for one action after another until the user quits. */
 export async function runClientMenu(outer: Session): Promise<void> {
   const session = await connect(outer);
   const { menu, prompts } = session.output.texts;
@@ -38,7 +40,7 @@ export async function runClientMenu(outer: Session): Promise<void> {
   }
 }
 
-/** Asks until a server is reached that knows the client. */
+/** Repeats the login prompts until a login succeeds. */
 async function connect(outer: Session): Promise<Session> {
   for (;;) {
     try {
@@ -49,7 +51,7 @@ async function connect(outer: Session): Promise<Session> {
   }
 }
 
-/** The client is kept in a profile, so that its identifier is enough to come back. */
+/** Logs in and saves the client in a profile, so that its id alone is enough to reconnect. */
 async function promptLogin({ output, profiles, signal }: Session): Promise<Session> {
   const { menu, prompts, questions } = output.texts;
   const { input, password } = await prompts();
@@ -89,7 +91,7 @@ async function promptLogin({ output, profiles, signal }: Session): Promise<Sessi
         };
   const profile = `client-${clientOptions.clientId.slice(0, 8)}`;
   const nodes = await discoverNodes({ ...clientOptions, members: [] }, signal);
-  await new DepositoClient(clientOptions).account({ signal }); // last, as `deposito login` does it
+  await new DepositoClient(clientOptions).account({ signal }); // verified last, as in `deposito login`
   const { secret } = clientOptions;
   const previous = profiles.find(profile);
   const adminToken = previous?.clientId === clientOptions.clientId ? previous.adminToken : undefined;

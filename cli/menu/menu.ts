@@ -1,3 +1,8 @@
+/**
+ * The interactive menu that `deposito` opens when run without a command. The user either runs a single-node server or
+ * continues to the client menu.
+ */
+
 import { join } from "node:path";
 import { CommandError } from "../errors/command-error.ts";
 import { isPortFree, planCluster } from "../local/cluster-file.ts";
@@ -8,7 +13,6 @@ import { dataFolder } from "../profile/app-folders.ts";
 import { inSession, type Session } from "../session.ts";
 import { runClientMenu } from "./client-menu.ts";
 
-/** The menu of `deposito` without a command. */
 export async function openMenu(): Promise<void> {
   await inSession({}, async (session) => {
     const { menu, prompts } = session.output.texts;
@@ -29,7 +33,10 @@ export async function openMenu(): Promise<void> {
 const defaultPort = 4001;
 const maxPort = 65_300;
 
-/** Asks for the port, and runs a cluster of one node until Ctrl-C. It has a folder of its own, and finds its files there again. */
+/**
+ * Prompts for a port and runs a single-node cluster until Ctrl-C. Each port has its own data folder, which persists
+ * between runs.
+ */
 export async function runServerMenu(session: Session): Promise<void> {
   const { output, signal } = session;
   const { menu, prompts } = output.texts;

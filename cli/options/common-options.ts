@@ -1,48 +1,50 @@
+/** The command-line options and value parsers that several commands share. */
+
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { ByteRange } from "../../client/index.ts";
 import { parseSize } from "../output/format.ts";
 import { type OptionRules, withOptionRules } from "./option-rules.ts";
 
-/** The heading in the help under which the options stand that are the same everywhere. */
+/** The `--help` heading for the options that all cluster commands share. */
 export const commonHeading = "Common options:";
 
 /** Adds the options of every command that uses a cluster; see `CommonOptions`. `rules` are for the command's own options. */
 export function withCommonOptions(command: Command, rules: OptionRules = {}): Command {
   const options = [
-    new Option("-p, --profile <name>", "another profile than the one in use"),
-    new Option("-e, --endpoint <urls>", "other nodes, separated by commas"),
+    new Option("-p, --profile <name>", "use this profile instead of the current one"),
+    new Option("-e, --endpoint <urls>", "connect to these nodes, separated by commas"),
     caOption(),
-    new Option("--patience <seconds>", "how long to ask again when no node answers; 15 if left out").argParser(
+    new Option("--retry-timeout <seconds>", "how long to keep retrying when no node responds (default: 15)").argParser(
       integerParser(0, 86_400),
     ),
-    new Option("--json", "one JSON object per line, for programs"),
-    new Option("-q, --quiet", "no progress and no notes"),
+    new Option("--json", "print one JSON object per line"),
+    new Option("-q, --quiet", "hide progress and notes"),
   ];
   for (const option of options) command.addOption(option.helpGroup(commonHeading));
   return withOptionRules(command, {
     "--profile": "always",
     "--endpoint": "always",
     "--ca": "always",
-    "--patience": "always",
+    "--retry-timeout": "always",
     "--json": "always",
     "--quiet": "always",
     ...rules,
   });
 }
 
-/** For nodes whose certificates come from an authority that is not known everywhere. */
+/** `--ca`, for nodes whose certificates are issued by a private CA. */
 export function caOption(): Option {
-  return new Option("--ca <file>", "the certificate of the authority that the nodes' certificates come from");
+  return new Option("--ca <file>", "the CA certificate to verify the nodes with");
 }
 
 /** The options of commands that can wait until their effect is complete. */
 export interface WaitOptions {
   readonly wait?: boolean;
-  /** Seconds. */
+  /** In seconds. */
   readonly waitLimit: number;
 }
 
-/** `until` says what `--wait` waits for. */
+/** Adds `--wait` and `--wait-limit`. `until` is the help text of `--wait`. */
 export function withWait(command: Command, until: string): Command {
   const limit = new Option("--wait-limit <seconds>", "like --wait, but exit with 6 if it takes longer")
     .argParser(integerParser(1, 31_536_000))
@@ -53,9 +55,13 @@ export function withWait(command: Command, until: string): Command {
 }
 
 /** The option of commands that read local folders. */
-export const copyLinksOption = ["-L, --copy-links", "follow links that lead out of their folder, too", false] as const;
+export const copyLinksOption = [
+  "-L, --copy-links",
+  "also follow symbolic links that point outside the folder",
+  false,
+] as const;
 
-/** A whole number from `from` to `to`, or an error that says so. */
+/** Returns a parser that accepts the integers from `from` to `to`, inclusive. */
 export function integerParser(from: number, to = Number.MAX_SAFE_INTEGER): (text: string) => number {
   return (text) => {
     const number = /^\d+$/.test(text) ? Number(text) : Number.NaN;
@@ -65,37 +71,37 @@ export function integerParser(from: number, to = Number.MAX_SAFE_INTEGER): (text
   };
 }
 
-/** The option of commands that read files. */
+/** The option that selects a version, for commands that read files. */
 export const versionOption = [
-  "--former <version>",
-  "as the file was: a version that deposito history lists",
+  "--file-version <version>",
+  "read this version of the file, as listed by deposito history",
   integerParser(1),
 ] as const;
 
-/** A folder as the API has it: `photos` is `photos/`, and `/` all files. */
+/** Converts a typed folder to an API prefix: `photos` becomes `photos/`, and `/` the empty prefix (all files). */
 export function toFolderPrefix(text: string): string {
   return text === "/" || text === "" ? "" : text.replace(/\/?$/, "/");
 }
 
-/** A text that is sent in a header field. */
+/** Validates a value that will be sent in an HTTP header. */
 export function parseHeaderValue(text: string): string {
   if (/^[ -~]+$/.test(text)) return text;
-  throw new InvalidArgumentError("It must have printable ASCII characters only.");
+  throw new InvalidArgumentError("It must contain only printable ASCII characters.");
 }
 
-/** An entity tag. A shell takes its quotes away, so it may come without them. */
+/** Parses an entity tag, adding the quotes if the shell has stripped them. */
 export function parseEntityTag(text: string): string {
   return /^(\*|(W\/)?".*)$/.test(text) ? parseHeaderValue(text) : `"${parseHeaderValue(text)}"`;
 }
 
-/** A number of bytes, with its unit or without. */
+/** Parses a size in bytes, with an optional unit. */
 export function parseByteSize(text: string): number {
   const size = parseSize(text);
   if (size === undefined) throw new InvalidArgumentError("Write it as 4096, 64KiB or 1GiB.");
   return size;
 }
 
-/** `0-99`, `100-`: the first and the last byte that are wanted, as curl has them. */
+/** Parses `0-99` or `100-`. Both ends are inclusive, as in curl. */
 export function parseByteRange(text: string): ByteRange {
   const [, start, last] = /^(\d+)-(\d*)$/.exec(text) ?? [];
   const range = { start: Number(start), end: last ? Number(last) + 1 : undefined };

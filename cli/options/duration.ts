@@ -1,13 +1,15 @@
+/** Parses the durations in command-line options, such as `--expires 12h`. */
+
 import { InvalidArgumentError } from "commander";
 
 const secondsPerUnit = { s: 1, m: 60, h: 3600, d: 86_400 };
 
-/** Reads `30m`, `12h` or `7d` as seconds. */
+/** Returns a parser that converts `30m`, `12h` or `7d` to seconds, up to `maxDays`. */
 export function durationParser(maxDays: number): (text: string) => number {
   return (text) => {
     const [, count, unit] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
     const seconds = Number(count) * secondsPerUnit[unit as keyof typeof secondsPerUnit];
     if (seconds >= 1 && seconds <= maxDays * secondsPerUnit.d) return seconds;
-    throw new InvalidArgumentError(`Write it as 30m, 12h or 7d; the longest is ${maxDays}d.`);
+    throw new InvalidArgumentError(`Write it as 30m, 12h or 7d; the maximum is ${maxDays}d.`);
   };
 }

@@ -1,15 +1,16 @@
 /**
- * Which options of a command go together. Commander accepts any combination, so an option that one branch of a command does not
- * read would be ignored. Each option therefore has a rule, checked before the command runs; test/cli/options/option-rules.test.ts fails
- * for an option without one.
+ * Declares and enforces which options of a command can be combined. Commander accepts any combination, so an option
+ * that one branch of a command does not read would be silently ignored. Every option therefore has a rule, checked
+ * before the command runs; test/cli/options/option-rules.test.ts fails for an option without one.
  */
 import type { Command, Option } from "commander";
 import { exitCodes } from "../errors/exit-codes.ts";
+import { addAliases, isAlias, resolveAliases } from "./flag-aliases.ts";
 
 /** The long form of an option, such as `--dry-run`. */
 type Flag = `--${string}`;
 
-/** The arguments for which an option has a meaning. */
+/** The arguments to which an option applies. */
 export interface OptionScope {
   /** Completes "--to is only for …". */
   readonly description: string;
@@ -18,9 +19,9 @@ export interface OptionScope {
 }
 
 interface Restriction {
-  /** None of these may be given with it. Declare a conflict on one side only. */
+  /** Options that must not be given with this one. Declare a conflict on one side only. */
   readonly conflicts?: readonly Flag[];
-  /** All of these must be given with it. */
+  /** Options that must be given with this one. */
   readonly needs?: readonly Flag[];
   readonly only?: OptionScope;
 }
@@ -40,17 +41,21 @@ export const oneFile: OptionScope = {
 
 const declared = new WeakMap<Command, OptionRules>();
 
-/** Adds rules for options that `command` has. A command line that breaks one exits with code 2 before anything is done. */
+/**
+ * Adds rules for the options of `command`. A command line that breaks a rule exits with code 2 before the command runs.
+ * Options that have a hidden alias get it here, and their rules cover both spellings.
+ */
 export function withOptionRules(command: Command, rules: OptionRules): Command {
+  addAliases(command);
   if (!declared.has(command)) command.hook("preAction", () => enforce(command));
   declared.set(command, { ...declared.get(command), ...rules });
   return command;
 }
 
-/** What is wrong with the rules of a command: options without a rule, and rules that name no option. */
+/** Lists the mistakes in a command's rules: options without a rule, and rules for options that do not exist. */
 export function findRuleErrors(command: Command): readonly string[] {
   const rules = declared.get(command) ?? {};
-  const flags = command.options.map(flagOf);
+  const flags = command.options.filter((option) => !isAlias(option)).map(flagOf);
   const named = Object.entries(rules).flatMap(([flag, rule]) =>
     rule === "always" ? [flag] : [flag, ...(rule.conflicts ?? []), ...(rule.needs ?? [])],
   );
@@ -61,6 +66,7 @@ export function findRuleErrors(command: Command): readonly string[] {
 }
 
 function enforce(command: Command): void {
+  resolveAliases(command);
   const isGiven = (option: Option) => command.getOptionValueSource(option.attributeName()) === "cli";
   const given = new Set(command.options.filter(isGiven).map(flagOf));
   const refuse = (message: string) => command.error(`error: ${message}`, { exitCode: exitCodes.usage.code });

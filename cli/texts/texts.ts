@@ -1,3 +1,5 @@
+/** Selects the language of the command line's messages: English or Portuguese. */
+
 import { english, type Texts } from "./english.ts";
 import { portuguese } from "./portuguese.ts";
 
@@ -5,9 +7,9 @@ export type { Texts } from "./english.ts";
 
 const languages: Readonly<Record<string, Texts>> = { en: english, pt: portuguese };
 
-/** In the language of the locale, as the environment or else the system has it; English if that is not one of ours. */
+/** Returns the texts for the environment's locale, or else the system's. Falls back to English. */
 export function textsFor(environment: NodeJS.ProcessEnv): Texts {
-  // The first that is set decides, as everywhere (POSIX, XBD 8.2).
+  // The first variable that is set takes precedence (POSIX, XBD 8.2).
   const set = ["LC_ALL", "LC_MESSAGES", "LANG"].map((name) => environment[name]).find((value) => value);
   const locale = set ?? Intl.DateTimeFormat().resolvedOptions().locale;
   return languages[locale.slice(0, 2).toLowerCase()] ?? english;

@@ -1,3 +1,7 @@
+/**
+ * `deposito key add|ls|remove`: manages a client's access keys, which can be limited by folder, permission and time.
+ */
+
 import { type Command, Option } from "commander";
 import type { NewKey } from "../../../client/index.ts";
 import { toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
@@ -16,20 +20,22 @@ const maxDays = 3650;
 export function addKey(program: Command): void {
   const key = program
     .command("key")
-    .summary("make, list and remove keys for some files, rights or time")
-    .description("Keys for programs and people that need not have the secret which opens everything.");
+    .summary("create, list and remove limited access keys")
+    .description("Manages access keys for programs and people that should not have the client's full-access secret.");
   withCommonOptions(
     key
       .command("add [label]")
-      .summary("make a key; its secret is shown this once")
-      .description("Prints the id and the secret of a new key, which stand for the client's own, also for S3.")
+      .summary("create a key; its secret is shown only once")
+      .description(
+        "Creates a key and prints its id and secret. Use them in place of the client's id and secret, also for S3.",
+      )
       .addOption(
-        new Option("--can <right>", "read; add, under new names only; or write, which is all")
+        new Option("--can <right>", "read: read-only; add: create new files only; write: full access")
           .choices(["read", "add", "write"])
           .makeOptionMandatory(),
       )
-      .option("--folder <folder>", "only files in it, such as photos/", toFolderPrefix)
-      .option("--expires <time>", "when it ends, such as 12h or 30d", durationParser(maxDays)),
+      .option("--folder <folder>", "limit the key to this folder, such as photos/", toFolderPrefix)
+      .option("--expires <time>", "expire the key after this time, such as 12h or 30d", durationParser(maxDays)),
     { "--can": "always", "--folder": "always", "--expires": "always" },
   ).action((label: string | undefined, options: AddOptions) =>
     inSession(options, async (session) => {
@@ -43,7 +49,7 @@ export function addKey(program: Command): void {
     key
       .command("ls")
       .summary("list the keys")
-      .description("Lists the client's keys, without their secrets. With a limited key: what that key may do."),
+      .description("Lists the client's keys, without their secrets. A limited key sees only its own permissions."),
   ).action((options: CommonOptions) =>
     inSession(options, async (session) => {
       const { output, signal } = session;
@@ -64,7 +70,7 @@ export function addKey(program: Command): void {
     key
       .command("remove <key>")
       .summary("remove a key")
-      .description("Removes a key, by its id: it opens nothing any more, and what it has under way is cut off."),
+      .description("Removes a key by its id. The key stops working, and its requests in flight are aborted."),
   ).action((id: string, options: CommonOptions) =>
     inSession(options, async (session) => {
       await session.client().removeKey(id, { signal: session.signal });

@@ -1,3 +1,8 @@
+/**
+ * `deposito login`: registers a new client or verifies an existing one, discovers the cluster's nodes, and saves both
+ * in a profile.
+ */
+
 import type { Command } from "commander";
 import { type ConnectionOptions, DepositoClient, DepositoProblem, OperatorClient } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -32,20 +37,20 @@ export function addLogin(program: Command): void {
   withOptionRules(
     program
       .command("login [url...]")
-      .summary("make yourself known to a cluster, and remember it")
+      .summary("log in to a cluster and save the credentials in a profile")
       .description(
-        "Registers a new client, or takes the one you have, and keeps its secret in a profile that only you can read. The profile is used " +
-          "from then on. Without an address, the client of the profile in use goes on, and --operator adds the admin token. Secrets are asked " +
-          "for, or come from DEPOSITO_CLIENT_SECRET and DEPOSITO_ADMIN_TOKEN; never from the command line.",
+        "Registers a new client, or logs in as an existing one, and saves the secret in a profile that only you can read. That profile becomes " +
+          "the current one. Without a URL, keeps the client of the current profile; --operator adds the admin token to it. Secrets are read from " +
+          "DEPOSITO_CLIENT_SECRET and DEPOSITO_ADMIN_TOKEN or from a prompt, never from the command line.",
       )
-      .option("--name <profile>", "what to call the profile; if left out, as DEPOSITO_PROFILE says, or default")
-      .option("--client-id <id>", "go on as this client")
-      .option("--label <text>", "what a new client is called in the cluster")
-      .option("--operator", "keep the admin token, too")
-      .option("--only", "use only the nodes that are named, not the others that they know")
+      .option("--name <profile>", "the profile name (default: DEPOSITO_PROFILE if set, otherwise default)")
+      .option("--client-id <id>", "log in as this existing client")
+      .option("--label <text>", "a label that identifies the new client in the cluster")
+      .option("--operator", "also save the admin token")
+      .option("--only", "use only the given URLs; do not discover the other nodes")
       .addOption(caOption())
-      .option("--json", "one JSON object per line, for programs")
-      .option("-q, --quiet", "no progress and no notes"),
+      .option("--json", "print one JSON object per line")
+      .option("-q, --quiet", "hide progress and notes"),
     {
       "--name": "always",
       "--client-id": "always",
@@ -85,7 +90,7 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
     options.only === true
       ? { endpoints: connection.endpoints, members: [] }
       : await discoverNodes({ ...clientOptions, members }, signal);
-  // Last, because `profile rotate` may have kept a new secret meanwhile, which the old one must not replace.
+  // Verify the secret last: a concurrent `profile rotate` may have saved a new one, which must not be overwritten.
   await new DepositoClient(clientOptions).account({ signal });
   const name = options.name ?? currentName ?? profiles.environmentProfile ?? "default";
   const previous = currentProfile ?? profiles.find(name);
@@ -97,7 +102,7 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
     ca,
     adminToken: options.operator === true ? adminToken : savedToken,
   };
-  // A profile that the environment names is used here only.
+  // A profile selected by the environment applies to this shell only, so it does not become the current one.
   const renamed = profiles.save(name, profile, profiles.environmentProfile === undefined);
   if (renamed !== undefined) output.note(texts.previousProfileRenamed(renamed.clientId, renamed.name));
   output.result(
@@ -109,7 +114,10 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
     output.note(texts.saveRecoveryHint(shellQuote(name)));
 }
 
-/** @throws {CommandError} `refused` for a token that is not the cluster's, which would take the place of the right one */
+/**
+ * Keeps a wrong admin token from overwriting the saved one.
+ * @throws {CommandError} `refused` if the cluster rejects the token
+ */
 async function checkToken(
   { output, signal }: Session,
   connection: ConnectionOptions,
@@ -123,7 +131,7 @@ async function checkToken(
   }
 }
 
-/** The client that was named, with its secret, or a new one. */
+/** Returns the given client with its secret, or registers a new client if no id is given. */
 async function obtainCredentials(
   session: Session,
   connection: ConnectionOptions,
@@ -139,9 +147,9 @@ async function obtainCredentials(
   };
 }
 
-/** From the environment, or from the person. */
+/** Reads a secret from the environment variable, or prompts for it. */
 async function readSecret({ output, signal }: Session, variable: string, question: string): Promise<string> {
-  const value = process.env[variable]?.trim(); // as other commands take it
+  const value = process.env[variable]?.trim(); // trimmed, as in the other commands
   if (value) return value;
   const { texts } = output;
   if (!process.stdin.isTTY)

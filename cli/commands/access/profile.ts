@@ -1,3 +1,8 @@
+/**
+ * `deposito profile list|show|use|rotate|remove|recovery`: manages the profiles on this machine, each of which holds a
+ * cluster's addresses and a client's credentials.
+ */
+
 import { randomUUID } from "node:crypto";
 import type { Command } from "commander";
 import { DepositoClient } from "../../../client/index.ts";
@@ -22,20 +27,25 @@ export function addProfile(program: Command): void {
   const profile = program
     .command("profile")
     .summary("list, use and remove profiles")
-    .description("Profiles say where a cluster is and who you are there. `deposito login` makes them.");
+    .description(
+      "A profile holds a cluster's addresses and your credentials for it. `deposito login` creates profiles.",
+    );
   profile
     .command("list", { isDefault: true })
-    .summary("list them; the one in use is marked")
+    .summary("list the profiles and mark the current one")
     .action((options: ProfileOptions) => inSession(options, list));
   withOptionRules(
-    profile.command("show [name]").summary("show one, without its secrets").option("--secrets", "with its secrets"),
+    profile
+      .command("show [name]")
+      .summary("show a profile, without its secrets")
+      .option("--secrets", "include the secrets"),
     { "--secrets": "always" },
   ).action((name: string | undefined, options: ProfileOptions) =>
     inSession(options, (session) => show(session, name, options)),
   );
   profile
     .command("use <name>")
-    .summary("use it from now on")
+    .summary("make a profile the current one")
     .action((name: string, options: ProfileOptions) =>
       inSession(options, async (session) => {
         requireProfile(session, name);
@@ -48,20 +58,20 @@ export function addProfile(program: Command): void {
     );
   profile
     .command("rotate [name]")
-    .summary("have a new secret made; the old one ends at once, everywhere")
+    .summary("replace the client's secret; the old one stops working everywhere at once")
     .action((name: string | undefined, options: ProfileOptions) =>
       inSession(options, (session) => rotate(session, name)),
     );
   withOptionRules(
     profile
       .command("remove <name>")
-      .summary("forget it, its secret included; the files in the cluster stay")
-      .option("-f, --force", "do not ask, even if nothing else opens the client's files"),
+      .summary("delete a profile and its secret; files in the cluster are kept")
+      .option("-f, --force", "skip the confirmation, even if no other profile has the client's secret"),
     { "--force": "always" },
   ).action((name: string, options: ProfileOptions) => inSession(options, (session) => remove(session, name, options)));
   profile
     .command("recovery [name]")
-    .summary("print the line that brings its client back on any machine: keep it elsewhere")
+    .summary("print a command that restores the login on any machine; store it elsewhere")
     .action((name: string | undefined, options: ProfileOptions) =>
       inSession(options, async (session) => {
         const { endpoints, clientId, secret } = requireProfile(session, resolveProfileName(session, name));
@@ -71,7 +81,7 @@ export function addProfile(program: Command): void {
       }),
     );
   for (const command of profile.commands)
-    withOptionRules(command.option("--json", "one JSON object per line, for programs"), { "--json": "always" });
+    withOptionRules(command.option("--json", "print one JSON object per line"), { "--json": "always" });
 }
 
 function requireProfile({ output, profiles }: Session, name: string): Profile {
@@ -117,8 +127,8 @@ async function rotate(session: Session, requestedName: string | undefined): Prom
   const { endpoints, clientId, secret, ca } = profile;
   if (clientId === undefined || secret === undefined) throw session.notLoggedIn();
   trustCaCertificates(ca);
-  // The key is saved first: after a lost response the next attempt gets the same secret, and if it cannot be saved,
-  // nothing was changed.
+  // Save the idempotency key first. After a lost response, a retry then gets the same new secret; and if saving fails,
+  // nothing has changed yet.
   const key = profile.rotationKey ?? randomUUID();
   profiles.save(name, { ...profile, rotationKey: key }, false);
   const rotated = await new DepositoClient({ endpoints, clientId, secret }).rotateSecret({ key });
@@ -143,7 +153,7 @@ async function remove(session: Session, name: string, { force }: ProfileOptions)
   output.result({ profile: name, outcome: "removed" }, `${texts.outcomes.removed}  ${name}`);
 }
 
-/** What would be out of reach for ever without this profile; undefined for nothing. */
+/** Describes the files that would become inaccessible without this profile, or returns undefined if there are none. */
 async function describeDataLoss({ output, profiles, signal }: Session, profile: Profile): Promise<string | undefined> {
   const { endpoints, clientId, secret, ca } = profile;
   if (clientId === undefined || secret === undefined) return undefined;
@@ -161,11 +171,11 @@ async function describeDataLoss({ output, profiles, signal }: Session, profile: 
     return files === 0 ? undefined : texts.onlySecret(clientId, files, sizeText(bytes, texts.locale));
   } catch {
     signal.throwIfAborted();
-    return texts.perhapsOnlySecret(clientId); // also where it is refused: a client that is disabled may be let in again
+    return texts.perhapsOnlySecret(clientId); // also after a refusal: a disabled client may be enabled again
   }
 }
 
-/** The one that was named, or the one in use. */
+/** The requested profile name, or else the current one. */
 function resolveProfileName(session: Session, requestedName: string | undefined): string {
   const name = requestedName ?? session.profiles.current;
   if (name === undefined) throw session.notLoggedIn();

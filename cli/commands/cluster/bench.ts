@@ -1,3 +1,5 @@
+/** `deposito bench`: measures the throughput and latency of uploads and downloads from this machine. */
+
 import { randomBytes } from "node:crypto";
 import type { Command } from "commander";
 import { integerParser, parseByteSize, withCommonOptions } from "../../options/common-options.ts";
@@ -12,7 +14,7 @@ interface BenchOptions extends CommonOptions {
   readonly replicas?: number;
 }
 
-/** What one kind of operation reached. */
+/** The measurements for one operation. */
 interface BenchResult {
   readonly operation: "put" | "get";
   readonly count: number;
@@ -28,15 +30,15 @@ export function addBench(program: Command): void {
   withCommonOptions(
     program
       .command("bench")
-      .summary("measure deposits and retrievals from here")
+      .summary("measure upload and download performance from this machine")
       .description(
-        "Deposits files of random bytes for some seconds, retrieves them for as long, and removes them. Says how many there were a second, and how " +
-          "long half of them and 99 of 100 took. This client, the network and other clients are part of what is measured.",
+        "Deposits files of random bytes for a fixed time, retrieves them for the same time, then removes them. Reports throughput and p50, p99 and " +
+          "maximum latency. The results also depend on this machine, the network and the load from other clients.",
       )
-      .option("-s, --seconds <seconds>", "for each of the two", integerParser(1, 600), 5)
-      .option("--parallel <count>", "so many requests at a time", integerParser(1, 1024), 16)
-      .option("--size <bytes>", "of each file, such as 4KiB or 10MiB", parseByteSize, 4096)
-      .option("-r, --replicas <count>", "how many replicas to keep", integerParser(1)),
+      .option("-s, --seconds <seconds>", "the duration of each phase", integerParser(1, 600), 5)
+      .option("--parallel <count>", "the number of concurrent requests", integerParser(1, 1024), 16)
+      .option("--size <bytes>", "the size of each file, such as 4KiB or 10MiB", parseByteSize, 4096)
+      .option("-r, --replicas <count>", "the number of replicas of each file", integerParser(1)),
     { "--seconds": "always", "--parallel": "always", "--size": "always", "--replicas": "always" },
   ).action((options: BenchOptions) => inSession(options, (session) => bench(session, options)));
 }
@@ -53,7 +55,7 @@ async function bench(session: Session, options: BenchOptions): Promise<void> {
   try {
     const put = async () => {
       const name = `${folder}${next++}`;
-      // Without the signal: one that was aborted may be deposited all the same, and would stay.
+      // No abort signal: an aborted upload may still be stored, and the cleanup would miss it.
       await client.put(name, randomBytes(options.size), { replicas: options.replicas });
       deposited.push(name);
     };
@@ -90,7 +92,7 @@ async function measure(
         failures += 1;
         if (latenciesMs.length > 0) continue;
         deadlineMs = 0;
-        throw error; // nothing works: that is what there is to say
+        throw error; // no request has succeeded, so report the error instead of figures
       }
     }
   };

@@ -1,3 +1,5 @@
+/** `deposito client ls|new-secret|set|remove`: lets an operator manage the cluster's clients (accounts). */
+
 import type { Command } from "commander";
 import type { ClientEdit, ClientEntry, ClientRemoval } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -22,10 +24,10 @@ interface RemoveOptions extends CommonOptions {
 export function addClient(program: Command): void {
   const client = program
     .command("client")
-    .summary("list clients, limit, disable and remove them, and replace lost secrets")
-    .description("Shows who deposits here, and changes what a client may do. Needs the admin token.");
+    .summary("manage client accounts: quotas, secrets, disabling and removal")
+    .description("Lists and manages the cluster's clients (accounts). Requires the admin token.");
   withCommonOptions(
-    client.command("ls").summary("list the clients").description("Lists every client with what its files have."),
+    client.command("ls").summary("list the clients").description("Lists every client with its usage and quota."),
   ).action((options: CommonOptions) =>
     inSession(options, async (session) => {
       const clients = await Array.fromAsync(session.operator().clients({ signal: session.signal }));
@@ -35,9 +37,9 @@ export function addClient(program: Command): void {
   withCommonOptions(
     client
       .command("new-secret <client>")
-      .summary("give a client that lost its secret a new one")
+      .summary("replace a client's lost secret")
       .description(
-        "Makes a new secret for a client; the old one ends at once. Prints the line with which the client logs in.",
+        "Creates a new secret for a client and prints the command to log in with it. The old secret stops working at once.",
       ),
   ).action((id: string, options: CommonOptions) =>
     inSession(options, async (session) => {
@@ -50,15 +52,15 @@ export function addClient(program: Command): void {
     client
       .command("set <client>")
       .summary("change a client's label or quota, or disable it")
-      .description("Changes what is given, and leaves the rest. A client that is disabled is refused; its files stay.")
-      .option("--label <text>", "what operators call it; empty for none")
+      .description("Changes only the given settings. A disabled client's requests are refused, but its files are kept.")
+      .option("--label <text>", "a label for operators; an empty text removes it")
       .option(
         "--quota <size>",
-        "the most that its files may have together, such as 10GiB; none for no limit",
+        "the maximum total size of the client's files, such as 10GiB, or none for no limit",
         parseQuota,
       )
-      .option("--disable", "refuse it")
-      .option("--enable", "let it in again"),
+      .option("--disable", "refuse the client's requests")
+      .option("--enable", "accept the client's requests again"),
     { "--label": "always", "--quota": "always", "--disable": { conflicts: ["--enable"] }, "--enable": "always" },
   ).action((id: string, options: SetOptions) =>
     inSession(options, async (session) => {
@@ -71,10 +73,10 @@ export function addClient(program: Command): void {
       .command("remove <client>")
       .summary("remove a client with all its files")
       .description(
-        "Removes a client with all its files and its keys. It is refused from the first moment on.\n" +
-          "A command that was interrupted is repeated, and goes on where it ended.",
+        "Removes a client with all its files and keys. Its requests are refused as soon as the removal starts.\n" +
+          "If the command is interrupted, run it again to resume.",
       )
-      .option("-f, --force", "do not ask"),
+      .option("-f, --force", "skip the confirmation"),
     { "--force": "always" },
   ).action((id: string, options: RemoveOptions) => inSession(options, (session) => remove(session, id, options)));
 }
@@ -114,7 +116,7 @@ function editOf({ label, quota, disable, enable }: SetOptions): ClientEdit {
     ...(disable === true || enable === true ? { disabled: disable === true } : {}),
   };
   if (Object.keys(edit).length > 0) return edit;
-  throw new CommandError("usage", "there is nothing to change", "give --label, --quota, --disable or --enable");
+  throw new CommandError("usage", "no setting to change was given", "add --label, --quota, --disable or --enable");
 }
 
 function parseQuota(text: string): number | null {

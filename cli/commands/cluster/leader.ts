@@ -1,3 +1,5 @@
+/** `deposito leader`: shows the Raft leader, or transfers leadership to another node. */
+
 import type { Command } from "commander";
 import { withCommonOptions } from "../../options/common-options.ts";
 import { type CommonOptions, inSession } from "../../session.ts";
@@ -6,8 +8,10 @@ export function addLeader(program: Command): void {
   withCommonOptions(
     program
       .command("leader [node]")
-      .summary("say which node leads, or hand leadership over")
-      .description("Says which node leads. With a node, hands leadership over to it; that needs the admin token."),
+      .summary("show the leader, or transfer leadership")
+      .description(
+        "Shows the current leader. Given a node, transfers leadership to it, which requires the admin token.",
+      ),
   ).action((node: string | undefined, options: CommonOptions) =>
     inSession(options, async (session) => {
       const { output, signal } = session;

@@ -1,3 +1,8 @@
+/**
+ * `deposito node add|drain|remove|raise-level`: lets an operator change a running cluster's membership, and finish an
+ * upgrade.
+ */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
 import {
@@ -19,26 +24,28 @@ interface NodeOptions extends CommonOptions, WaitOptions {
 }
 
 const pollMs = 500;
-/** The most files that are listed if they keep a drain from ending. */
+/** The maximum number of files to list when they block a drain. */
 const maxListedFiles = 10;
 
 export function addNode(program: Command): void {
   const node = program
     .command("node")
     .summary("add, drain and remove nodes")
-    .description("Changes which nodes the running cluster has, while clients go on. Needs the admin token.");
+    .description("Changes the membership of a running cluster without downtime. Requires the admin token.");
   withCommonOptions(
     withWait(
       node
         .command("add <id> <peer>")
-        .summary("let a node in")
-        .description("Lets a node in that runs already and waits; <peer> is host:port, where its peer port answers."),
-      "end only when it has caught up",
+        .summary("add a node to the cluster")
+        .description(
+          "Adds a node that is already running and waiting to join. <peer> is the host:port of its peer port.",
+        ),
+      "wait until the node has caught up",
     ),
   ).action((id: string, peer: string, options: NodeOptions) =>
     inSession(options, async (session) => {
       const result = await addMember(session, { id, peer: parsePeer(peer) }, options);
-      // The node that answers may not have applied the change yet.
+      // The node that responds may not have applied the change yet.
       const hasCaughtUp = (node: ClusterNodeJson) => node.membership !== "learner" || node.role === "storage";
       await printOrWait(session, result, options, (node) => node !== undefined && hasCaughtUp(node));
     }),
@@ -47,13 +54,13 @@ export function addNode(program: Command): void {
     withWait(
       node
         .command("drain <id>")
-        .summary("have a node's replicas made elsewhere")
+        .summary("move a node's replicas to other nodes")
         .description(
-          "Has the replicas of a node made elsewhere. It stays a member, and gets no new ones.\n" +
-            "Says which files hold it up, if no other node can take them, and what would help.",
+          "Moves a node's replicas to other nodes. The node stays a member but receives no new replicas.\n" +
+            "If no other node can take some replicas, lists the files that block the drain and suggests a fix.",
         ),
-      "end only when it has none left",
-    ).option("--cancel", "it keeps what it has, and takes replicas again"),
+      "wait until the node has no replicas left",
+    ).option("--cancel", "stop draining; the node keeps its remaining replicas and accepts new ones"),
     { "--cancel": "always" },
   ).action((id: string, options: NodeOptions) =>
     inSession(options, async (session) => {
@@ -73,10 +80,15 @@ export function addNode(program: Command): void {
     withWait(
       node
         .command("remove <id>")
-        .summary("take a node out for good")
-        .description("Takes a node out for good: others get its replicas first, then it is forgotten and ends itself."),
-      "end only when it is gone",
-    ).option("--accept-data-loss", "it never comes back: give up what only it has (`status --files` lists that)"),
+        .summary("remove a node permanently")
+        .description(
+          "Removes a node permanently. Its replicas move to other nodes first; then it leaves the cluster and exits.",
+        ),
+      "wait until the node has been removed",
+    ).option(
+      "--accept-data-loss",
+      "the node will never return: give up the files that only it holds (`status --files` lists them)",
+    ),
     { "--accept-data-loss": "always" },
   ).action((id: string, options: NodeOptions) =>
     inSession(options, async (session) => {
@@ -92,10 +104,10 @@ function addRaiseLevel(node: Command): void {
   withCommonOptions(
     node
       .command("raise-level")
-      .summary("turn on what a new release brings")
+      .summary("enable the features of a new release")
       .description(
-        "Turns on what a new release brings, as far as every node can follow. The leader does so by itself when all have\n" +
-          "been up for a while. No node can go back to the older release afterwards.",
+        "Raises the cluster to the highest feature level that every node supports. The leader does this automatically once " +
+          "all nodes have been up for a while. Afterwards, no node can be downgraded to the older release.",
       ),
   ).action((options: CommonOptions) =>
     inSession(options, async (session) => {
@@ -105,7 +117,7 @@ function addRaiseLevel(node: Command): void {
   );
 }
 
-/** Adds a node. With `--wait`, one that is being added already is waited for. */
+/** Adds a node. With `--wait`, a node that is already being added is not an error, so the command can wait for it. */
 async function addMember(session: Session, node: AddNodeRequest, { wait }: NodeOptions): Promise<NodeMembershipJson> {
   const { signal } = session;
   const operator = session.operator();
@@ -115,13 +127,13 @@ async function addMember(session: Session, node: AddNodeRequest, { wait }: NodeO
     if (wait !== true || !(error instanceof DepositoProblem) || error.slug !== "already-a-member") throw error;
     const { nodes } = await operator.cluster({ signal });
     const member = nodes.find(({ id }) => id === node.id);
-    // A member that is not up may be the former node of this id, which must be removed first.
+    // A member that is down may be an earlier node with the same id, which must be removed first.
     if (member?.state !== "up" || member.membership !== "learner") throw error;
     return member;
   }
 }
 
-/** Drains a node, and lists the first files that no other node can take, with what would help. */
+/** Drains a node. Lists the first few files that no other node can take, with hints on how to unblock them. */
 async function drain(session: Session, id: string, options: NodeOptions): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
@@ -143,7 +155,7 @@ function isEmpty(node: ClusterNodeJson | undefined): boolean {
   return node === undefined || node.replicas.present + node.replicas.missing + node.replicas.doomed === 0;
 }
 
-/** Prints the result, and with `--wait` waits until the change has ended. */
+/** Prints the result. With `--wait`, first polls the cluster until `isDone` holds for the node. */
 async function printOrWait(
   session: Session,
   { id, membership }: NodeMembershipJson,
@@ -174,14 +186,14 @@ async function printOrWait(
   }
 }
 
-/** `host:port`, with an IPv6 address in brackets. */
+/** Parses `host:port`. An IPv6 address goes in brackets. */
 function parsePeer(text: string): { readonly host: string; readonly port: number } {
   const [, bracketed, plain, port] = /^(?:\[([^\]]+)\]|([^:]+)):(\d{1,5})$/.exec(text) ?? [];
   const host = bracketed ?? plain;
   if (host !== undefined && Number(port) <= 65_535) return { host, port: Number(port) };
   throw new CommandError(
     "usage",
-    `${text} is not the address of a peer port`,
+    `${text} is not a valid peer address`,
     "write it as host:port, such as 10.0.0.4:4101",
   );
 }

@@ -1,3 +1,8 @@
+/**
+ * `deposito status`: shows the cluster's health once or continuously (`--watch`), lists unsafe files (`--files`), and
+ * sets exit codes for monitoring (`--check`).
+ */
+
 import { once } from "node:events";
 import type { Command } from "commander";
 import type { ClusterStatusJson, UnsafeFileJson } from "../../../client/index.ts";
@@ -25,15 +30,15 @@ export function addStatus(program: Command): void {
       .command("status")
       .summary("show nodes, quorum, replicas, and files at risk")
       .description(
-        "Shows whether the cluster has a leader and a majority, what each node is and has, and which files lack replicas. Ends with 6 where there is no leader.",
+        "Shows the leader, the quorum, each node's role and usage, and how many files lack replicas. Exits with 6 if there is no leader.",
       )
-      .option("--files", "list the files that are not safe: your own by name, for operators those of all clients")
+      .option("--files", "list your unsafe files by name; operators also see those of other clients, without names")
       .option(
         "--check",
-        "exit with 8 if a file is lost, and with 6 if one lacks replicas or anything else needs attention",
+        "exit with 8 if a file is lost, or with 6 if a file lacks replicas or anything else needs attention",
       )
-      .option("-w, --watch", "go on, and show each change as it comes")
-      .option("--interval <seconds>", "with --watch: at least so often", integerParser(1, 3600), 2),
+      .option("-w, --watch", "keep running and refresh on every change")
+      .option("--interval <seconds>", "with --watch: the maximum time between refreshes", integerParser(1, 3600), 2),
     {
       "--files": "always",
       "--check": "always",
@@ -56,7 +61,7 @@ async function show(session: Session, { check }: StatusOptions): Promise<void> {
   session.output.result(status, await describeCluster(status, session.output));
   for (const hint of hintsFor(status, session.output.texts))
     session.output.note(`${session.output.texts.labels.hint} ${hint}`);
-  if (status.leader === null) session.setExitReason("unavailable"); // for alarms, which look at the exit code
+  if (status.leader === null) session.setExitReason("unavailable"); // monitoring scripts read the exit code
   if (check === true) session.setExitReason(exitReasonForStatus(status));
 }
 
@@ -73,13 +78,13 @@ function hintsFor(status: ClusterStatusJson, { remedies, listUnsafeHint }: Texts
   ];
 }
 
-/** While files are still being counted, they are not known to be safe. */
+/** The exit reason for `--check`. Files that are still being counted are not known to be safe. */
 function exitReasonForStatus(status: ClusterStatusJson): ExitReason {
   if (status.files.lost > 0) return "unsafe";
   return hasUnsafeFiles(status) || !status.files.isExact || status.trouble !== null ? "unavailable" : "done";
 }
 
-/** Lists the client's own files with names, or for operators those of all clients without. */
+/** Lists the client's own unsafe files by name and, for an operator, those of other clients without names. */
 async function listUnsafe(session: Session, options: StatusOptions): Promise<void> {
   const { output, signal } = session;
   const remedies = new Set<Remedy>();
@@ -96,7 +101,7 @@ async function listUnsafe(session: Session, options: StatusOptions): Promise<voi
   reportRemedies(session, remedies);
 }
 
-/** Shows the state until Ctrl-C, also while nodes do not answer. */
+/** Shows the status until Ctrl-C, and keeps polling while nodes are unreachable. */
 async function watch(session: Session, intervalSeconds: number): Promise<void> {
   const { output, signal } = session;
   const screen = new Screen(process.stdout);
@@ -111,7 +116,7 @@ async function watch(session: Session, intervalSeconds: number): Promise<void> {
       } catch (error) {
         if (signal.aborted) break;
         const { exitReason } = toFailure(error, output.texts);
-        if (exitReason === "refused" || exitReason === "usage") throw error; // asking again does not help
+        if (exitReason === "refused" || exitReason === "usage") throw error; // a retry would not help
         session.warn(error);
       }
       await wakeup.wait(intervalSeconds * 1000, signal);
@@ -132,11 +137,11 @@ async function followChanges(session: Session, wakeup: Wakeup, signal: AbortSign
   try {
     for await (const _event of session.clusterView().events({ signal })) wakeup.trigger();
   } catch {
-    // Without events the state is still shown every few seconds, with what is wrong.
+    // Without events, polling still refreshes the status and reports any error.
   }
 }
 
-/** Ends a pause early. */
+/** A sleep that `trigger()` can end early. */
 class Wakeup {
   readonly #target = new EventTarget();
 
@@ -145,13 +150,13 @@ class Wakeup {
   }
 
   async wait(timeoutMs: number, signal: AbortSignal): Promise<void> {
-    const timer = setTimeout(() => this.trigger(), timeoutMs); // a timed signal would not keep this program running
+    const timer = setTimeout(() => this.trigger(), timeoutMs); // the timer of `AbortSignal.timeout` would not keep the process alive
     await once(this.#target, "ring", { signal }).catch(() => undefined);
     clearTimeout(timer);
   }
 }
 
-/** Replaces the text on a terminal each time; elsewhere the texts follow each other. */
+/** Redraws the text in place on a terminal. On any other stream, appends each new text. */
 export class Screen {
   readonly #stream: NodeJS.WriteStream;
   #isOpen = false;
@@ -165,8 +170,8 @@ export class Screen {
       this.#stream.write(`${sanitize(text, this.#stream)}\n\n`);
       return;
     }
-    // The terminal's alternate screen, so that its former content returns at the end. Long lines end at its edge: in two, they
-    // would push the first ones out.
+    // Use the alternate screen, so that the terminal's content is restored on exit. Turn off line wrapping, because
+    // wrapped lines would scroll the first ones away.
     if (!this.#isOpen) this.#stream.write("\x1b[?1049h\x1b[?25l\x1b[?7l");
     this.#isOpen = true;
     const lines = text.slice(0, this.#stream.rows - 1).map((line) => `${sanitize(line, this.#stream)}\x1b[K`);

@@ -1,21 +1,23 @@
+/** `deposito what-if`: predicts how shutting down some nodes would affect the quorum and the availability of files. */
+
 import type { Command } from "commander";
 import type { WhatIfJson } from "../../../client/index.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
 import type { Output } from "../../output/output.ts";
 import { type CommonOptions, inSession } from "../../session.ts";
 
-/** Of the files that would be out of reach. */
+/** The maximum number of unavailable files to list by name. */
 const maxNames = 10;
 
 export function addWhatIf(program: Command): void {
   withCommonOptions(
     program
       .command("what-if <node...>")
-      .summary("say which files would be out of reach if nodes were switched off")
+      .summary("show which files would be unavailable if some nodes were shut down")
       .description(
-        "Says what switching off these nodes would mean: whether the others could go on, and which files would be out of\n" +
-          "reach or have one replica left; your own, or for operators the number of all. Ends with 8 where something could not\n" +
-          "be read, so `deposito what-if n2 && ssh n2 poweroff` is safe.",
+        "Shows whether the cluster would keep its quorum without these nodes, and which files would be unavailable or have " +
+          "one replica left. Clients see their own files; operators see counts for all files. Exits with 8 if any file would be " +
+          "unreadable, so `deposito what-if n2 && ssh n2 poweroff` is safe.",
       ),
   ).action((nodes: string[], options: CommonOptions) =>
     inSession(options, async (session) => {

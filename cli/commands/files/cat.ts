@@ -1,3 +1,5 @@
+/** `deposito cat`: writes stored files, or a byte range of them, to standard output. */
+
 import type { Command } from "commander";
 import type { ByteRange } from "../../../client/index.ts";
 import { retrieveFile } from "../../download/retrieve-file.ts";
@@ -10,7 +12,7 @@ import { type CommonOptions, inSession } from "../../session.ts";
 
 interface CatOptions extends CommonOptions {
   readonly range?: ByteRange;
-  readonly former?: number;
+  readonly fileVersion?: number;
 }
 
 export function addCat(program: Command): void {
@@ -18,10 +20,10 @@ export function addCat(program: Command): void {
     program
       .command("cat <name...>")
       .summary("write files to standard output")
-      .description("Writes the bytes of files to standard output, one after the other.")
-      .option("--range <from-to>", "only these bytes, from 0, such as 0-99 or 100-", parseByteRange)
+      .description("Writes the contents of files to standard output, one after another.")
+      .option("--range <from-to>", "read only this byte range, counted from 0, such as 0-99 or 100-", parseByteRange)
       .option(...versionOption),
-    { "--range": "always", "--former": { only: oneFile } },
+    { "--range": "always", "--file-version": { only: oneFile } },
   ).action((names: string[], options: CatOptions) =>
     inSession(options, async (session) => {
       for (const name of names) {
@@ -31,7 +33,7 @@ export function addCat(program: Command): void {
           const write = (resolvedName: string) =>
             retrieveFile(
               session,
-              { name: resolvedName, path: undefined, version: options.former },
+              { name: resolvedName, path: undefined, version: options.fileVersion },
               options.range,
               transfer,
             );
@@ -39,7 +41,7 @@ export function addCat(program: Command): void {
             session,
             name,
             write,
-            (folder) => `deposito get ${shellQuote(folder)} retrieves what is in it`,
+            (folder) => `deposito get ${shellQuote(folder)} retrieves the files in the folder`,
           );
         });
       }

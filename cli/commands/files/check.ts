@@ -1,3 +1,8 @@
+/**
+ * `deposito check`: compares local files with their stored copies by digest, and checks that the copies are fully
+ * replicated.
+ */
+
 import type { Command } from "commander";
 import { findLocalFiles, searchOptionsFor } from "../../fs/local-files.ts";
 import { copyLinksOption, withCommonOptions } from "../../options/common-options.ts";
@@ -19,17 +24,17 @@ export function addCheck(program: Command): void {
   withCommonOptions(
     program
       .command("check <path...>")
-      .summary("compare files here with what is deposited, and see that it is safe there")
+      .summary("verify that local files are stored intact and fully replicated")
       .description(
-        "Compares files and folders here, byte for byte, with what `put` would have made of them; nothing but digests travels.\n" +
-          "Standard input (-) is compared with --name.\n" +
-          "`same` means that the bytes are the same and as many replicas as are wanted are on nodes that are there.\n" +
-          "The nodes read all replicas from time to time; with --verify they do so now, and only what is whole counts.\n" +
-          "Ends with 7 if bytes differ, with 3 if something was not deposited, with 8 or 6 if something is not safe.",
+        "Compares local files and folders with the stored files of the names that `put` would use. Only digests are transferred.\n" +
+          "Standard input (-) is compared with the file given by --name.\n" +
+          "`same` means that the contents match and all requested replicas are on available nodes.\n" +
+          "Nodes scrub their replicas periodically. With --verify they reread them now, and only intact replicas count.\n" +
+          "Exits with 7 if a file differs, with 3 if a file is not deposited, and with 8 or 6 if a file is not safe.",
       )
-      .option("-n, --name <name>", "the name in the cluster, for one file")
-      .option("--prefix <text>", "comes before every name, such as photos/")
-      .option("--verify", "have each node read its replica again, to the end")
+      .option("-n, --name <name>", "the name in the cluster, for a single file")
+      .option("--prefix <text>", "prepend this to every name, such as photos/")
+      .option("--verify", "make each node reread and verify its whole replica")
       .option(...copyLinksOption),
     { "--name": "always", "--prefix": "always", "--verify": "always", "--copy-links": "always" },
   ).action((paths: string[], options: CheckOptions) => inSession(options, (session) => check(session, paths, options)));

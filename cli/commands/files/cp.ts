@@ -1,3 +1,5 @@
+/** `deposito cp`: copies a file or a folder within the cluster, without downloading it. */
+
 import type { Command } from "commander";
 import { integerParser, withCommonOptions } from "../../options/common-options.ts";
 import { toAlreadyExistsError } from "../../remote/already-exists.ts";
@@ -15,12 +17,12 @@ export function addCp(program: Command): void {
       .command("cp <name> <to>")
       .summary("copy a file or a folder in the cluster")
       .description(
-        "Deposits the same bytes under another name, with their type, times and replica count; the nodes copy them, and none are sent.\n" +
-          "A name that ends with / is a folder, with everything in it.\n" +
-          "Where <to> is a folder, or ends with /, a file goes into it. A file that is there is replaced.",
+        "Copies a file with its media type, times and replica count. The nodes copy the data; none passes through this machine.\n" +
+          "A name that ends with / selects a folder and everything in it.\n" +
+          "If <to> is a folder or ends with /, the file is copied into it. An existing file is replaced.",
       )
-      .option("--new", "only where no file of the new name is there yet")
-      .option("-r, --replicas <count>", "how many replicas the copy has", integerParser(1)),
+      .option("--new", "do not replace an existing file")
+      .option("-r, --replicas <count>", "the number of replicas of the copy", integerParser(1)),
     { "--new": "always", "--replicas": "always" },
   ).action((name: string, to: string, options: CpOptions) =>
     inSession(options, (session) =>

@@ -1,3 +1,5 @@
+/** `deposito du`: shows the storage used by each folder, and the client's quota usage. */
+
 import type { Command } from "commander";
 import type { FolderUsage } from "../../../client/index.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
@@ -9,10 +11,10 @@ export function addDu(program: Command): void {
   withCommonOptions(
     program
       .command("du [folder]")
-      .summary("show how much the files of each folder take")
+      .summary("show the storage used by each folder")
       .description(
-        "Adds up the files of each folder, and all of them in the last line: how many, their size, and what their replicas take.\n" +
-          "Without a folder also how much of its quota the client has used.",
+        "Shows each folder's file count, size, and size including replicas. The last line is the total.\n" +
+          "Without a folder, also shows how much of the client's quota is used.",
       ),
   ).action((folder: string | undefined, options: CommonOptions) =>
     inSession(options, (session) => du(session, folder ?? "")),
@@ -29,7 +31,7 @@ async function du(session: Session, typedFolder: string): Promise<void> {
   for (const folder of output.isJson ? folders : []) output.result(folder, "");
   const { locale } = output.texts;
   const lines = await tableOf(session, [...folders, { prefix, ...totals }]);
-  // Unfinished uploads count for the quota, too.
+  // Use the account's figure, because unfinished uploads also count towards the quota.
   if (account !== undefined && typeof quotaBytes === "number") {
     const used = output.texts.quotaUsed(
       sizeText(account.bytes + (versionBytes ?? 0), locale),

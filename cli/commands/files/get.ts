@@ -1,3 +1,8 @@
+/**
+ * `deposito get`: downloads files and folders. This file selects the files, resolves their local paths and handles
+ * overwrites; `cli/download/` transfers each file.
+ */
+
 import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Command } from "commander";
@@ -33,7 +38,7 @@ interface GetOptions extends CommonOptions, RateOptions {
   readonly copyLinks: boolean;
   readonly output?: string;
   readonly range?: ByteRange;
-  readonly former?: number;
+  readonly fileVersion?: number;
   readonly parallel?: number;
 }
 
@@ -43,22 +48,19 @@ export function addGet(program: Command): void {
       .command("get <name...>")
       .summary("retrieve files, or everything under a prefix")
       .description(
-        "Retrieves files into this folder. A name that ends with / stands for everything under it.\n" +
-          "A single . stands for everything, as `put .` deposits it.\n" +
-          "A file appears under its name only when all its bytes are there and verified; one that is here already is not sent again.",
+        "Downloads files into the current folder. A name that ends with / selects everything under it.\n" +
+          "A single . selects all files, so `get .` is the reverse of `put .`.\n" +
+          "A file appears under its name only once it is complete and verified. Identical local files are not downloaded again.",
       )
-      .option("-o, --output <path>", "another file, another folder, or - for standard output")
-      .option(
-        "-f, --force",
-        "replace files here that have other bytes without a question, as where there is no terminal",
-      )
-      .option("--keep", "leave such files as they are, and name them")
-      .option("--preserve", "also give the files the permissions that they had where they were deposited")
+      .option("-o, --output <path>", "write to this file or folder, or - for standard output")
+      .option("-f, --force", "overwrite differing local files without asking (the default without a terminal)")
+      .option("--keep", "keep differing local files and report them")
+      .option("--preserve", "also restore the files' original permissions")
       .option(...copyLinksOption)
       .option(...limitRate)
-      .option("--range <from-to>", "only these bytes, from 0, such as 0-99 or 100-", parseByteRange)
+      .option("--range <from-to>", "read only this byte range, counted from 0, such as 0-99 or 100-", parseByteRange)
       .option(...versionOption)
-      .option("--parallel <count>", "so many files at a time, instead of as many as go well", integerParser(1, 64)),
+      .option("--parallel <count>", "the number of concurrent transfers (default: adaptive)", integerParser(1, 64)),
     {
       "--output": "always",
       "--force": "always",
@@ -67,7 +69,7 @@ export function addGet(program: Command): void {
       "--copy-links": "always",
       "--limit-rate": "always",
       "--range": "always",
-      "--former": { only: oneFile },
+      "--file-version": { only: oneFile },
       "--parallel": "always",
     },
   ).action((names: string[], options: GetOptions) => inSession(options, (session) => get(session, names, options)));
@@ -84,13 +86,13 @@ async function get(session: Session, names: readonly string[], options: GetOptio
   for (const typedName of names) {
     await session.attempt(typedName, async () => {
       const name = /^\.\/?$/.test(typedName) ? "" : typedName;
-      if (name !== "" || typedName === "") checkName(name); // what is no name would be looked for here
+      if (name !== "" || typedName === "") checkName(name); // an invalid name must not reach the local file system
       if (/^(\/|\*+)$/.test(name)) await refuseIfMissing(session, name);
       const { names, files, bytes } = isFolder(name)
         ? await scanFolder(session, name)
         : { names: [name], files: 1, bytes: undefined };
       for (const file of names) {
-        // One that can have no place here is named when its turn comes.
+        // A name without a valid local path is reported later, when it is due to be downloaded.
         const destination = await resolveDestination(file, name).catch(() => undefined);
         if (destination !== undefined) compared.push(destination);
       }
@@ -106,7 +108,7 @@ async function get(session: Session, names: readonly string[], options: GetOptio
   async function* destinations(): AsyncGenerator<Destination> {
     for (const name of requestedNames)
       for await (const file of isFolder(name) ? listPrefix(session, name) : [{ name }]) {
-        checkName(file.name); // nothing is written outside the place that was named
+        checkName(file.name); // prevents writes outside the destination folder
         const destination = await resolveDestination(file.name, name).catch((error: unknown) => {
           session.fail(error);
           return undefined;
@@ -127,7 +129,7 @@ async function get(session: Session, names: readonly string[], options: GetOptio
       const mayTruncate = destination.target === "named" && options.keep !== true;
       if (options.range !== undefined && !mayTruncate) await refuseToTruncate(destination);
       const retrieved = await withResolvedName(session, destination.name, (name) =>
-        retrieveFile(session, { ...destination, name, version: options.former }, options.range, transfer, writer),
+        retrieveFile(session, { ...destination, name, version: options.fileVersion }, options.range, transfer, writer),
       );
       if (retrieved.isSkipped === true) skipped.push(destination);
       else printResult(session, destination, retrieved);
@@ -149,7 +151,10 @@ async function get(session: Session, names: readonly string[], options: GetOptio
     await inParallel(skipped, concurrency, (destination) => download({ ...destination, keepsExisting: false }));
 }
 
-/** These depend on the value of `--output`, which option rules do not see. @throws {CommandError} `usage` */
+/**
+ * Rejects options that conflict with `--output -`. Option rules cannot, because they do not see values.
+ * @throws {CommandError} `usage`
+ */
 function refuseForStandardOutput({ output, preserve, parallel = 1 }: GetOptions): void {
   if (output !== "-") return;
   if (preserve === true) throw new CommandError("usage", "--preserve cannot be used with --output -");
@@ -157,8 +162,8 @@ function refuseForStandardOutput({ output, preserve, parallel = 1 }: GetOptions)
 }
 
 function notOverwrittenError(path: string | undefined): CommandError {
-  const hint = "deposito get --force replaces it, and --output names another place";
-  return new CommandError("conflict", `${path} is here with other bytes, and stays`, hint);
+  const hint = "use --force to overwrite it, or --output to choose another path";
+  return new CommandError("conflict", `${path} already exists with different content and was not overwritten`, hint);
 }
 
 function isFolder(name: string): boolean {
@@ -168,27 +173,33 @@ function isFolder(name: string): boolean {
 async function scanFolder(session: Session, name: string): Promise<PrefixSummary & Pick<ConflictCandidates, "names">> {
   const names = new ConflictCandidates();
   const summary = await scanPrefix(session, name, (record) => {
-    checkName(record.name); // before the first is written
+    checkName(record.name); // before any file is written
     names.add(record.name);
   });
   return { ...summary, names: names.names };
 }
 
-/** Says what retrieves everything to a person who tries `/` or `*` for it. @throws {CommandError} `notFound` */
+/**
+ * Points a user who tries `/` or `*` to `get .`, unless stored names start with that text.
+ * @throws {CommandError} `notFound`
+ */
 async function refuseIfMissing(session: Session, name: string): Promise<void> {
   const { records } = await session.client().page({ prefix: name, limit: 1, signal: session.signal });
   const { texts } = session.output;
   if (records.length === 0) throw new CommandError("notFound", texts.noFilesUnder(name), texts.everythingHint);
 }
 
-/** Refuses to replace a whole local file by a part, unless `--output` names it. @throws {CommandError} `conflict` */
+/**
+ * Refuses to overwrite a local file with a byte range, unless `--output` names it.
+ * @throws {CommandError} `conflict`
+ */
 async function refuseToTruncate({ path }: Destination): Promise<void> {
   const exists = path !== undefined && (await stat(path).catch(() => undefined))?.isFile() === true;
   if (exists)
     throw new CommandError(
       "conflict",
-      `${path} is here already, and a part would take its place`,
-      "name another place with --output",
+      `${path} already exists and would be overwritten by a partial download`,
+      "choose another path with --output",
     );
 }
 

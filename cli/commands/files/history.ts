@@ -1,3 +1,5 @@
+/** `deposito history`: lists the version history of a file, or of all files in a folder. */
+
 import type { Command } from "commander";
 import type { FileVersion, HistoryEvent } from "../../../client/index.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
@@ -12,20 +14,20 @@ interface HistoryOptions extends CommonOptions {
 
 type Entry = FileVersion | HistoryEvent;
 
-/** A table is made of so many lines at once. */
+/** Rows are buffered and printed in tables of at most this size. */
 const rowsPerTable = 1000;
 
 export function addHistory(program: Command): void {
   withCommonOptions(
     program
       .command("history <name>")
-      .summary("show what a file was before")
+      .summary("list the versions of a file")
       .description(
-        "Lists the versions of a file, its moves and its deletions, the newest first; --json has only the versions.\n" +
-          "A name that ends with / stands for the versions in that folder.\n" +
-          "They are kept where a rule says so (deposito rule). deposito revert brings one back.",
+        "Lists a file's versions, moves and deletions, newest first. --json prints only the versions.\n" +
+          "A name that ends with / lists the versions of all files in that folder.\n" +
+          "Use deposito rule to keep noncurrent versions, and deposito revert to restore one.",
       )
-      .option("--deleted", "of a folder: only files that were deleted"),
+      .option("--deleted", "list only the deleted files in a folder"),
     { "--deleted": "always" },
   ).action((name: string, options: HistoryOptions) =>
     inSession(options, (session) => history(session, name, options.deleted === true)),

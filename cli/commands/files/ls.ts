@@ -1,3 +1,5 @@
+/** `deposito ls`: lists stored files with their modification time, size and replica count. */
+
 import type { Command } from "commander";
 import { withCommonOptions } from "../../options/common-options.ts";
 import { sizeText, timeText } from "../../output/format.ts";
@@ -16,11 +18,11 @@ export function addLs(program: Command): void {
       .command("ls [prefix]")
       .summary("list files")
       .description(
-        "Lists what begins with the prefix: when it was changed, its size, its replicas (2/3: one is missing; lost: no node has one), its name.\n" +
-          "What lies deeper is told as one folder, such as photos/.",
+        "Lists the files whose names start with the prefix: modification time, size, replicas (2/3: one is missing; lost: none is left) and name.\n" +
+          "Each subfolder is shown as a single entry, such as photos/.",
       )
-      .option("-r, --recursive", "every file, however deep")
-      .option("--names", "only the names, one per line"),
+      .option("-r, --recursive", "also list the files in subfolders")
+      .option("--names", "print only the names, one per line"),
     { "--recursive": "always", "--names": "always" },
   ).action((prefix: string | undefined, options: LsOptions) =>
     inSession(options, (session) => ls(session, prefix ?? "", options)),
@@ -57,5 +59,5 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
   if (isEmpty && prefix !== "") throw emptyPrefixError(session, prefix);
 }
 
-/** As wide as the widest of its kind, so that lines can be written as they come. */
+/** Fixed at the widest possible size, so that rows can be printed as they arrive. */
 const sizeWidth = "1,023.9 GiB".length;

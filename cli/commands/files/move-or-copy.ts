@@ -1,3 +1,8 @@
+/**
+ * The logic shared by `deposito mv` and `deposito cp`: resolves the source and the destination, and applies the
+ * operation to one file or to every file in a folder.
+ */
+
 import { CommandError } from "../../errors/command-error.ts";
 import { lockText } from "../../output/lock-text.ts";
 import { shellQuote } from "../../output/shell-quote.ts";
@@ -7,14 +12,17 @@ import type { Session } from "../../session.ts";
 import { AdaptiveConcurrency, batchConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 
-/** What gives a file of the cluster another name there, or a copy of that name. */
+/** The part that differs between `mv` and `cp`. */
 export interface MoveOrCopy {
   readonly command: "mv" | "cp";
   readonly verb: "moves" | "copies";
   applyToFile(name: string, to: string, isInFolder: boolean): Promise<void>;
 }
 
-/** Where `destination` is a folder, or ends with `/`, a file goes into it. A name that ends with `/` is a folder, with everything in it. */
+/**
+ * Moves or copies a file, or a whole folder if `name` ends with `/`. If `destination` is a folder or ends with `/`, a
+ * file is placed inside it.
+ */
 export async function moveOrCopy(
   session: Session,
   name: string,
@@ -29,11 +37,11 @@ export async function moveOrCopy(
     (resolvedName) =>
       operation.applyToFile(resolvedName, to.endsWith("/") ? `${to}${baseName(resolvedName)}` : to, false),
     (folder) =>
-      `deposito ${operation.command} ${shellQuote(folder)} ${shellQuote(asFolder(to))} ${operation.verb} what is in it`,
+      `deposito ${operation.command} ${shellQuote(folder)} ${shellQuote(asFolder(to))} ${operation.verb} the files in the folder`,
   );
 }
 
-/** Whether only a folder has this name. */
+/** Whether the name belongs to a folder and not also to a file. */
 async function isFolder(session: Session, name: string): Promise<boolean> {
   const { signal } = session;
   const { records } = await session.client().page({ prefix: asFolder(name), limit: 1, signal });
@@ -41,10 +49,11 @@ async function isFolder(session: Session, name: string): Promise<boolean> {
 }
 
 async function moveOrCopyFolder(session: Session, folder: string, to: string, operation: MoveOrCopy): Promise<void> {
-  if (to.startsWith(folder)) throw new CommandError("usage", `${to} is in ${folder} itself, or the same`);
+  if (to.startsWith(folder))
+    throw new CommandError("usage", `the destination ${to} is the source folder ${folder} or is inside it`);
   if (folder.startsWith(to)) await refuseNested(session, folder, folder.slice(to.length));
   let isEmpty = true;
-  // Moves travel in batches, copies one by one.
+  // Moves are sent in batches, copies one by one.
   const concurrency = operation.command === "mv" ? batchConcurrency : new AdaptiveConcurrency();
   await inParallel(listPrefix(session, folder), concurrency, async (record) => {
     const { name } = record;
@@ -53,7 +62,7 @@ async function moveOrCopyFolder(session: Session, folder: string, to: string, op
       operation.applyToFile(name, `${to}${name.slice(folder.length)}`, true).catch((error: unknown) => {
         const lock = lockText(record, session.output.texts);
         if (operation.command !== "mv" || lock === undefined || !isForbidden(error)) throw error;
-        // A 403 that is thrown stops the command, but this one concerns no other file.
+        // Throwing a 403 would stop the whole command, but this one affects only the locked file.
         session.fail(new CommandError("refused", session.output.texts.lockedNotRemoved(name, lock)));
       }),
     );
@@ -61,14 +70,17 @@ async function moveOrCopyFolder(session: Session, folder: string, to: string, op
   if (isEmpty) throw emptyPrefixError(session, folder);
 }
 
-/** Its files would take the place of those whose turn is still to come, or have two turns. */
+/**
+ * Refuses to move or copy `a/b/` to `a/` if `a/b/b/` exists. The nested files would overwrite files that have not been
+ * processed yet, or be processed twice.
+ */
 async function refuseNested(session: Session, folder: string, last: string): Promise<void> {
   const { signal } = session;
   const { records } = await session.client().page({ prefix: folder + last, limit: 1, signal });
   if (records.length === 0) return;
   const [inside, other] = [folder + last, `${folder}${last.slice(0, -1)}-2/`].map(shellQuote);
-  const hint = `deposito mv ${inside} ${other} gives it another name first`;
-  throw new CommandError("conflict", `${folder} has a folder ${last} itself, which would take its place`, hint);
+  const hint = `rename the subfolder first: deposito mv ${inside} ${other}`;
+  throw new CommandError("conflict", `${folder} contains a subfolder ${last}, which would overwrite it`, hint);
 }
 
 function asFolder(name: string): string {

@@ -1,3 +1,5 @@
+/** `deposito mv`: moves or renames a file or a folder within the cluster. */
+
 import type { Command } from "commander";
 import type { Together } from "../../../client/index.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
@@ -14,13 +16,13 @@ export function addMv(program: Command): void {
   withCommonOptions(
     program
       .command("mv <name> <to>")
-      .summary("give a file or a folder another name")
+      .summary("move or rename a file or a folder")
       .description(
-        "Gives a file another name. A name that ends with / is a folder, with everything in it.\n" +
-          "Where <to> is a folder, or ends with /, a file goes into it. A file that is there is replaced.\n" +
-          "No bytes are copied, except in a bucket with S3 versioning: there the version stays with its old name.",
+        "Moves or renames a file. A name that ends with / selects a folder and everything in it.\n" +
+          "If <to> is a folder or ends with /, the file is moved into it. An existing file is replaced.\n" +
+          "No data is copied, except in a bucket with S3 versioning, where the version also stays under its old name.",
       )
-      .option("--new", "only where no file of the new name is there yet"),
+      .option("--new", "do not replace an existing file"),
     { "--new": "always" },
   ).action((name: string, to: string, options: MvOptions) =>
     inSession(options, (session) =>
@@ -45,7 +47,7 @@ async function moveOne(
   const { outcomes } = output.texts;
   const move = (overwrite: boolean | undefined) => client.move(name, to, { overwrite, signal });
   let replaced = false;
-  // The response does not say whether a file was replaced, so the first request forbids it.
+  // The response does not report whether a file was replaced, so try without overwriting first.
   const { version } = await move(false).catch((error: unknown) => {
     if (options.new === true) throw toAlreadyExistsError(error, to);
     if (!isPreconditionFailure(error)) throw error;

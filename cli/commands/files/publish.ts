@@ -1,3 +1,5 @@
+/** `deposito publish` and `deposito unpublish`: turn anonymous read access to a folder on and off. */
+
 import type { Command } from "commander";
 import { DepositoProblem, type PublicFolderJson, type Publishing } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -21,16 +23,16 @@ export function addPublish(program: Command): void {
   withCommonOptions(
     program
       .command("publish [folder]")
-      .summary("let everyone read a folder, or list what everyone may read")
+      .summary("make a folder public, or list the public folders")
       .description(
-        "Lets everyone read the files of a folder, and prints where. It needs a node that speaks S3.\n" +
+        "Lets anyone read the files in a folder, and prints its URL. Requires a node with S3 enabled.\n" +
           "  deposito publish site/ --index index.html --error 404.html\n" +
-          "Without a folder: lists those that are public.",
+          "Without a folder, lists the public folders.",
       )
-      .option("--as <name>", "its public name; left out: that of the folder")
-      .option("--list", "everyone may list the names, too; without a folder: list the public folders")
-      .option("--index <file>", "what is shown of a folder, such as index.html")
-      .option("--error <file>", "what is shown in place of a missing file, such as 404.html"),
+      .option("--as <name>", "the public name (default: the folder's name)")
+      .option("--list", "also let anyone list the file names; without a folder, list the public folders")
+      .option("--index <file>", "the page to serve for a folder, such as index.html")
+      .option("--error <file>", "the page to serve for a missing file, such as 404.html"),
     {
       "--as": { only: folderScope },
       "--index": { only: folderScope },
@@ -54,7 +56,7 @@ export function addPublish(program: Command): void {
         throw new CommandError("failed", output.texts.invalidPublicName(folder), output.texts.invalidPublicNameHint);
       });
       output.result(publication, publication.url ?? publication.name);
-      if (publication.url === null) output.note("No node speaks S3, so nobody can ask for it yet.");
+      if (publication.url === null) output.note("No node has S3 enabled, so the folder is not reachable yet.");
     }),
   );
 }
@@ -63,10 +65,10 @@ export function addUnpublish(program: Command): void {
   withCommonOptions(
     program
       .command("unpublish <folder>")
-      .summary("show a folder to nobody else any more")
+      .summary("make a public folder private again")
       .description(
-        "Ends what everyone may do in a folder and the folders in it, by the ACLs of S3, too. Their public names are free again.\n" +
-          "It is refused while a folder above makes files in it public.",
+        "Revokes public access to a folder and its subfolders, including access granted by S3 ACLs, and releases their public names.\n" +
+          "Fails if a parent folder still makes these files public.",
       ),
   ).action((typedFolder: string, options: CommonOptions) =>
     inSession(options, (session) => unpublish(session, requireFolder(typedFolder))),
@@ -88,7 +90,7 @@ async function unpublish(session: Session, folder: string): Promise<void> {
       ? error
       : new CommandError("refused", error.detail, texts.unpublishParentHint(shellQuote(parent)));
   });
-  // A node of an earlier release ends only the folder's own publication, and does not refuse.
+  // A node of an earlier release unpublishes only the folder itself and does not refuse, so check what is still public.
   const remaining = (await published())
     .filter((entry) => entry.folder.startsWith(folder) || (entry.files === "all" && folder.startsWith(entry.folder)))
     .map((entry) => entry.folder);
@@ -111,10 +113,10 @@ function isBadName(error: unknown): boolean {
 function requireFolder(text: string): string {
   const folder = toFolderPrefix(text);
   if (folder !== "") return folder;
-  throw new CommandError("usage", "all files cannot be public at once", "name a folder: deposito publish photos/");
+  throw new CommandError("usage", "the root folder cannot be published", "name a folder: deposito publish photos/");
 }
 
-/** S3's settings of a website stay when its policy has gone. */
+/** An entry may grant no access, because S3 website settings remain after the bucket policy is deleted. */
 function isPublic({ files, list }: PublicFolderJson): boolean {
   return files !== "none" || list;
 }

@@ -1,4 +1,7 @@
-/** What `rm --forever` does with histories. */
+/**
+ * Permanently deletes version histories for `deposito rm --forever`, sparing any version created after the user
+ * confirmed.
+ */
 import type { FileVersion } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { lockText } from "../../output/lock-text.ts";
@@ -8,13 +11,13 @@ import { AdaptiveConcurrency } from "../../transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 
 interface PurgeScope {
-  /** The newest version that the user was asked about. */
+  /** The newest version that the user's confirmation covers. */
   readonly confirmedUpTo: number;
-  /** Names whose files this command has removed, and reported. */
+  /** The names that this command has already removed and reported. */
   readonly removed?: ReadonlySet<string>;
 }
 
-/** Deletes the histories in a folder after its files. `isEmptied`: no file stays. */
+/** Deletes the histories in a folder after its files were removed. `isEmptied` is true if no file remains. */
 export async function purgeFolder(
   session: Session,
   prefix: string,
@@ -28,7 +31,7 @@ export async function purgeFolder(
     if (version > purge.confirmedUpTo) isAllConfirmed = false;
     if (purge.removed?.has(name) !== true) unreported.add(name);
   }
-  // A purge of the prefix would take the histories of the files that stay, and versions that nobody confirmed.
+  // Purging the whole prefix would also delete the histories of remaining files, and unconfirmed versions.
   if (!isAllConfirmed) return await purgeNames(session, versions.list({ prefix, signal }), purge);
   const { locked } = await versions.purge({ prefix, signal });
   if (locked > 0) {
@@ -46,7 +49,10 @@ export async function purgeFolder(
   for (const name of unreported) reportRemoved(session, name);
 }
 
-/** Deletes the histories of those names that have no file, with a request for each. `versions`: by name, the newest first. */
+/**
+ * Deletes the history of each name that has no current file, one request per name. `versions` must be sorted by name,
+ * newest first.
+ */
 export async function purgeNames(
   session: Session,
   versions: AsyncIterable<FileVersion>,
@@ -70,7 +76,10 @@ export async function purgeNames(
   );
 }
 
-/** False: some are locked. That is reported here, because a 403 that is thrown stops the command. */
+/**
+ * Deletes a name's versions. If some are locked, reports that and returns false, because throwing the 403 would stop
+ * the whole command.
+ */
 export async function removeVersions(session: Session, name: string): Promise<boolean> {
   try {
     await session.client().versions.remove(name, { signal: session.signal });
@@ -83,7 +92,11 @@ export async function removeVersions(session: Session, name: string): Promise<bo
 }
 
 export function concurrentChangeError({ name }: { readonly name: string }): CommandError {
-  return new CommandError("conflict", `${name} was replaced meanwhile, and stays`, "the same command removes it now");
+  return new CommandError(
+    "conflict",
+    `${name} was replaced concurrently and was not removed`,
+    "run the command again to remove it",
+  );
 }
 
 function reportRemoved({ output }: Session, name: string): void {

@@ -1,3 +1,8 @@
+/**
+ * `deposito put`: uploads files, folders, standard input or a command's output. This file selects the inputs and prints
+ * the results; `cli/upload/` transfers each file.
+ */
+
 import { devNull } from "node:os";
 import { Readable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
@@ -51,23 +56,23 @@ export function addPut(program: Command): void {
         .command("put [path...]")
         .summary("deposit files, folders, or standard input")
         .description(
-          "Deposits files under their own names, folders with everything in them, patterns, or standard input (-).\n" +
-            "Links in a folder are followed as far as they stay in it.\n" +
-            "What is there already, byte for byte, is not sent again, but its age is renewed; an interrupted command can be repeated.",
+          "Uploads files, whole folders, files that match a pattern, or standard input (-). Files keep their names.\n" +
+            "Symbolic links in a folder are followed only if they point inside that folder.\n" +
+            "Unchanged files are not uploaded again, but their age for rules is reset. An interrupted command can safely be run again.",
         )
-        .option("-r, --replicas <count>", "how many replicas to keep", integerParser(1))
-        .option("-n, --name <name>", "the name in the cluster, for one file or standard input")
-        .option("--prefix <text>", "comes before every name, such as photos/")
-        .option("--type <media-type>", "instead of what the name's ending says", parseHeaderValue)
-        .option("--description <text>", "what it is, in a line of text", parseSingleLine),
-      "end only when every replica is there",
+        .option("-r, --replicas <count>", "the number of replicas to keep", integerParser(1))
+        .option("-n, --name <name>", "the name in the cluster, for a single file or standard input")
+        .option("--prefix <text>", "prepend this to every name, such as photos/")
+        .option("--type <media-type>", "the media type (default: guessed from the file extension)", parseHeaderValue)
+        .option("--description <text>", "a one-line description of the file", parseSingleLine),
+      "wait until all replicas are stored",
     )
-      .option("--new", "only if there is no such file yet")
-      .option("--if-match <etag>", "replace only the file with this entity tag", parseEntityTag)
+      .option("--new", "do not replace an existing file")
+      .option("--if-match <etag>", "replace the file only if it has this ETag", parseEntityTag)
       .option(...copyLinksOption)
-      .option("--from-command <command>", "deposit what it writes, under --name, if it ends well")
+      .option("--from-command <command>", "run this command and, if it succeeds, store its output under --name")
       .option(...limitRate)
-      .option("--parallel <count>", "so many files at a time, instead of as many as go well", integerParser(1, 64)),
+      .option("--parallel <count>", "the number of concurrent transfers (default: adaptive)", integerParser(1, 64)),
     {
       "--replicas": "always",
       "--name": "always",
@@ -126,20 +131,21 @@ async function put(session: Session, paths: readonly string[], options: PutOptio
   reportRemedies(session, remedies);
 }
 
-/** @throws {CommandError} `usage` where it is not clear what to deposit */
+/** @throws {CommandError} `usage` if the input is missing or ambiguous, or if a command's output has no name */
 function isFromCommand(paths: readonly string[], { fromCommand, name }: PutOptions): boolean {
   const hint = "deposito put photos/, or deposito put --from-command 'pg_dump shop' --name shop.sql";
   if (fromCommand === undefined && paths.length === 0)
-    throw new CommandError("usage", "what is to be deposited?", hint);
+    throw new CommandError("usage", "no file to deposit was given", hint);
   if (fromCommand === undefined) return false;
-  if (paths.length > 0) throw new CommandError("usage", "--from-command stands in the place of paths", hint);
-  if (name === undefined) throw new CommandError("usage", "what the command writes has no name", hint);
+  if (paths.length > 0) throw new CommandError("usage", "--from-command cannot be used with paths", hint);
+  if (name === undefined) throw new CommandError("usage", "--from-command needs --name", hint);
   return true;
 }
 
 /**
- * Whether a file whose bytes were not sent has fewer replicas than a new deposit would: then its original is still needed.
- * Those of a new count have only just begun to be made.
+ * Whether a file that was not uploaded again has no majority of its replicas, which a new deposit would guarantee. The
+ * local original is then still needed. A changed replica count is exempt, because its replication has only just
+ * started.
  */
 function lacksReplicaMajority({ outcome, replicas, placement }: DepositAnswerJson): boolean {
   const existing = placement.filter(({ state }) => state === "present" || state === "away").length;
@@ -153,7 +159,7 @@ function totalSize(files: readonly LocalFile[]): number | undefined {
   );
 }
 
-/** Deposits a stream, which can be read once and may pause for long, such as a pipe from `sort`. */
+/** Deposits a stream that can be read only once and may stall for a long time, such as a pipe from `sort`. */
 async function depositStream(
   session: Session,
   { file: { path, name } }: FileWithRecord,
@@ -169,7 +175,7 @@ async function depositStream(
       isEmpty &&= chunk.byteLength === 0;
       yield chunk;
     }
-    await delay(signalGraceMs, undefined, { signal: session.signal }); // else it was cut off
+    await delay(signalGraceMs, undefined, { signal: session.signal }); // an abort here means truncated input
   };
   try {
     const source = new KeepAliveStream(chunks());
@@ -181,10 +187,17 @@ async function depositStream(
   }
 }
 
-/** One Ctrl-C or shutdown ends a whole pipeline, and the end of the stream may be seen before this command's own signal. */
+/**
+ * Ctrl-C or a shutdown stops a whole pipeline, and the end of the input may arrive before this process gets its own
+ * signal. Waiting this long avoids storing truncated input.
+ */
 const signalGraceMs = 100;
 
-/** A pipe does not tell that the program before it failed (`pg_dump shop | deposito put -`). @throws {CommandError} `conflict` */
+/**
+ * Refuses to replace a non-empty file with empty input, because a pipe does not reveal that its writer failed
+ * (`pg_dump shop | deposito put -`).
+ * @throws {CommandError} `conflict`
+ */
 async function refuseToEmpty(session: Session, name: string): Promise<void> {
   const { texts } = session.output;
   const record = await unlessNotFound(session.client().stat(name, { signal: session.signal }));

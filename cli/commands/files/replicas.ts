@@ -1,3 +1,5 @@
+/** `deposito replicas`: changes the replica count of a file or of every file in a folder, or previews the change. */
+
 import type { Command } from "commander";
 import type { EditPlanJson, FileRecordJson } from "../../../client/index.ts";
 import { integerParser, type WaitOptions, withCommonOptions, withWait } from "../../options/common-options.ts";
@@ -20,15 +22,15 @@ export function addReplicas(program: Command): void {
     withWait(
       program
         .command("replicas")
-        .argument("<name>", "of the file, or of a folder, with / at its end")
-        .argument("<count>", "how many to keep from now on", integerParser(1))
-        .summary("change how many replicas of a file are kept")
+        .argument("<name>", "a file, or a folder ending with /")
+        .argument("<count>", "the new number of replicas", integerParser(1))
+        .summary("change the replica count of a file or a folder")
         .description(
-          "Changes how many replicas of a file are kept, or of each file in a folder.\n" +
-            "New ones are made before any is given up.",
+          "Changes the replica count of a file, or of every file in a folder.\n" +
+            "New replicas are created before any old one is deleted.",
         ),
-      "end only when every replica is there",
-    ).option("--dry-run", "only say what would be copied and freed, and where"),
+      "wait until all replicas are stored",
+    ).option("--dry-run", "only show what would be copied and freed, and where"),
     { "--dry-run": "always" },
   ).action((name: string, count: number, options: ReplicasOptions) =>
     inSession(options, (session) => {
@@ -40,10 +42,10 @@ export function addReplicas(program: Command): void {
 }
 
 const folderHint = (folder: string): string => {
-  return `deposito replicas ${shellQuote(folder)} COUNT changes that of each file in it`;
+  return `deposito replicas ${shellQuote(folder)} COUNT changes the replica count of every file in the folder`;
 };
 
-/** Changes the count of each file in a folder, and says before what comes of it. */
+/** Prints how much data will be copied and freed, then changes the replica count of every file in the folder. */
 async function changeFolder(session: Session, folder: string, count: number, options: ReplicasOptions): Promise<void> {
   const client = session.batch();
   const { output } = session;
@@ -70,7 +72,7 @@ async function changeFolder(session: Session, folder: string, count: number, opt
   });
 }
 
-/** What all these changes would copy and free together. */
+/** Prints the total that changing every file in the folder would copy and free. */
 async function planFolder(session: Session, folder: string, count: number): Promise<void> {
   const { output, signal } = session;
   const copyTo = new Map<string, EditPlanJson["copyTo"][number]>();

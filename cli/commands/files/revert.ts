@@ -1,3 +1,5 @@
+/** `deposito revert`: restores a file to an earlier version, or a file or a folder to its state at a point in time. */
+
 import { type Command, InvalidArgumentError } from "commander";
 import {
   DepositoProblem,
@@ -26,7 +28,7 @@ interface RevertOptions extends CommonOptions {
 
 const kinds = ["reverted", "deleted", "unchanged", "lost", "busy"] as const;
 
-/** Of each kind, so that the question fits on a screen. */
+/** The limit for each kind of change, so that the prompt fits on one screen. */
 const maxNamesInPrompt = 5;
 
 interface ReportOptions {
@@ -42,16 +44,16 @@ export function addRevert(program: Command): void {
   withCommonOptions(
     program
       .command("revert <name>")
-      .summary("bring back what a file or a folder was")
+      .summary("restore a file or a folder to an earlier state")
       .description(
-        "Gives a file the content again that it had before, also where it was deleted or moved: the last one, or that of --to.\n" +
-          "With --as-of, a file or each file of a folder is again what it was at that time, and later files are deleted.\n" +
-          "What is there now is not lost: deposito history shows it, and brings it back in the same way.",
+        "Restores a file's previous version, or the version given by --to, even if the file was deleted or moved.\n" +
+          "With --as-of, restores a file or a whole folder to its state at that time, and deletes files created since then.\n" +
+          "The current content is not lost: deposito history lists it, and another revert restores it.",
       )
-      .option("--to <version>", "of the file, as deposito history lists them", integerParser(1))
-      .option("--as-of <time>", "2026-12-20T18:00, or how long ago, such as 2h", parseTime)
-      .option("--dry-run", "only say what would come of it")
-      .option("-f, --force", "do not ask on a terminal before files are deleted"),
+      .option("--to <version>", "the version to restore, as listed by deposito history", integerParser(1))
+      .option("--as-of <time>", "a time such as 2026-12-20T18:00, or an age such as 2h", parseTime)
+      .option("--dry-run", "only show what would change")
+      .option("-f, --force", "skip the confirmation before deleting files"),
     {
       "--to": { conflicts: ["--as-of"], only: oneFile },
       "--as-of": "always",
@@ -91,10 +93,10 @@ async function planVersion(session: Session, name: string, to: number | undefine
   );
 }
 
-/** What a name has or had. */
+/** A version of a name, including one that was moved to another name. */
 type Content = Omit<FileVersion, "ended"> & { readonly ended: FileVersion["ended"] | "moved" };
 
-/** Version `to`, or else what the name had last. @throws {CommandError} `notFound` */
+/** Finds version `to`, or else the newest noncurrent version. @throws {CommandError} `notFound` */
 async function findVersion(
   session: Session,
   name: string,
@@ -107,17 +109,23 @@ async function findVersion(
       if (to === undefined ? entry.ended !== null : entry.version === to) return { wanted: entry, current };
     } else if (entry.type === "moved" && (to === undefined || entry.version === to)) {
       const wanted = await movedContent(session, entry);
-      // A revert or a move has brought it back already.
+      // If the hashes match, a revert or a move has already restored this content.
       if (wanted.sha256 !== current?.sha256) return { wanted, current };
       if (to !== undefined) return { wanted: current, current };
     }
   }
   throw to === undefined
-    ? new CommandError("notFound", `${name} has no former version`, await noVersionHint(session, name))
-    : new CommandError("notFound", `${name} has no version ${to}`, `deposito history ${shellQuote(name)} lists them`);
+    ? new CommandError("notFound", `${name} has no previous version`, await noVersionHint(session, name))
+    : new CommandError(
+        "notFound",
+        `${name} has no version ${to}`,
+        `deposito history ${shellQuote(name)} lists its versions`,
+      );
 }
 
-/** Suggests a rule only where none keeps versions: in place of a longer one it would delete versions permanently. */
+/**
+ * Suggests a rule only if none keeps versions, because replacing a longer retention would delete versions permanently.
+ */
 async function noVersionHint(session: Session, name: string): Promise<string> {
   const { output, signal } = session;
   const { texts } = output;
@@ -125,7 +133,7 @@ async function noVersionHint(session: Session, name: string): Promise<string> {
     .client()
     .rules.list({ signal })
     .catch((error: unknown) => {
-      // A key may not read rules.
+      // A limited key is not allowed to read rules.
       if (!(error instanceof DepositoProblem)) throw error;
       return undefined;
     });
@@ -139,7 +147,10 @@ async function noVersionHint(session: Session, name: string): Promise<string> {
   return folder === toFolderPrefix(folder) ? texts.keepVersionsHint(shellQuote(folder || "/")) : texts.seeRulesHint;
 }
 
-/** @throws {CommandError} `notFound`: an older version in its place would not be what the user expects */
+/**
+ * Looks up a version that was moved to another name.
+ * @throws {CommandError} `notFound` if it is unavailable; falling back to an older version would surprise the user
+ */
 async function movedContent(session: Session, { name, version, at, since = at }: HistoryEvent): Promise<Content> {
   const { output, signal } = session;
   const found = await unlessNotFound(session.client().get(name, { version, signal }));
@@ -167,7 +178,7 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
       if (target.exact !== true || !(error instanceof DepositoProblem) || error.slug !== "invalid-body") throw error;
       throw new CommandError("failed", texts.fileRevertUnsupported, texts.revertToVersionHint(shellQuote(name)));
     });
-  // Of a single file, a version that is found or still current leaves no doubt.
+  // For a single file, finding a version or a current file makes gaps in the history irrelevant.
   const isComplete = target.exact === true && (hasFile === true || plan.reverted + plan.lost > 0);
   const gapOf = ({ completeSince }: FolderRevertResult) =>
     !isComplete && completeSince !== undefined && to.getTime() < Date.parse(completeSince) ? completeSince : undefined;
@@ -184,14 +195,18 @@ async function revertToTime(session: Session, name: string, to: Date, options: R
     const planned = formatResult(plan, { texts, to, isPlan: true, gap: gapOf(plan), maxNames: maxNamesInPrompt });
     if (!(await confirm(session, [...planned, texts.confirmRevert].join("\n")))) return;
   }
-  // By the node's clock, which stamps the changes: a time from a clock that is slightly ahead would undo nothing.
+  // Prefer the node's clock, which timestamps the changes. A time from a local clock that runs ahead would undo
+  // nothing.
   const undoTo = new Date((plannedAt === undefined ? Date.now() : Date.parse(plannedAt)) - 1).toISOString();
   // Printed first, so that an interrupted revert can be undone too.
   if (plan.reverted + plan.deleted > 0) output.note(texts.undoRevert(shellQuote(prefix || "/"), undoTo));
   report(await versions.revertFolder({ ...target, to, signal }), { undoTo });
 }
 
-/** A name without `/` at its end is the folder if there is one, and else the file. Deleted ones count. */
+/**
+ * Resolves a name without a trailing `/` to the folder if one exists, and otherwise to the file. Deleted files and
+ * folders count too.
+ */
 async function resolveTarget(
   session: Session,
   name: string,
@@ -209,7 +224,7 @@ async function resolveTarget(
   return { prefix };
 }
 
-/** Each sum with its files, `maxNames` at most. */
+/** Formats the count of each kind of change, followed by at most `maxNames` file names. */
 function formatResult(
   result: FolderRevertResult,
   { texts, to, isPlan, gap, maxNames }: ReportOptions,
@@ -220,7 +235,7 @@ function formatResult(
     .flatMap((kind) => {
       const names = kind === "unchanged" ? [] : result[`${kind}Names`];
       const shown = names.length > maxNames ? [...names.slice(0, maxNames), "…"] : names;
-      // A file that gets its name back counts twice: under that name, and under the later one.
+      // A file that gets its old name back is counted twice: as reverted, and as deleted under its later name.
       const sum = kind === "deleted" && result.reverted > 0 ? labels.laterNames : labels[kind];
       return [sum(result[kind]), ...shown.map((name) => `  ${name}`)];
     });
@@ -228,7 +243,7 @@ function formatResult(
   return [head, ...lines, ...(gap === undefined ? [] : [texts.historyIncomplete(timeText(gap))])];
 }
 
-/** A time where this program runs, or a duration before now. */
+/** Parses a time in the local time zone, or an age such as `2h`. */
 function parseTime(text: string): Date {
   const isDuration = /^\d+[smhd]$/.test(text);
   const time = isDuration
@@ -236,7 +251,7 @@ function parseTime(text: string): Date {
     : new Date(/^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00` : text.replace(" ", "T"));
   // `Date` reads a duration without its unit, such as 2, as a month of 2001.
   if (Number.isNaN(time.getTime()) || /^\d+$/.test(text))
-    throw new InvalidArgumentError("Write it as 2026-12-20T18:00, or as 2h or 3d ago.");
+    throw new InvalidArgumentError("Use a time such as 2026-12-20T18:00, or an age such as 2h or 3d.");
   if (time.getTime() > Date.now()) throw new InvalidArgumentError("It is in the future.");
   return time;
 }

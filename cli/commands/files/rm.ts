@@ -1,3 +1,8 @@
+/**
+ * `deposito rm`: removes files and folders, asking for confirmation before it removes a folder. With `--forever`,
+ * `purge.ts` also deletes their version histories.
+ */
+
 import type { Command } from "commander";
 import type { DepositoClient, FileRecordJson, FileVersion } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -25,13 +30,13 @@ export function addRm(program: Command): void {
       .command("rm <name...>")
       .summary("remove files")
       .description(
-        "Removes files. With --recursive a name stands for the file and for everything in the folder of that name;\n" +
-          "one that ends with / for the folder alone.",
+        "Removes files. With --recursive, a name selects both the file and the folder of that name; " +
+          "a name that ends with / selects only the folder.",
       )
-      .option("-r, --recursive", "folders with everything under them; asks first, unless --force is given")
-      .option("-f, --force", "do not ask, and do not mind what is not there")
-      .option("--forever", "with all former versions, so that nothing can be had back; also of files that are removed")
-      .option("--if-match <etag>", "only while the file has this entity tag", parseEntityTag),
+      .option("-r, --recursive", "remove folders and their contents; asks first unless --force is given")
+      .option("-f, --force", "skip the confirmation and ignore missing files")
+      .option("--forever", "also delete all versions permanently, including those of files that were already removed")
+      .option("--if-match <etag>", "remove the file only if it has this ETag", parseEntityTag),
     { "--recursive": "always", "--force": "always", "--forever": "always", "--if-match": "always" },
   ).action((names: string[], options: RmOptions) => inSession(options, (session) => rm(session, names, options)));
 }
@@ -44,9 +49,9 @@ async function rm(session: Session, names: readonly string[], options: RmOptions
 }
 
 /**
- * Removes a file; with `--recursive`, what is in a folder of that name too. A file whose name only looks the same stays,
- * because a repeated command would otherwise remove both.
- * @throws {CommandError} `notFound` with a hint that names it
+ * Removes a file and, with `--recursive`, the folder of the same name. A file whose name merely looks the same is kept,
+ * because running the command twice would otherwise remove both.
+ * @throws {CommandError} `notFound`, with a hint that names the lookalike
  */
 async function removeNamed(session: Session, name: string, options: RmOptions): Promise<void> {
   const { signal } = session;
@@ -68,13 +73,13 @@ async function removeNamed(session: Session, name: string, options: RmOptions): 
     if (alternative === undefined) throw error;
     throw new CommandError(
       "notFound",
-      `there is no ${name}, but one that looks the same`,
-      `deposito rm ${shellQuoteAscii(alternative)} means that one`,
+      `${name} does not exist, but a file with a name that looks the same does`,
+      `deposito rm ${shellQuoteAscii(alternative)} removes that file`,
     );
   }
 }
 
-/** Removes what is in a folder, and the file `name`, which is the folder's name without its `/`. */
+/** Removes a folder's contents and, if given, the file `name` (the folder's name without its `/`). */
 async function removeFolder(session: Session, prefix: string, options: RmOptions, name?: string): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
@@ -82,7 +87,7 @@ async function removeFolder(session: Session, prefix: string, options: RmOptions
     throw new CommandError("usage", texts.needsRecursive(prefix), texts.needsRecursiveHint(shellQuote(prefix)));
   const file = name === undefined ? undefined : await unlessNotFound(session.client().stat(name, { signal }));
   const versions = () => versionsToDelete(session, prefix, options, name);
-  // A file that came or changed after the question was asked is not what was confirmed.
+  // The confirmation does not cover files that are created or changed after the prompt.
   let confirmedUpTo = Number.POSITIVE_INFINITY;
   if (options.force !== true) {
     const [files, noncurrent] = [await tally(listPrefix(session, prefix)), await tally(versions())];
@@ -107,7 +112,7 @@ async function removeFolder(session: Session, prefix: string, options: RmOptions
   if (shouldPurge(options)) await purgeFolder(session, prefix, { confirmedUpTo, removed, isEmptied });
 }
 
-/** Whether the histories of names without a file go too. A deleted file matches no `--if-match`. */
+/** Whether to also delete the histories of names without a current file. A deleted file matches no `--if-match`. */
 function shouldPurge({ forever, ifMatch }: RmOptions): boolean {
   return forever === true && ifMatch === undefined;
 }
@@ -135,7 +140,7 @@ async function tally(
   return { count, newest };
 }
 
-/** Removes a file as it was listed, and reports where it stays. False: it stays. */
+/** Removes a file only if it is unchanged since it was listed. Otherwise reports the failure and returns false. */
 async function removeListed(
   session: Session,
   record: Pick<FileRecordJson, "name" | "etag" | "lockedUntil">,
@@ -146,7 +151,7 @@ async function removeListed(
   let isRemoved = false;
   await session.attempt(name, async () => {
     await removeOne(session, record, { ifMatch: ifMatch ?? etag, forever }, client).catch((error: unknown) => {
-      if (isNotFound(error)) return; // removed by another client meanwhile
+      if (isNotFound(error)) return; // another client removed it first
       if (ifMatch !== undefined || !isPreconditionFailure(error)) throw error;
       throw concurrentChangeError(record);
     });
@@ -155,7 +160,7 @@ async function removeListed(
   return isRemoved;
 }
 
-/** False: nothing was there. */
+/** Returns false if the file did not exist. */
 async function didRemove(removal: Promise<void>): Promise<boolean> {
   return await removal.then(
     () => true,
@@ -179,7 +184,7 @@ async function removeOne(
   if (forever !== true) await removal;
   else {
     const existed = await didRemove(removal);
-    // A file without former versions is gone as well.
+    // If the file existed, finding no noncurrent versions is not an error.
     const versions = removeVersions(session, name);
     if ((await (existed ? unlessNotFound(versions) : versions)) === false) return;
   }

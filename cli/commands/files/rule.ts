@@ -1,3 +1,8 @@
+/**
+ * `deposito rule set|ls|remove`: manages per-folder lifecycle rules for replica counts, expiry, version retention and
+ * unfinished uploads.
+ */
+
 import { type Command, InvalidArgumentError, Option } from "commander";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -15,7 +20,7 @@ interface ChangeOptions extends CommonOptions {
 
 interface SetOptions extends ChangeOptions {
   readonly replicas?: number;
-  /** Age and action in turn. */
+  /** Alternating ages and actions, such as `["30d", "delete"]`. */
   readonly after?: readonly string[];
   readonly versions?: string;
   readonly uploads?: string;
@@ -26,13 +31,13 @@ const daySeconds = 86_400;
 const parseDays = (text: string): number => durationParser(maxDays)(text) / daySeconds;
 const parseOptionalDays = (text: string | undefined) =>
   text === undefined ? undefined : text === "0" ? 0 : parseDays(text);
-/** Keeps the text, because its unit may need a warning. */
+/** Returns the text unparsed, because its unit may need a warning later. */
 const validateDuration = (text: string): string => {
   parseOptionalDays(text);
   return text;
 };
-const dryRun = ["--dry-run", "only say what would come of it now"] as const;
-const force = ["-f, --force", "do not ask on a terminal before data is deleted"] as const;
+const dryRun = ["--dry-run", "only show the immediate effect"] as const;
+const force = ["-f, --force", "skip the confirmation before deleting data"] as const;
 const kinds = {
   replicas: "replicas",
   later: "later",
@@ -44,33 +49,36 @@ const kinds = {
 export function addRule(program: Command): void {
   const rule = program
     .command("rule")
-    .summary("say what folders do with their files by themselves")
+    .summary("manage folder rules for replicas, expiry and versions")
     .description(
-      "Rules of folders: how many replicas files have, what becomes of them with the time, and for how long replaced\n" +
-        "and deleted ones can be had back. Of each kind, the rule of the longest folder decides.",
+      "Folder rules set the default replica count, what happens to files as they age, and how long replaced and deleted " +
+        "files can be restored. For each kind of rule, the most specific folder wins.",
     );
   withCommonOptions(
     rule
       .command("set")
-      .argument("<folder>", "such as backups/; / is all files", toFolderPrefix)
+      .argument("<folder>", "a folder such as backups/, or / for all files", toFolderPrefix)
       .summary("change the rules of a folder")
       .description(
-        "Changes the rules of a folder, for what is in it, too; rules that are not named stay.\n" +
+        "Changes the given rules of a folder and keeps the others. Rules also apply to existing files.\n" +
           "  deposito rule set backups/ --replicas 3 --after 30d replicas=2 --after 365d delete --versions 7d\n" +
-          "A count that was asked for by hand stays as it is. Times are in s, m (minutes), h or d.",
+          "Rules do not change a replica count that was set explicitly. Time units are s, m (minutes), h and d.",
       )
-      .option("-r, --replicas <count>", "how many replicas files have for which no count was asked", integerParser(1))
+      .option("-r, --replicas <count>", "the replica count of files without an explicit count", integerParser(1))
       .addOption(
-        new Option("--after <age...>", "what becomes of files that did not change for so long: replicas=2, or delete"),
+        new Option(
+          "--after <age...>",
+          "an age and the action for files unchanged that long: replicas=<count> or delete",
+        ),
       )
       .option(
         "--versions <time>",
-        "for how long replaced and deleted files can be had back, such as 7d; 0: not at all",
+        "keep replaced and deleted files for this long, such as 7d; 0 keeps none",
         validateDuration,
       )
       .option(
         "--uploads <time>",
-        "after how long uploads in parts by S3 that are unfinished are given up; 0: not at all",
+        "abort unfinished S3 multipart uploads after this time; 0 means never",
         validateDuration,
       )
       .option(...dryRun)
@@ -97,10 +105,10 @@ export function addRule(program: Command): void {
   withCommonOptions(
     rule
       .command("remove")
-      .argument("<folder>", "such as backups/; / is all files")
-      .argument("[kind...]", `only these: ${Object.keys(kinds).join(", ")}`)
+      .argument("<folder>", "a folder such as backups/, or / for all files")
+      .argument("[kind...]", `remove only these kinds: ${Object.keys(kinds).join(", ")}`)
       .summary("remove the rules of a folder")
-      .description("Removes the rules of a folder: those of the folders that it lies in hold again.")
+      .description("Removes the rules of a folder, so that the rules of its parent folders apply again.")
       .option(...dryRun)
       .option(...force),
     { "--dry-run": "always", "--force": "always" },
@@ -112,7 +120,8 @@ export function addRule(program: Command): void {
 async function set(session: Session, folder: string, options: SetOptions): Promise<void> {
   const { replicas, after = [], versions, uploads } = options;
   const times = { keepVersionsDays: parseOptionalDays(versions), endUploadsAfterDays: parseOptionalDays(uploads) };
-  // Other programs read 6m as six months, and a rule with it deletes everything within minutes.
+  // Some programs read 6m as six months. Here it is six minutes, and such a rule would delete everything almost at
+  // once.
   const minutes = [...after, versions, uploads].flatMap((text) => /^\d+(?=m$)/.exec(text ?? "") ?? []);
   const warnings = minutes.map((count) => session.output.texts.meansMinutes(Number(count)));
   await change(session, { folder, replicas, ...parseAfterRules(after), ...times }, options, warnings);
@@ -127,12 +136,8 @@ async function remove(
   const removed = names.length === 0 ? Object.keys(kinds) : names;
   const unknown = removed.find((name) => !Object.hasOwn(kinds, name));
   if (unknown !== undefined)
-    throw new CommandError(
-      "usage",
-      `there is no kind of rule ${unknown}`,
-      `there are ${Object.keys(kinds).join(", ")}`,
-    );
-  // S3's lifecycle configuration has rules for other beginnings of names, too.
+    throw new CommandError("usage", `unknown kind of rule: ${unknown}`, `use one of ${Object.keys(kinds).join(", ")}`);
+  // An S3 lifecycle rule may have a prefix that does not end with a slash, so an exact match comes first.
   const existing = await session.client().rules.list({ signal: session.signal });
   const edit = {
     folder: existing.some((entry) => entry.folder === folder) ? folder : toFolderPrefix(folder),
@@ -174,14 +179,14 @@ function parseAfterRules(after: readonly string[]): Partial<RulesEdit> {
         "deposito rule set backups/ --after 30d replicas=2 --after 365d delete",
       );
     const rule = parseAfterRule(age, action);
-    if (rule === undefined) throw refuse("a time such as 30d is expected, and then replicas=<count> or delete");
-    if (Object.keys(rule).some((kind) => kind in edit)) throw refuse("a folder has only one rule of this kind");
+    if (rule === undefined) throw refuse("expected a time such as 30d, followed by replicas=<count> or delete");
+    if (Object.keys(rule).some((kind) => kind in edit)) throw refuse("a folder can have only one rule of this kind");
     Object.assign(edit, rule);
   }
   return edit;
 }
 
-/** Undefined where the age or the action is not valid. */
+/** Returns undefined if the age or the action is invalid. */
 function parseAfterRule(age: string, action: string): Partial<RulesEdit> | undefined {
   try {
     if (action === "delete") return { deleteAfterDays: parseDays(age) };

@@ -1,3 +1,5 @@
+/** `deposito share`: prints a presigned S3 URL that lets anyone download one file until it expires. */
+
 import type { Command } from "commander";
 import { CommandError } from "../../errors/command-error.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
@@ -17,11 +19,16 @@ export function addShare(program: Command): void {
   withCommonOptions(
     program
       .command("share <name>")
-      .summary("make a link that opens a file for a while")
+      .summary("create a temporary download link for a file")
       .description(
-        "Prints a link with which anyone can retrieve the file until it expires. It needs a node that speaks S3.",
+        "Prints a presigned URL that lets anyone download the file until the link expires. Requires a node with S3 enabled.",
       )
-      .option("--expires <time>", "such as 30m, 12h or 7d, which is the longest", durationParser(maxDays), 86_400),
+      .option(
+        "--expires <time>",
+        "how long the link is valid, such as 30m or 12h; at most 7d",
+        durationParser(maxDays),
+        86_400,
+      ),
     { "--expires": "always" },
   ).action((name: string, options: ShareOptions) =>
     inSession(options, async (session) => {
@@ -32,7 +39,7 @@ export function addShare(program: Command): void {
           url: await session.client().share(resolvedName, { seconds, signal: session.signal }).catch(rethrowMissingS3),
         });
         const link = await withResolvedName(session, name, share, (folder) => {
-          return `a link opens one file: deposito ls --recursive ${shellQuote(folder)} lists those in it`;
+          return `only single files can be shared; deposito ls --recursive ${shellQuote(folder)} lists the files in the folder`;
         });
         session.refusePlaintextLink(link.url);
         const grantedSeconds = Number(new URL(link.url).searchParams.get("X-Amz-Expires"));
@@ -44,8 +51,15 @@ export function addShare(program: Command): void {
   );
 }
 
-/** A cluster without S3 is no bug of this program, as a TypeError would be. */
+/**
+ * The client library throws a `TypeError` if the cluster has no S3 endpoint. Convert it, or it would be reported as a
+ * bug.
+ */
 function rethrowMissingS3(error: unknown): never {
   if (!(error instanceof TypeError)) throw error;
-  throw new CommandError("failed", error.message, "an operator can give each node one: s3 in the configuration file");
+  throw new CommandError(
+    "failed",
+    error.message,
+    "an operator can enable S3 by setting s3 for each node in the configuration file",
+  );
 }

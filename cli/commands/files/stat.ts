@@ -1,3 +1,5 @@
+/** `deposito stat`: shows a file's metadata, its health, and the node and state of each replica. */
+
 import type { Command } from "commander";
 import type { FileRecordJson } from "../../../client/index.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
@@ -10,9 +12,9 @@ export function addStat(program: Command): void {
   withCommonOptions(
     program
       .command("stat <name...>")
-      .summary("show what is known of files, and where each replica is")
+      .summary("show a file's metadata and where its replicas are")
       .description(
-        "Shows size, sha256, media type and version of files, how safe they are, and each of their replicas with the state it is in.",
+        "Shows each file's size, SHA-256, media type, version and health, and the node and state of each replica.",
       ),
   ).action((names: string[], options: CommonOptions) =>
     inSession(options, async (session) => {

@@ -1,3 +1,8 @@
+/**
+ * `deposito sync`: mirrors a local folder to the cluster, or the reverse. This file defines the options and the order
+ * of the steps; `cli/sync/` implements them.
+ */
+
 import { type Command, InvalidArgumentError } from "commander";
 import { ReportedLinks } from "../../download/download-target.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -36,29 +41,33 @@ export function addSync(program: Command): void {
   withCommonOptions(
     program
       .command("sync <from> <to>")
-      .summary("make a folder in the cluster the same as one here, or the other way round")
+      .summary("mirror a local folder to the cluster, or the reverse")
       .description(
-        "Copies what differs, with times and permissions. The folder here is written with ./ or / before it:\n" +
-          "  deposito sync ./photos photos/     into the cluster\n" +
-          "  deposito sync photos/ ./photos     back\n" +
-          "Files of the same size and time count as the same. Nothing is deleted without --delete; and nothing at all\n" +
-          "where a file could not be read or copied, or the folder that is copied is empty, as one whose disk is not mounted.",
+        "Copies the files that differ, with their times and permissions. Start the local path with ./ or /:\n" +
+          "  deposito sync ./photos photos/     upload\n" +
+          "  deposito sync photos/ ./photos     download\n" +
+          "Files with the same size and time count as unchanged. Files are deleted only with --delete, and never if any file " +
+          "could not be read or copied, or if the source folder is empty (for example, because its disk is not mounted).",
       )
-      .option("-n, --dry-run", "only say what would be done")
-      .option("--delete", "delete what the folder that is copied does not have")
-      .option("--max-delete <count>", "with --delete: delete nothing if it would be more files", integerParser(0))
+      .option("-n, --dry-run", "only show what would be done")
+      .option("--delete", "delete destination files that are not in the source")
+      .option(
+        "--max-delete <count>",
+        "with --delete: delete nothing if more than this many files would be deleted",
+        integerParser(0),
+      )
       .option(
         "--exclude <pattern>",
-        "leave out files and folders, such as '*.{tmp,bak}', cache/ or ./notes; may be repeated",
+        "skip matching files and folders, such as '*.{tmp,bak}', cache/ or ./notes; may be repeated",
         collectPattern,
         [],
       )
-      .option("-c, --checksum", "compare all bytes, not sizes and times")
-      .option("-r, --replicas <count>", "how many replicas each file has in the cluster", integerParser(1))
+      .option("-c, --checksum", "compare contents instead of sizes and times")
+      .option("-r, --replicas <count>", "the number of replicas of each file", integerParser(1))
       .option(...copyLinksOption)
-      .option("--skip-links", "leave out all links", false)
+      .option("--skip-links", "skip all symbolic links", false)
       .option(...limitRate)
-      .option("--parallel <count>", "so many files at a time, instead of as many as go well", integerParser(1, 64)),
+      .option("--parallel <count>", "the number of concurrent transfers (default: adaptive)", integerParser(1, 64)),
     {
       "--dry-run": "always",
       "--delete": "always",
@@ -77,7 +86,8 @@ export function addSync(program: Command): void {
 }
 
 function collectPattern(pattern: string, previous: readonly string[]): readonly string[] {
-  if (pattern === "") throw new InvalidArgumentError("It would leave out everything.");
+  if (pattern === "An empty pattern would exclude everything.")
+    throw new InvalidArgumentError("It would leave out everything.");
   return [...previous, pattern];
 }
 
@@ -101,7 +111,7 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
   );
   const [updated = [], compared = []] = [needs.get("update"), needs.get("bytes")];
   const removed = deletable(session, extraneous, options);
-  // These come last, because nothing is deleted before all others are there.
+  // Downloads that are blocked by a file to be deleted run last, because deletions wait for all other transfers.
   const deferred = roots.isUpload || dryRun ? new Set<SyncPair>() : blockedUntilRemoval(compared, removed, wanted);
   const others = compared.filter((pair) => !deferred.has(pair));
   const run = new SyncRun(session, direction, { dryRun, parallel: options.parallel, links });
@@ -113,7 +123,7 @@ async function sync(session: Session, from: string, to: string, options: SyncOpt
   session.output.note(run.summary);
 }
 
-/** An empty folder may be one whose disk is not mounted. */
+/** Handles an empty source. Nothing is deleted, because the folder's disk may just not be mounted. */
 function refuseEmpty(
   session: Session,
   { folder, prefix, isUpload }: SyncRoots,
@@ -124,13 +134,13 @@ function refuseEmpty(
   if (options.delete === true && extraneous > 0)
     throw new CommandError(
       "conflict",
-      `there are no files in ${folder}, so nothing is deleted: is its disk mounted?`,
-      `deposito rm -r ${shellQuote(prefix)} removes what is in the cluster`,
+      `there are no files in ${folder}, so nothing was deleted; check that its disk is mounted`,
+      `deposito rm -r ${shellQuote(prefix)} removes the files from the cluster`,
     );
   session.output.note(session.output.texts.noFiles(folder));
 }
 
-/** What may be deleted of what the other side does not have. */
+/** The extraneous files to delete: none without `--delete`, and none if they exceed `--max-delete`. */
 function deletable(
   session: Session,
   extraneous: readonly SyncPair[],
@@ -138,7 +148,7 @@ function deletable(
 ): readonly SyncPair[] {
   if (isRequested !== true) return [];
   if (extraneous.length <= maxDelete) return extraneous;
-  const reason = `${extraneous.length} files would be deleted, and --max-delete allows ${maxDelete}: all of them stay`;
-  session.fail(new CommandError("conflict", reason, "--dry-run without --max-delete shows which"));
+  const reason = `${extraneous.length} files would be deleted, but --max-delete allows ${maxDelete}; nothing was deleted`;
+  session.fail(new CommandError("conflict", reason, "--dry-run without --max-delete lists them"));
   return [];
 }

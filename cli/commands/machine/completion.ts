@@ -1,13 +1,18 @@
+/**
+ * Shell completion. `deposito completion` prints a script for bash, zsh or fish; the script calls the hidden command
+ * `complete-words`, which computes the candidates.
+ */
+
 import { Argument, type Command, type Option } from "commander";
 import { inSession, type Session } from "../../session.ts";
 
 export function addCompletion(program: Command): void {
   program
     .command("completion")
-    .addArgument(new Argument("<shell>", "whose language").choices(shells))
-    .summary("print what makes your shell complete commands")
+    .addArgument(new Argument("<shell>", "the shell to print a script for").choices(shells))
+    .summary("print a shell completion script")
     .description(
-      "Prints a script that completes commands, options, and the names of files and nodes in the cluster. To have it in every shell:\n" +
+      "Prints a script that completes commands, options, and the names of files and nodes in the cluster. To install it:\n" +
         `  bash  echo 'eval "$(deposito completion bash)"' >> ~/.bashrc\n` +
         `  zsh   echo 'eval "$(deposito completion zsh)"' >> ~/.zshrc\n` +
         "  fish  deposito completion fish > ~/.config/fish/completions/deposito.fish",
@@ -17,7 +22,7 @@ export function addCompletion(program: Command): void {
     });
   program
     .command("complete-words [words...]", { hidden: true })
-    .description("What the scripts of `completion` ask: prints what can stand in the place of the last word.")
+    .description("Prints the completions for the last word. Called by the scripts that `completion` prints.")
     .action((words: string[]) =>
       inSession({ quiet: true }, async (session) => {
         const completions = await completeWords(program, words, session);
@@ -28,7 +33,7 @@ export function addCompletion(program: Command): void {
 
 const timeoutMs = 2000;
 const maxNames = 100;
-/** Arguments that name files of the cluster; where nothing there fits, the shell completes those that are here. */
+/** The arguments that take names in the cluster. If no name matches, the shell falls back to local files. */
 const remoteFileArguments: readonly string[] = ["name", "prefix", "folder", "from"];
 
 /** The completions for the last of `words`; none for local files, which the shell completes. */
@@ -87,11 +92,9 @@ async function remoteCandidates(argumentName: string | undefined, prefix: string
   return [];
 }
 
-/** The shells that can be helped. */
 export const shells = ["bash", "zsh", "fish"] as const;
 
-// The scripts ask the program for completions. These are outside input, such as names of files, so the shell must never
-// expand them.
+// Completions are untrusted input, such as file names, so these scripts must never let the shell expand them.
 
 const bash = `_deposito() {
   local word

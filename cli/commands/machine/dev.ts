@@ -1,3 +1,7 @@
+/**
+ * `deposito dev`: runs a local development cluster in the foreground, and saves its credentials in the profile `dev`.
+ */
+
 import { join } from "node:path";
 import { type Command, InvalidArgumentError } from "commander";
 import { CommandError } from "../../errors/command-error.ts";
@@ -25,21 +29,21 @@ export function addDev(program: Command): void {
       .command("dev")
       .summary("start a cluster of three nodes on this machine")
       .description(
-        "Starts a cluster on this machine in the foreground, to try things and to develop against. Its client and admin token are kept in the " +
-          "profile `dev`; the profile in use stays in use. Its files are there again at the next start. Ctrl-C stops it in order.",
+        "Starts a local cluster in the foreground, for trying deposito and for development. Its client and admin token are saved in the " +
+          "profile `dev`; the current profile does not change. Files persist across restarts. Ctrl-C shuts it down gracefully.",
       )
-      .option("--nodes <count>", "so many nodes; 3 if left out", integerParser(1, 64))
+      .option("--nodes <count>", "the number of nodes (default: 3)", integerParser(1, 64))
       .option(
         "--base-port <port>",
-        "clients are answered from this port on, 4001 if left out; nodes talk 100 above it, S3 is 200 above it",
+        "the first API port (default: 4001); peer ports start 100 higher, S3 ports 200 higher",
         integerParser(1, 65_300),
       )
       .option(
         "--cors-origin <origin...>",
-        "pages of this origin may use the cluster, such as http://localhost:5173",
+        "allow browser requests from this origin, such as http://localhost:5173",
         collectOrigin,
       )
-      .option("--data <folder>", "where it lives; a folder of your own, for each shape one, if left out"),
+      .option("--data <folder>", "the data folder (default: a per-user folder for each node count and base port)"),
     { "--nodes": "always", "--base-port": "always", "--cors-origin": "always", "--data": "always" },
   ).action(dev);
 }
@@ -68,23 +72,23 @@ async function dev({ nodes, basePort, data, corsOrigin }: DevOptions): Promise<v
       throw isExpectedError(error) ? new CommandError("failed", error.message.split("\n")) : error;
     }
   };
-  // The cluster itself is ended by signals, in order.
+  // `runInForeground` handles signals itself, to shut the cluster down gracefully.
   await inSession({}, action, { isInterruptible: false });
 }
 
-/** One more origin, as a browser names it. */
+/** Validates an origin as a browser sends it, and appends it to the list. */
 function collectOrigin(text: string, previous: readonly string[] = []): readonly string[] {
   if (text === "*" || URL.parse(text)?.origin === text) return [...previous, text];
   throw new InvalidArgumentError("Write it as http://localhost:5173, without a path.");
 }
 
-/** The client of the profile, whose secret may have been rotated since the cluster was started last. */
+/** The credentials in the `dev` profile. The secret may have been rotated since the cluster last ran. */
 function savedCredentials(profiles: Profiles): Credentials | undefined {
   const { clientId, secret } = profiles.find(profileName) ?? {};
   return clientId === undefined || secret === undefined ? undefined : { clientId, secret };
 }
 
-/** Keeps the cluster's client in a profile, and says what to do with it. */
+/** Saves the cluster's credentials in the `dev` profile, and returns the suggested first commands. */
 function firstSteps(
   { credentials, adminToken, nodes, leader }: StartedCluster,
   endpoints: readonly string[],
@@ -99,14 +103,14 @@ function firstSteps(
   ];
   const pid = nodes.find(({ node }) => node.id === leader)?.pid;
   if (nodes.length > 2 && pid !== undefined)
-    steps.push([`Kill the leader, ${leader}, and get the file all the same`, `kill -9 ${pid}; deposito cat README.md`]);
+    steps.push([`Kill the leader, ${leader}, and still read the file`, `kill -9 ${pid}; deposito cat README.md`]);
   const { current = profileName } = profiles;
-  // Other terminals and scheduled commands go on with what they have.
+  // The current profile stays unchanged, so other terminals and scheduled jobs are not affected.
   if (current !== profileName)
     steps.unshift([
-      `Use this cluster there; elsewhere the profile ${current} stays in use`,
+      `Switch that terminal to this cluster; others keep using the profile ${current}`,
       `export DEPOSITO_PROFILE=${profileName}`,
     ]);
   const texts = steps.map(([title, command]) => `  # ${title}\n  ${command}\n`);
-  return `\nIn another terminal, as the profile dev:\n\n${texts.join("\n")}`;
+  return `\nIn another terminal, using the profile dev:\n\n${texts.join("\n")}`;
 }

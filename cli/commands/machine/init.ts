@@ -1,3 +1,8 @@
+/**
+ * `deposito init`: writes the configuration, secrets and service files for a cluster of several machines. `cli/setup/`
+ * generates their contents.
+ */
+
 import { closeSync, existsSync, mkdirSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { join } from "node:path";
@@ -20,15 +25,15 @@ export function addInit(program: Command): void {
   withOptionRules(
     program
       .command("init [machine...]")
-      .summary("write what a cluster of several machines needs")
+      .summary("generate the configuration for a multi-machine cluster")
       .description(
-        "Writes the configuration of a cluster with one node on each machine, its secrets in a file that only you can read, and what starts the " +
-          "nodes. Machines are named by the address at which the others and the clients reach them; what is left out is asked for. It replaces " +
-          "no file.",
+        "Writes the configuration for a cluster with one node per machine, a secrets file that only you can read, and the files that start the " +
+          "nodes. Give each machine's address as the other machines and the clients reach it. Prompts for anything missing, and never overwrites " +
+          "a file.",
       )
-      .option("--cluster <name>", "a name for people", "deposito")
-      .addOption(new Option("--start <how>", "what starts the nodes").choices(serviceManagers))
-      .option("--out <folder>", "where the files go", "deposito-cluster"),
+      .option("--cluster <name>", "the cluster's display name", "deposito")
+      .addOption(new Option("--start <how>", "the service manager that starts the nodes").choices(serviceManagers))
+      .option("--out <folder>", "the output folder", "deposito-cluster"),
     { "--cluster": "always", "--start": "always", "--out": "always" },
   ).action((machines: string[], options: InitOptions) =>
     inSession({}, async (session) => {
@@ -42,7 +47,7 @@ export function addInit(program: Command): void {
         hosts,
         serviceManager: options.start ?? (await promptForServiceManager(session)),
       };
-      // Loaded here, because they need what checks a configuration, and that takes longer than most commands.
+      // Imported lazily: these modules load the configuration validator, which takes longer than most commands run.
       const { machineFiles } = await import("../../setup/machine-files.ts");
       const { nextSteps } = await import("../../setup/next-steps.ts");
       const files = machineFiles(setup);
@@ -78,7 +83,7 @@ function splitWords(text: string): readonly string[] {
   return text.split(/[\s,]+/).filter((word) => word !== "");
 }
 
-/** Why a cluster cannot have these machines. */
+/** Returns why these hosts cannot form a cluster, or undefined if they can. */
 function validateHosts(hosts: readonly string[], texts: Texts["init"]): string | undefined {
   const invalid = hosts.find((host) => isIP(host) === 0 && !/^(?!\d+$)[a-z0-9]([a-z0-9.-]*[a-z0-9])?$/i.test(host));
   if (invalid !== undefined) return texts.invalidHost(invalid);
