@@ -1,10 +1,15 @@
+/**
+ * The base class of `DepositoClient` and `OperatorClient`: read-only calls for cluster status, traffic, file health and
+ * events.
+ */
+
 import type { Abortable, Connection } from "./connection/connection.ts";
 import { clusterStatus, traffic, unsafeFilePage, whatIf } from "./connection/response-checks.ts";
 import { type ClusterEvent, followCluster } from "./operations/cluster-events.ts";
 import type { WhatIfJson } from "./what-if-wire.ts";
 import type { ClusterStatusJson, ClusterTrafficJson, UnsafeFileJson, UnsafeFilePage } from "./wire.ts";
 
-/** The calls that clients and operators both have. */
+/** The calls that are available to both clients and operators. */
 export class ClusterView {
   protected readonly connection: Connection;
 
@@ -17,26 +22,35 @@ export class ClusterView {
     return this.connection.requestJson({ method: "GET", path: "/v1/cluster", ...options }, clusterStatus);
   }
 
-  /** The recent rate and delay of answers over all nodes; with `after` (`at` of a sample) only later samples. */
+  /**
+   * The recent request rate and latency across all nodes. With `after` (the `at` of a sample), returns only later
+   * samples.
+   */
   traffic({ after, signal }: Abortable & { readonly after?: string | undefined } = {}): Promise<ClusterTrafficJson> {
     const query = after === undefined ? "" : `?after=${encodeURIComponent(after)}`;
     return this.connection.requestJson({ method: "GET", path: `/v1/cluster/traffic${query}`, signal }, traffic);
   }
 
-  /** Files that are lost, out of reach, at risk or short of replicas: a client's own; for operators those of all clients, without their names. */
+  /**
+   * Lists files that are lost, unreachable, at risk or short of replicas. A client gets its own files. An operator gets
+   * the files of all clients, without their names.
+   */
   unsafeFiles(options: UnsafeFilesOptions = {}): AsyncGenerator<UnsafeFileJson> {
     return paginateFiles(this.connection, "/v1/cluster/unsafe-files", options);
   }
 
-  /** Which files would be out of reach, at risk or lost if these nodes were switched off: a client's own; for operators the number of all. */
+  /**
+   * Reports which files would be unreachable, at risk or lost if these nodes were switched off. A client gets its own
+   * files. An operator gets counts across all clients.
+   */
   whatIf(nodes: readonly string[], options: Abortable = {}): Promise<WhatIfJson> {
     const path = `/v1/cluster/what-if?nodes=${encodeURIComponent(nodes.join(","))}`;
     return this.connection.requestJson({ method: "GET", path, ...options }, whatIf);
   }
 
   /**
-   * The changes in the cluster, until `signal` aborts: for a client also the progress of its files' replicas, for an
-   * operator that of repair and of nodes that are being emptied.
+   * Yields cluster events until `signal` aborts. A client also gets the replication progress of its files. An operator
+   * also gets the progress of repairs and drains.
    */
   events({ signal }: Abortable = {}): AsyncGenerator<ClusterEvent> {
     return followCluster(this.connection, signal);
@@ -44,11 +58,11 @@ export class ClusterView {
 }
 
 export interface UnsafeFilesOptions extends Abortable {
-  /** Only files in this state; all that are not safe if left out. */
+  /** List only files in this state. Default: all files that are not safe. */
   readonly state?: Exclude<UnsafeFileJson["state"], "safe"> | undefined;
 }
 
-/** The files of all pages at `path`. */
+/** Yields the files from every page of the listing at `path`. */
 export async function* paginateFiles(
   connection: Connection,
   path: string,

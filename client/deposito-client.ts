@@ -1,3 +1,8 @@
+/**
+ * `DepositoClient`, the library's main class. It has the calls with which a client (an account) stores, retrieves,
+ * lists and manages its files and keys.
+ */
+
 import { basic, bearer, rangeHeader } from "./base/headers.ts";
 import { encodeName } from "./base/names.ts";
 import { runtimeModule } from "./base/runtime-module.ts";
@@ -13,7 +18,7 @@ import {
 } from "./batch/batch-changes.ts";
 import { type FileToGet, type GetResult, getMany } from "./batch/batch-gets.ts";
 import { BatchPuts, type PutManyOptions, type PutResult } from "./batch/batch-puts.ts";
-import { Together } from "./batch/batching-client.ts";
+import { BatchingClient } from "./batch/batching-client.ts";
 import type { Many } from "./batch/in-batches.ts";
 import type { FileToPut } from "./batch/upload-archive.ts";
 import { ClusterView } from "./cluster-view.ts";
@@ -42,7 +47,7 @@ import { shareLink } from "./operations/share-link.ts";
 import { sumUsagePages, type Usage } from "./operations/usage.ts";
 import { Versions } from "./operations/versions.ts";
 import type { PublicFolderJson, Publishing } from "./publish-wire.ts";
-import { depositInOneRequest, type PutOptions, recordPath } from "./upload/deposit.ts";
+import { depositInOneRequest, type PutOptions, recordPath, resumeOptionsOf } from "./upload/deposit.ts";
 import { ResumableUpload } from "./upload/resumable-upload.ts";
 import { UploadSource } from "./upload/upload-source.ts";
 import type {
@@ -66,36 +71,39 @@ export interface ClientOptions extends ConnectionOptions {
 
 export interface RegisterOptions extends ConnectionOptions {
   readonly label?: string | undefined;
-  /** Needed if registration is not open. */
+  /** Required unless registration is open. */
   readonly adminToken?: string | undefined;
 }
 
 export interface PageOptions {
-  /** Only names that begin with it. */
+  /** List only names that start with this prefix. */
   readonly prefix?: string | undefined;
-  /** Groups names that have it after the prefix; `/` lists a folder. */
+  /** Groups the names that contain this string after the prefix. Use `/` to list a folder. */
   readonly delimiter?: string | undefined;
-  /** Only names that have it after the prefix, in capitals or not. Such a page may be short, or empty, and still have a `next`. */
+  /**
+   * List only names that contain this text after the prefix, ignoring case. A page may then be short or empty and still
+   * have a `next`.
+   */
   readonly search?: string | undefined;
-  /** `next` of the page before. */
+  /** The `next` cursor of the previous page. */
   readonly after?: string | undefined;
-  /** 1 to 1000; 100 if left out. */
+  /** The page size, from 1 to 1000. Default: 100. */
   readonly limit?: number | undefined;
 }
 
-/** Keeps proxies from compressing files, whose size, tag and digest are those of the plain bytes. */
+/** Stops proxies from compressing files, because the size, entity tag and digest describe the uncompressed bytes. */
 const identityEncoding = { "accept-encoding": "identity" };
 
-/** Browsers send a body before they hear that it is refused. */
+/** False in browsers, which send the whole body before they learn that the request is refused. */
 const supportsExpectContinue = runtimeModule("node:http") !== undefined;
 
-/** From this size on, a source that can be opened again is sent in parts. */
+/** From this size on, a source that can be reopened is sent as a resumable upload. */
 const resumableThresholdBytes = 64 * 1024 * 1024;
 
 /**
- * A client of a cluster. What fails on one node is repeated on the next, as long as that is safe: each call either
- * returns what a node acknowledged, or throws {@link DepositoProblem} for a refusal and {@link NodesUnreachable} when
- * no node answers.
+ * A client of a cluster. A request that fails on one node is retried on the next, as long as that is safe. Each call
+ * returns a result that a node acknowledged, throws {@link DepositoProblem} for a refusal, or throws {@link
+ * NodesUnreachable} if no node responds.
  */
 export class DepositoClient extends ClusterView {
   readonly #options: ClientOptions;
@@ -122,8 +130,9 @@ export class DepositoClient extends ClusterView {
   }
 
   /**
-   * Makes a new secret; the old one ends at once, for this object too. If the answer is lost, the same call with the
-   * old secret and the same `key`, a random UUID that you kept before, returns the same new secret.
+   * Creates a new secret. The old secret stops working at once, also for this object. If the response is lost, repeat
+   * the call with the old secret and the same `key` (a random UUID that you saved beforehand) to get the same new
+   * secret.
    */
   rotateSecret({ key }: { readonly key?: string | undefined } = {}): Promise<RotatedSecret> {
     const headers = key === undefined ? {} : { "idempotency-key": `"${key}"` };
@@ -131,12 +140,15 @@ export class DepositoClient extends ClusterView {
     return this.connection.requestJson(request, newSecret);
   }
 
-  /** The further keys of this client, the oldest first; a key that manages none sees itself alone. */
+  /** Lists this client's additional keys, oldest first. A key that may not manage keys sees only itself. */
   async keys(options: Abortable = {}): Promise<readonly ClientKey[]> {
     return (await this.connection.requestJson({ method: "GET", path: "/v1/keys", ...options }, clientKeys)).keys;
   }
 
-  /** Makes a key for some files, rights or time: `{ can: "read", folder: "photos/" }`. Its secret is not shown again. */
+  /**
+   * Creates a key that is limited by folder, rights or time: `{ can: "read", folder: "photos/" }`. Its secret is not
+   * shown again.
+   */
   addKey(key: NewKey, options: Abortable = {}): Promise<MadeKey> {
     return this.connection.requestJson(
       { method: "POST", path: "/v1/keys", json: key, isChange: true, ...options },
@@ -144,13 +156,15 @@ export class DepositoClient extends ClusterView {
     );
   }
 
-  /** The folders that everyone may read, in the order of their names. */
+  /** Lists the published folders in name order. */
   async publicFolders(options: Abortable = {}): Promise<readonly PublicFolderJson[]> {
     const request = { method: "GET", path: "/v1/public-folders", ...options };
     return (await this.connection.requestJson(request, publicFolders)).folders;
   }
 
-  /** Lets everyone read the files of a folder, `photos/`, without credentials. Needs a node that speaks S3. */
+  /**
+   * Lets anyone read the files of a folder, such as `photos/`, without credentials. Requires a node with S3 enabled.
+   */
   publish(folder: string, settings: Publishing = {}, options: Abortable = {}): Promise<PublicFolderJson> {
     const path = `/v1/public-folders/${encodeName(folder)}`;
     return this.connection.requestJson(
@@ -159,44 +173,48 @@ export class DepositoClient extends ClusterView {
     );
   }
 
-  /** Shows a folder to nobody else any more. */
+  /** Makes a published folder private again. */
   unpublish(folder: string, options: Abortable = {}): Promise<void> {
     const path = `/v1/public-folders/${encodeName(folder)}`;
     return this.connection.requestNoContent({ method: "DELETE", path, isChange: true, ...options });
   }
 
-  /** Removes a key; what it has under way is cut off. */
+  /** Removes a key and cuts off its requests in flight. */
   removeKey(keyId: string, options: Abortable = {}): Promise<void> {
     const path = `/v1/keys/${encodeURIComponent(keyId)}`;
     return this.connection.requestNoContent({ method: "DELETE", path, isChange: true, ...options });
   }
 
   /**
-   * Deposits the bytes of `source` under `name`. Resolves when they are safe: synced on their nodes, and the record on
-   * a majority. After a broken connection it repeats the deposit, unless `source` is a stream that was begun: give a
-   * function that opens it instead.
-   * @throws {DigestMismatch} the bytes were damaged on their way.
+   * Deposits `source` under `name`. Resolves when the file is durable: its bytes are synced on their nodes, and its
+   * record on a majority. The deposit is retried after a broken connection, unless `source` is a stream that has been
+   * partly read. To allow retries, pass a function that opens the stream.
+   * @throws {DigestMismatch} if the bytes were corrupted in transit.
    */
   async put(name: string, source: Source, options: PutOptions = {}): Promise<DepositAnswerJson> {
     const sent = new UploadSource(name, source, options);
+    const { resumable } = resumeOptionsOf(options);
     const sizeBytes = sent.isRepeatable ? sent.sizeBytes : undefined;
-    if (!(options.inParts ?? (sizeBytes ?? 0) >= resumableThresholdBytes))
+    if (!(resumable ?? (sizeBytes ?? 0) >= resumableThresholdBytes))
       return withHealth(await depositInOneRequest(this.connection, name, sent, options));
     if (sizeBytes === undefined)
-      throw new TypeError("inParts: needs a source that can be opened again, a function or a Blob, and its size");
+      throw new TypeError(
+        "resumable: requires a source of known size that can be reopened; pass a Blob, or a function and size",
+      );
     try {
       return withHealth(await new ResumableUpload(this.connection, name, sent, sizeBytes, options).run());
     } catch (error) {
       const isOutOfSpace = error instanceof DepositoProblem && error.slug === "not-enough-space";
-      if (!isOutOfSpace || options.inParts !== undefined || !supportsExpectContinue) throw error;
-      // The node that keeps the parts may have room for the file, and not for both.
+      if (!isOutOfSpace || resumable !== undefined || !supportsExpectContinue) throw error;
+      // A resumable upload needs space for both the upload and the file. The node may still have space for the file
+      // alone.
       return withHealth(await depositInOneRequest(this.connection, name, sent, options));
     }
   }
 
   /**
-   * Retrieves a file, or a part of it; resolves with the first bytes. With `ifNoneMatch`, undefined if the file still
-   * has that entity tag.
+   * Retrieves a file or a byte range. Resolves as soon as the response starts. With `ifNoneMatch`, resolves to
+   * undefined if the file still has that entity tag.
    */
   get(name: string, options?: GetOptions): Promise<Retrieval>;
   get(name: string, options: GetOptions & { readonly ifNoneMatch: string }): Promise<Retrieval | undefined>;
@@ -210,10 +228,11 @@ export class DepositoClient extends ClusterView {
     const retrieval = () => new Retrieval(this.connection, name, first, options);
     if (range !== undefined || (responseHeaders.has("content-length") && !responseHeaders.has("content-encoding")))
       return retrieval();
-    // A proxy has removed the size, or compressed the bytes. It does not change ranges, whose answers have the size.
+    // A proxy removed `Content-Length` or compressed the body. Ask for a range instead: proxies leave ranges unchanged,
+    // and `Content-Range` includes the size.
     await body?.cancel();
     return await this.get(name, { ...options, range: { start: 0 } }).catch((error: unknown) => {
-      // Nodes of 0.1.0 have no range of an empty file.
+      // Nodes of 0.1.0 refuse any range of an empty file.
       if (error instanceof DepositoProblem && error.slug === "range-not-satisfiable") return retrieval();
       throw error;
     });
@@ -224,22 +243,22 @@ export class DepositoClient extends ClusterView {
     return withHealth(await this.connection.requestJson({ method: "GET", path: recordPath(name), ...options }, record));
   }
 
-  /** The same after each node has read its replica to the end, so that damage is found. That takes long for large files. */
+  /** Like `stat`, but each holder first reads its whole replica to detect damage. This is slow for large files. */
   verify(name: string, options: Abortable = {}): Promise<FileRecordJson> {
     const path = `${recordPath(name)}?verify=true`;
     return this.connection.requestJson({ method: "GET", path, ...options }, record);
   }
 
   /**
-   * A link with which anyone can retrieve the file for so many seconds, 604,800 at most, and no longer than this client's key opens it;
-   * a new secret ends it. Needs a node that speaks S3.
-   * @throws {DepositoProblem} there is no such file; {@link TypeError} no node that was asked speaks S3.
+   * Creates a link with which anyone can retrieve the file for `seconds` (at most 604,800). The link stops working
+   * earlier if this client's key expires or its secret is replaced. Requires a node with S3 enabled.
+   * @throws {DepositoProblem} if the file does not exist; {@link TypeError} if the node does not have S3 enabled.
    */
   async share(name: string, { seconds, signal }: Abortable & { readonly seconds: number }): Promise<string> {
     await this.stat(name, { signal });
     const { s3 } = await this.cluster({ signal });
     if (s3 === undefined || s3 === null)
-      throw new TypeError("the node does not speak S3: its configuration gives it no address for that");
+      throw new TypeError("the node does not speak S3: its configuration has no S3 address");
     const { clientId, secret } = this.#options;
     const now = new Date();
     const endsAt = await this.#keyExpiry(signal);
@@ -248,18 +267,18 @@ export class DepositoClient extends ClusterView {
     return shareLink({ s3, clientId, secret, name, seconds: Math.min(seconds, remainingSeconds), now });
   }
 
-  /** When the key that this client uses stops opening anything; null: never. */
+  /** Returns when this client's key expires, or null if it never does. */
   async #keyExpiry(signal: AbortSignal | undefined): Promise<string | null> {
     try {
       const keys = await this.keys({ signal });
       return keys.find(({ keyId }) => keyId === this.#options.clientId)?.endsAt ?? null;
     } catch (error) {
-      if (error instanceof DepositoProblem && error.status === 404) return null; // a node of a release without keys
+      if (error instanceof DepositoProblem && error.status === 404) return null; // an older node that has no keys
       throw error;
     }
   }
 
-  /** Removes a file; with `ifMatch` only while it has that entity tag. */
+  /** Removes a file. With `ifMatch`, removes it only if it has that entity tag. */
   async remove(name: string, options: Abortable & { readonly ifMatch?: string | undefined } = {}): Promise<void> {
     const { ifMatch, signal } = options;
     const path = `/v1/files/${encodeName(name)}`;
@@ -272,7 +291,7 @@ export class DepositoClient extends ClusterView {
     });
   }
 
-  /** Changes the replica count or the media type, not the bytes. */
+  /** Changes a file's metadata, such as its replica count or content type. The content stays the same. */
   async edit(name: string, change: EditRequest, options: EditOptions = {}): Promise<FileRecordJson> {
     const { ifMatch, ...others } = options;
     const headers = { "if-match": ifMatch };
@@ -280,22 +299,27 @@ export class DepositoClient extends ClusterView {
     return withHealth(await this.connection.requestJson(request, record));
   }
 
-  /** Gives a file another name, in the place of one that is there. Its bytes are copied only if it is an S3 version. */
+  /**
+   * Renames a file, replacing any file that has the new name. The bytes are copied only if the file is an S3 version.
+   */
   async move(name: string, newName: string, options: MoveOptions = {}): Promise<FileRecordJson> {
     const { overwrite, ...others } = options;
     return await this.edit(name, { name: newName, overwrite }, others);
   }
 
   /**
-   * Deposits many files, small ones together: what costs time is the request, not the file. The results come in the order of `files`,
-   * each a record or what `put` would have thrown.
+   * Deposits many files. Small files are batched, because their cost is mostly per request. Yields one result for each
+   * file, in input order: a record, or the error that `put` would have thrown.
    */
   putMany(files: Many<FileToPut>, options: PutManyOptions = {}): AsyncGenerator<PutResult, void, undefined> {
     const putOne = ({ name, source, ...fileOptions }: FileToPut) => this.put(name, source, fileOptions);
     return new BatchPuts(this.connection, options, putOne).run(files);
   }
 
-  /** Retrieves many small files with all their bytes, verified; records have what it takes. Large ones are for `get`. */
+  /**
+   * Retrieves many small files and yields their complete, verified content. `files` can be records from `list`. Use
+   * `get` for large files.
+   */
   getMany(files: Many<FileToGet>, { signal }: Abortable = {}): AsyncGenerator<GetResult, void, undefined> {
     return getMany(this.connection, files, signal, async (name) => {
       const retrieval = await this.get(name, { signal });
@@ -308,30 +332,35 @@ export class DepositoClient extends ClusterView {
     return BatchChanges.removals(this.connection, this, signal).run(files);
   }
 
-  /** Edits or renames many files; `change` as `edit` takes it. */
+  /** Edits or renames many files. Each `change` is the same as the argument of `edit`. */
   editMany(files: Many<FileToEdit>, { signal }: Abortable = {}): AsyncGenerator<EditResult, void, undefined> {
     return BatchChanges.edits(this.connection, this, signal).run(files);
   }
 
-  /** Many files as one archive: a stream that fails where it breaks off. */
+  /** Downloads many files as one tar or zip archive. The stream fails if the connection breaks. */
   archive(options: ArchiveOptions): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
     return openArchive(this.connection, options);
   }
 
   /**
-   * `put`, `edit`, `move` and `remove` for programs that call them many times at once: of small files, calls that are made while a
-   * request is under way travel together.
+   * Returns a client with `put`, `edit`, `move` and `remove` for programs that make many calls concurrently. Calls that
+   * are made while a request is in flight share the next request; large files are uploaded separately.
    */
-  together({ signal }: Abortable = {}): Together {
-    return new Together(this.connection, this, signal);
+  batch({ signal }: Abortable = {}): BatchingClient {
+    return new BatchingClient(this.connection, this, signal);
   }
 
-  /** Deposits a copy of a file, with all that is said of it; no bytes are sent. */
+  /** @deprecated Use {@link DepositoClient.batch}. */
+  together(options: Abortable = {}): BatchingClient {
+    return this.batch(options);
+  }
+
+  /** Copies a file and its metadata inside the cluster, without uploading any bytes. */
   async copy(name: string, newName: string, options: CopyOptions = {}): Promise<DepositAnswerJson> {
     return withHealth(await copyFile(this.connection, name, newName, options));
   }
 
-  /** What a change of the replica count would copy and free, and on which nodes; changes nothing. */
+  /** A dry run of `edit`: reports which nodes would gain or free a replica if the replica count changed. */
   planEdit(name: string, change: EditRequest, options: Abortable = {}): Promise<EditPlanJson> {
     const path = `${recordPath(name)}?dryRun=true`;
     return this.connection.requestJson({ method: "PATCH", path, json: change, ...options }, editPlan);
@@ -345,7 +374,7 @@ export class DepositoClient extends ClusterView {
     return { ...page, records: page.records.map(withHealth) };
   }
 
-  /** What the files under a prefix take; with a delimiter, that of each folder too. */
+  /** The number and total size of the files under a prefix. With a delimiter, also the totals of each folder. */
   async usage(options: Omit<PageOptions, "after" | "limit" | "search"> & Abortable = {}): Promise<Usage> {
     const { signal, ...query } = options;
     return await sumUsagePages((after) =>
@@ -356,7 +385,7 @@ export class DepositoClient extends ClusterView {
     );
   }
 
-  /** Every record in name order; with a delimiter, each folder once, as `{ prefix }`. */
+  /** Yields every record in name order. With a delimiter, yields each folder once, as `{ prefix }`. */
   list(options?: { readonly prefix?: string | undefined } & Abortable): AsyncGenerator<FileRecordJson>;
   list(options: Omit<PageOptions, "limit"> & Abortable): AsyncGenerator<FileRecordJson | CommonPrefix>;
   async *list(options: Omit<PageOptions, "limit"> & Abortable = {}): AsyncGenerator<FileRecordJson | CommonPrefix> {

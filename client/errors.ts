@@ -1,6 +1,11 @@
+/**
+ * The errors that the library throws, and the code that turns an HTTP error response (a problem document) into a
+ * `DepositoProblem`.
+ */
+
 import type { ProblemDocument } from "./wire.ts";
 
-/** The facts of a refusal. */
+/** The constructor arguments of `DepositoProblem`. */
 export interface ProblemFields {
   readonly slug: string;
   readonly status: number;
@@ -12,8 +17,8 @@ export interface ProblemFields {
 }
 
 /**
- * A refusal by a node. `slug` is the stable name of the kind of problem, such as `file-not-found`, which every node
- * explains at `/problems/<slug>`.
+ * A node refused the request. `slug` is the stable name of the kind of problem, such as `file-not-found`. Every node
+ * explains each slug at `/problems/<slug>`.
  */
 export class DepositoProblem extends Error {
   override readonly name = "DepositoProblem";
@@ -27,7 +32,7 @@ export class DepositoProblem extends Error {
   readonly requestId: string | undefined;
   /** The node that refused. */
   readonly endpoint: string | undefined;
-  /** When the same request may succeed, if the node knows. */
+  /** How many seconds to wait before a retry, if the node sent `Retry-After`. */
   readonly retryAfterSeconds: number | undefined;
 
   constructor(fields: ProblemFields) {
@@ -42,49 +47,49 @@ export class DepositoProblem extends Error {
   }
 }
 
-/** A browser hides the answers of a node that does not allow the page's origin. Another node may allow it. */
+/** The node does not allow the page's origin, so the browser hides its responses. Another node may allow the origin. */
 export class CorsRefusal extends DepositoProblem {}
 
-/** One request that got no answer. */
-export interface BrokenAttempt {
+/** An attempt that got no response from a node. */
+export interface FailedAttempt {
   readonly endpoint: string;
   readonly reason: string;
 }
 
 /**
- * No node answered within the time limit. A change may have happened; reads, deposits, edits and removals can safely be
- * repeated.
+ * No node responded within the retry timeout. A requested change may or may not have been applied. Reads, deposits,
+ * edits and removals are safe to retry.
  */
 export class NodesUnreachable extends Error {
   override readonly name = "NodesUnreachable";
   /** The last attempt at each endpoint. */
-  readonly attempts: readonly BrokenAttempt[];
+  readonly attempts: readonly FailedAttempt[];
 
-  constructor(attempts: readonly BrokenAttempt[], options?: ErrorOptions) {
+  constructor(attempts: readonly FailedAttempt[], options?: ErrorOptions) {
     super(`no node answered: ${attempts.map(({ endpoint, reason }) => `${endpoint} (${reason})`).join(", ")}`, options);
     this.attempts = attempts;
   }
 }
 
-/** The received bytes are not those that were sent: they were damaged on the way, or their source changed. */
+/** The bytes received differ from the bytes sent: they were corrupted in transit, or their source changed. */
 export class DigestMismatch extends Error {
   override readonly name = "DigestMismatch";
-  /** What the sha256 should be, in hex. */
+  /** The expected sha256, in hex. */
   readonly expected: string;
   readonly actual: string;
 
   constructor(what: string, digests: { readonly expected: string; readonly actual: string }) {
-    super(`${what}: the sha256 should be ${digests.expected} and is ${digests.actual}`);
+    super(`${what}: expected sha256 ${digests.expected}, found ${digests.actual}`);
     this.expected = digests.expected;
     this.actual = digests.actual;
   }
 }
 
-/** The refusal in an answer. */
+/** Converts an error response to a `DepositoProblem`. */
 export async function readProblem(response: Response, endpoint: string): Promise<DepositoProblem> {
-  const text = await response.text().catch(() => ""); // the connection broke after the status: that still says enough
+  const text = await response.text().catch(() => ""); // if the body breaks off, the status is still useful
   const document = readDocument(response, text);
-  if (document === undefined) return unexpectedResponse(response, endpoint, "and no problem document");
+  if (document === undefined) return unexpectedResponse(response, endpoint, "without a problem document");
   const { type, title, detail } = document;
   return new DepositoProblem({
     ...problemFieldsOf(response, endpoint),
@@ -96,24 +101,27 @@ export async function readProblem(response: Response, endpoint: string): Promise
 
 const unexpectedSlug = "unexpected-answer";
 
-/** The error for an answer that no node sends, only a proxy or another server. Its slug is `unexpected-answer`. */
+/**
+ * Builds the `unexpected-answer` error for a response that must come from a proxy or another server, not from a node.
+ * `what` completes the sentence "… returned 200".
+ */
 export function unexpectedResponse(response: Response, endpoint: string, what: string): DepositoProblem {
   const isRedirect = response.type === "opaqueredirect" || (response.status >= 300 && response.status < 400);
   const target = response.headers.get("location") ?? "another address";
   return new DepositoProblem({
     ...problemFieldsOf(response, endpoint),
     slug: unexpectedSlug,
-    title: "The answer is not one of deposito",
-    detail: isRedirect ? `${endpoint} redirects to ${target}` : `${endpoint} answers ${response.status}, ${what}`,
+    title: "The response is not from a deposito node",
+    detail: isRedirect ? `${endpoint} redirects to ${target}` : `${endpoint} returned ${response.status} ${what}`,
   });
 }
 
-/** Whether it is such an answer or a hidden one, which say nothing of what a node has done. */
+/** Whether the response was not from a node or was hidden by CORS. Neither case reveals what a node has done. */
 export function isUnexpected(error: Error): error is DepositoProblem {
   return error instanceof CorsRefusal || (error instanceof DepositoProblem && error.slug === unexpectedSlug);
 }
 
-/** The beginning of a problem's type. */
+/** The prefix of a problem's `type`, which the slug follows. */
 const problemTypePrefix = /^\/problems\//;
 
 function problemFieldsOf(
@@ -134,9 +142,9 @@ function readDocument(response: Response, text: string): ProblemDocument | undef
   if (response.headers.get("content-type")?.startsWith("application/problem+json") !== true) return undefined;
   try {
     const document = JSON.parse(text) as Partial<ProblemDocument> | null;
-    // Other programs answer with such documents, too.
+    // Other servers send problem documents too.
     return problemTypePrefix.test(document?.type ?? "") ? (document as ProblemDocument) : undefined;
   } catch {
-    return undefined; // cut off in the middle
+    return undefined; // truncated JSON
   }
 }

@@ -1,4 +1,10 @@
-// The library, for depositing files and operating a cluster, in Node and in browsers.
+// The public API of the `deposito-client` package: typed clients that store files and operate a cluster, in Node and in
+// browsers.
+
+import type { BatchingClient } from "./batch/batching-client.ts";
+import type { FailedAttempt } from "./errors.ts";
+import type { Publishing as PublishOptions } from "./publish-wire.ts";
+import type { GroupLevel as ClusterLevel, MadeKey as CreatedKey, DepositAnswerJson as DepositResult } from "./wire.ts";
 
 export type { Bytes, Source } from "./base/source.ts";
 export type {
@@ -12,7 +18,6 @@ export type {
 } from "./batch/batch-changes.ts";
 export type { FileToGet, GetResult } from "./batch/batch-gets.ts";
 export type { PutManyOptions, PutResult } from "./batch/batch-puts.ts";
-export type { Together } from "./batch/batching-client.ts";
 export type { Many } from "./batch/in-batches.ts";
 export type { FailedFile } from "./batch/results.ts";
 export type { FileToPut } from "./batch/upload-archive.ts";
@@ -27,7 +32,7 @@ export {
 } from "./deposito-client.ts";
 export type { ArchiveOptions } from "./download/archive.ts";
 export type { ByteRange, GetOptions, Retrieval } from "./download/retrieval.ts";
-export { type BrokenAttempt, DepositoProblem, DigestMismatch, NodesUnreachable } from "./errors.ts";
+export { DepositoProblem, DigestMismatch, NodesUnreachable } from "./errors.ts";
 export type { ClusterEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";
 export type { CommonPrefix } from "./operations/listing.ts";
@@ -41,7 +46,7 @@ export type {
   Versions,
 } from "./operations/versions.ts";
 export { OperatorClient, type OperatorOptions } from "./operator-client.ts";
-export type { PublicFolderJson, Publishing } from "./publish-wire.ts";
+export type { PublicFolderJson } from "./publish-wire.ts";
 export type { FolderRulesJson, RulesEdit, RulesPlanJson } from "./rules-wire.ts";
 export type { PausedUpload, PutOptions } from "./upload/deposit.ts";
 export type { Progress } from "./upload/upload-source.ts";
@@ -57,16 +62,13 @@ export type {
   ClusterNodeJson,
   ClusterStatusJson,
   ClusterTrafficJson,
-  DepositAnswerJson,
   EditPlanJson,
   EditRequest,
   EmptyingJson,
   FileProgress,
   FileRecordJson,
   FolderUsage,
-  GroupLevel,
   Leadership,
-  MadeKey,
   NewKey,
   NodeMembershipJson,
   NodeStateJson,
@@ -76,3 +78,17 @@ export type {
   RotatedSecret,
   UnsafeFileJson,
 } from "./wire.ts";
+export type { BatchingClient, ClusterLevel, CreatedKey, DepositResult, FailedAttempt, PublishOptions };
+
+/** @deprecated Use {@link BatchingClient}. */
+export type Together = BatchingClient;
+/** @deprecated Use {@link ClusterLevel}. */
+export type GroupLevel = ClusterLevel;
+/** @deprecated Use {@link CreatedKey}. */
+export type MadeKey = CreatedKey;
+/** @deprecated Use {@link DepositResult}. */
+export type DepositAnswerJson = DepositResult;
+/** @deprecated Use {@link FailedAttempt}. */
+export type BrokenAttempt = FailedAttempt;
+/** @deprecated Use {@link PublishOptions}. */
+export type Publishing = PublishOptions;

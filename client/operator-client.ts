@@ -1,3 +1,8 @@
+/**
+ * `OperatorClient`, the library's admin API. It uses the admin token to add, drain and remove nodes, and to manage
+ * clients (accounts).
+ */
+
 import { bearer } from "./base/headers.ts";
 import { ClusterView, paginateFiles } from "./cluster-view.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
@@ -24,17 +29,17 @@ import type {
 } from "./wire.ts";
 
 export interface OperatorOptions extends ConnectionOptions {
-  /** `adminToken` of the cluster's configuration. */
+  /** The `adminToken` from the cluster's configuration. */
   readonly adminToken: string;
 }
 
-/** An operator's client of a cluster. Changes have begun when a call resolves; `cluster()` shows their progress. */
+/** A client for operators. A call resolves once its change has started; `cluster()` shows the progress. */
 export class OperatorClient extends ClusterView {
   constructor(options: OperatorOptions) {
     super(new Connection(options, bearer(options.adminToken)));
   }
 
-  /** Adds a node that runs and is not a member; `peer` is the address of its peer port. */
+  /** Adds a running node that is not yet a member. `peer` is the address of its peer port. */
   addNode(node: AddNodeRequest, options: Abortable = {}): Promise<NodeMembershipJson> {
     return this.connection.requestJson(
       { method: "POST", path: "/v1/cluster/nodes", json: node, isChange: true, ...options },
@@ -42,7 +47,7 @@ export class OperatorClient extends ClusterView {
     );
   }
 
-  /** Has the replicas of a node made on others; it goes on serving and voting, and stays a member. */
+  /** Moves a node's replicas to other nodes. The node stays a member, and keeps serving and voting. */
   drain(id: string, options: Abortable = {}): Promise<NodeMembershipJson> {
     return this.connection.requestJson(
       { method: "POST", path: nodePath(id, "/drain"), isChange: true, ...options },
@@ -51,14 +56,19 @@ export class OperatorClient extends ClusterView {
   }
 
   /**
-   * Files that keep a node from being emptied, because no other node can take their replicas; `remedy` is what would
-   * help.
+   * Lists the files that block a node's drain because no other node can take their replicas. Each file's `remedy` names
+   * the fix.
    */
-  heldFiles(id: string, options: Abortable = {}): AsyncGenerator<UnsafeFileJson> {
+  drainBlockers(id: string, options: Abortable = {}): AsyncGenerator<UnsafeFileJson> {
     return paginateFiles(this.connection, nodePath(id, "/drain"), options);
   }
 
-  /** Cancels a drain: the node keeps its replicas, and takes new ones. */
+  /** @deprecated Use {@link OperatorClient.drainBlockers}. */
+  heldFiles(id: string, options: Abortable = {}): AsyncGenerator<UnsafeFileJson> {
+    return this.drainBlockers(id, options);
+  }
+
+  /** Cancels a drain: the node keeps its replicas and accepts new ones. */
   cancelDrain(id: string, options: Abortable = {}): Promise<NodeMembershipJson> {
     return this.connection.requestJson(
       { method: "DELETE", path: nodePath(id, "/drain"), isChange: true, ...options },
@@ -67,8 +77,8 @@ export class OperatorClient extends ClusterView {
   }
 
   /**
-   * Removes a node once others have its replicas. `acceptDataLoss` gives up replicas that only it has, for a node that
-   * never returns.
+   * Removes a node once other nodes have its replicas. For a node that will never return, `acceptDataLoss` gives up the
+   * replicas that only this node has.
    */
   removeNode(id: string, options: Abortable & { readonly acceptDataLoss?: boolean } = {}): Promise<NodeMembershipJson> {
     const { acceptDataLoss = false, signal } = options;
@@ -76,7 +86,7 @@ export class OperatorClient extends ClusterView {
     return this.connection.requestJson({ method: "DELETE", path, isChange: true, signal }, membership);
   }
 
-  /** Every client that is registered, by id. */
+  /** Yields every registered client, ordered by id. */
   async *clients({ signal }: Abortable = {}): AsyncGenerator<ClientEntry> {
     let after = "";
     do {
@@ -89,8 +99,8 @@ export class OperatorClient extends ClusterView {
   }
 
   /**
-   * Changes a client's label or quota, or disables it: then it is refused, and its files stay. Omitted terms do not
-   * change.
+   * Changes a client's label or quota, or disables the client. A disabled client's requests are refused, but its files
+   * stay. Omitted settings stay unchanged.
    */
   editClient(clientId: string, edit: ClientEdit, options: Abortable = {}): Promise<ClientEntry> {
     const path = clientPath(clientId);
@@ -98,22 +108,22 @@ export class OperatorClient extends ClusterView {
     return this.connection.requestJson<ClientEntry>(request, account);
   }
 
-  /** What operators know of a client. */
+  /** Returns the operator's view of one client. */
   client(clientId: string, options: Abortable = {}): Promise<ClientEntry> {
     return this.connection.requestJson<ClientEntry>({ method: "GET", path: clientPath(clientId), ...options }, account);
   }
 
   /**
-   * Removes a client with all its files, and disables it first. Each call removes some, and says what is left: repeat it
-   * until `removed` is true.
+   * Disables a client and removes it with all its files. Each call removes some files and reports what remains. Repeat
+   * the call until `removed` is true.
    */
   removeClient(clientId: string, options: Abortable = {}): Promise<ClientRemoval> {
     return this.connection.requestJson({ method: "DELETE", path: clientPath(clientId), ...options }, clientRemoval);
   }
 
   /**
-   * Gives a client a new secret, for one that has lost its own; the old one ends at once. If the answer is lost, the same call
-   * with the same `key`, a random UUID, returns the same secret.
+   * Issues a new secret to a client that has lost its secret. The old secret stops working at once. If the response is
+   * lost, repeat the call with the same `key` (a random UUID) to get the same secret.
    */
   replaceSecret(
     clientId: string,
@@ -124,7 +134,7 @@ export class OperatorClient extends ClusterView {
     return this.connection.requestJson({ method: "POST", path, headers, isChange: true, signal }, newSecret);
   }
 
-  /** Hands leadership to a voter; resolves when it leads. */
+  /** Transfers leadership to a voter. Resolves once that voter is the leader. */
   moveLeadership(to: string, options: Abortable = {}): Promise<Leadership> {
     return this.connection.requestJson(
       { method: "POST", path: "/v1/cluster/leader", json: { to }, ...options },
@@ -132,7 +142,10 @@ export class OperatorClient extends ClusterView {
     );
   }
 
-  /** Raises the group to the highest level that every node can follow, at once, and not after a while without trouble. */
+  /**
+   * Raises the cluster to the highest level that every node supports, without waiting for the usual trouble-free
+   * period.
+   */
   raiseLevel(options: Abortable = {}): Promise<GroupLevel> {
     return this.connection.requestJson({ method: "POST", path: "/v1/cluster/level", ...options }, clusterLevel);
   }

@@ -1,4 +1,8 @@
-/** Resolves after `ms`. @throws the signal's reason, at once when it aborts. */
+/**
+ * Helpers for waiting that stop as soon as an `AbortSignal` fires. The library uses them for backoff and queued calls.
+ */
+
+/** Resolves after `ms`. @throws the signal's reason as soon as the signal aborts. */
 export async function sleep(ms: number, signal: AbortSignal | undefined): Promise<void> {
   signal?.throwIfAborted();
   if (ms === 0) return;
@@ -14,7 +18,10 @@ export async function sleep(ms: number, signal: AbortSignal | undefined): Promis
   signal?.throwIfAborted();
 }
 
-/** The result of `promise`. @throws its error, or the signal's reason as soon as that aborts. */
+/**
+ * Returns the result of `promise`.
+ * @throws the promise's error, or the signal's reason as soon as the signal aborts.
+ */
 export function orAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise;
   return new Promise((resolve, reject) => {
@@ -36,7 +43,10 @@ interface AbortWaiters {
   readonly listener: () => void;
 }
 
-/** All calls share one listener: adding one to a signal takes time in proportion to those it has, and a folder has thousands of files. */
+/**
+ * All waiters on a signal share one listener. Adding a listener is O(n) in the existing listeners, and a folder can
+ * have thousands of files.
+ */
 const waitersBySignal = new WeakMap<AbortSignal, AbortWaiters>();
 
 function waitersFor(signal: AbortSignal): AbortWaiters {

@@ -1,9 +1,14 @@
+/**
+ * The metadata that a client can set on a file (replica count, content type, description, …), and how each field maps
+ * to an HTTP header or a tus metadata key.
+ */
+
 import type { FileMetadataJson } from "../wire.ts";
 
-/** What a client says of a file, as `wire.ts` describes it in JSON. */
+/** The client-settable metadata of a file. `wire.ts` defines its JSON form. */
 export type FileMetadata = Readonly<FileMetadataJson>;
 
-/** The header field of each. */
+/** The HTTP header for each metadata field. */
 export const metadataHeaderNames = {
   replicas: "Deposito-Replicas",
   contentType: "Content-Type",
@@ -16,8 +21,8 @@ export type MetadataField = keyof typeof metadataHeaderNames;
 export const metadataFields = Object.keys(metadataHeaderNames) as readonly MetadataField[];
 
 /**
- * The key of each in the metadata of an upload in parts. Programs write there what they like, so what came after these two has the name of
- * its header field: a `description` of theirs may be anything.
+ * The tus `Upload-Metadata` key for each field. All fields but `replicas` and `contentType` use their header name,
+ * because tus clients put arbitrary keys there: their own `description` key could mean anything.
  */
 export const tusMetadataKeys: Readonly<Record<MetadataField, string>> = {
   ...metadataHeaderNames,
@@ -25,7 +30,10 @@ export const tusMetadataKeys: Readonly<Record<MetadataField, string>> = {
   contentType: "contentType",
 };
 
-/** As header fields: each character is a byte of the text in UTF-8. @throws {TypeError} for a text of several lines */
+/**
+ * Converts metadata to HTTP headers, with one character for each UTF-8 byte.
+ * @throws {TypeError} if a value contains a line break or another control character.
+ */
 export function metadataHeaders(metadata: FileMetadata): Readonly<Record<string, string | number | undefined>> {
   return Object.fromEntries(
     metadataFields.map((name) => [metadataHeaderNames[name].toLowerCase(), toHeaderValue(name, metadata[name])]),
@@ -38,7 +46,7 @@ function toHeaderValue<T>(name: MetadataField, value: T): T | string {
   return String.fromCharCode(...new TextEncoder().encode(value));
 }
 
-/** The terms alone, out of options that have more. */
+/** Extracts the metadata fields that are set in a larger options object. */
 export function pickMetadata(options: FileMetadata): {
   readonly [Name in MetadataField]?: NonNullable<FileMetadata[Name]>;
 } {
@@ -46,7 +54,7 @@ export function pickMetadata(options: FileMetadata): {
   return Object.fromEntries(given.map((name) => [name, options[name]]));
 }
 
-/** Whether a record has each of these terms; it has none that are empty. */
+/** Whether `record` matches every field that is set in `metadata`. An empty value matches an absent field. */
 export function hasMetadata(record: FileMetadata, metadata: FileMetadata): boolean {
   return metadataFields.every((name) => metadata[name] === undefined || (metadata[name] || undefined) === record[name]);
 }

@@ -1,12 +1,17 @@
+/** Validates file names and encodes them for use in URL paths. */
+
 import { DepositoProblem } from "../errors.ts";
 
-/** A file's name in a path: percent-encoded, except slashes. @throws {DepositoProblem} as `checkName` */
+/** Percent-encodes a file name for a URL path, keeping its slashes. @throws {DepositoProblem} see `checkName`. */
 export function encodeName(name: string): string {
   checkName(name);
   return name.split("/").map(encodeURIComponent).join("/");
 }
 
-/** Refuses names that `fetch` would change, as a node does: `a/../b` would arrive as `b`. @throws {DepositoProblem} `invalid-name` */
+/**
+ * Rejects names that `fetch` would alter: `a/../b` would arrive as `b`. Nodes reject the same names.
+ * @throws {DepositoProblem} `invalid-name`
+ */
 export function checkName(name: string): void {
   if (name === "") throw invalidName("the name is empty");
   if (!name.isWellFormed()) throw invalidName("the name has an unpaired surrogate");

@@ -1,6 +1,6 @@
 /**
- * A module of Node, Deno or Bun, loaded at run time so that bundles for browsers have no import of it; undefined in a
- * browser.
+ * Loads a built-in module of Node, Deno or Bun at run time, so that browser bundles contain no import of it. Returns
+ * undefined in a browser.
  */
 export function runtimeModule<T>(name: string): T | undefined {
   const { process } = globalThis as {

@@ -1,19 +1,24 @@
-/** What can be deposited. A function is called for each attempt, so that a broken one can be repeated. */
+/**
+ * Wraps every kind of data that `put` accepts (string, buffer, Blob, stream, function) in one interface,
+ * `OpenedSource`. Also converts between web streams and async iterables.
+ */
+
+/** The data to deposit. A function is called again for each attempt, so a failed upload can be retried. */
 export type Source = string | ArrayBuffer | ArrayBufferView | Blob | Bytes | (() => Bytes | Promise<Bytes>);
 
-/** Bytes in pieces; Node's streams are such an `AsyncIterable`. */
+/** A stream of byte chunks. Node's streams qualify as `AsyncIterable`. */
 export type Bytes = ReadableStream<Uint8Array> | AsyncIterable<Uint8Array>;
 
-/** A source as it is sent. */
+/** A uniform view of a `Source`, used by the upload code. */
 export interface OpenedSource {
-  /** Undefined where it is not known before the end. */
+  /** Undefined if the size is unknown until the source ends. */
   readonly sizeBytes: number | undefined;
-  /** Set when all of it is in memory. */
+  /** Set if the whole source is in memory. */
   readonly bytes: Uint8Array<ArrayBuffer> | undefined;
   readonly blob: Blob | undefined;
-  /** Whether it can be opened more than once. */
+  /** Whether `open` can be called more than once. */
   readonly isRepeatable: boolean;
-  /** From the first byte. */
+  /** Reads the source from its first byte. */
   open(): AsyncIterable<Uint8Array>;
 }
 
@@ -32,8 +37,10 @@ export function openSource(source: Source, sizeBytes: number | undefined): Opene
     };
   if (typeof source === "function")
     return { ...none, sizeBytes, isRepeatable: true, open: () => iterateOpened(source) };
-  if (!isStream(source)) throw new TypeError(`source: ${String(source)} is no text, bytes, Blob, stream or function`);
-  // A stream of Node may fail before it is read, and would end the process then. Its reader still gets the error.
+  if (!isStream(source))
+    throw new TypeError(`source: ${String(source)} is not a string, buffer, Blob, stream or function`);
+  // An unhandled `error` event on a Node stream would crash the process before we read it. The reader still gets the
+  // error.
   if ("on" in source && typeof source.on === "function") source.on("error", () => undefined);
   return { ...none, sizeBytes, isRepeatable: false, open: () => requireBytes(source) };
 }
@@ -51,13 +58,13 @@ function bytesOf(view: ArrayBufferView): Uint8Array<ArrayBuffer> {
   return bytes as Uint8Array<ArrayBuffer>;
 }
 
-/** Text in the place of bytes may have lost some of them already, as a stream that was opened as UTF-8 has. */
+/** Rejects string chunks: a stream that was decoded as UTF-8 may already have lost bytes. */
 async function* requireBytes(source: Bytes): AsyncGenerator<Uint8Array> {
-  if (!isStream(source)) throw new TypeError("source: its function must answer a stream of bytes");
+  if (!isStream(source)) throw new TypeError("source: the function must return a stream of bytes");
   for await (const chunk of iterateChunks(source)) {
     if (!ArrayBuffer.isView(chunk))
       throw new TypeError(
-        `source: its pieces must be bytes, and one is a ${typeof chunk}: open it without an encoding`,
+        `source: expected chunks of bytes, found a ${typeof chunk}; open the stream without an encoding`,
       );
     yield bytesOf(chunk);
   }
@@ -83,7 +90,7 @@ async function* iterateOpened(open: () => Bytes | Promise<Bytes>): AsyncGenerato
   yield* requireBytes(await open());
 }
 
-/** Iterates over a stream, which not every browser can by itself. Leaving early cancels it. */
+/** Iterates over a stream; not every browser supports that natively. Leaving the loop early cancels the stream. */
 export async function* iterateChunks(bytes: Bytes): AsyncGenerator<Uint8Array> {
   if (!(bytes instanceof ReadableStream)) return yield* bytes;
   const reader = bytes.getReader();
@@ -96,11 +103,11 @@ export async function* iterateChunks(bytes: Bytes): AsyncGenerator<Uint8Array> {
       yield value;
     }
   } finally {
-    if (!isDone) await reader.cancel().catch(() => undefined); // its failure has been thrown already
+    if (!isDone) await reader.cancel().catch(() => undefined); // a stream error has already been thrown
   }
 }
 
-/** A stream that is read only as fast as it is taken. */
+/** Wraps `chunks` in a stream with backpressure and no read-ahead. */
 export function toReadableStream(chunks: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> {
   const iterator = chunks[Symbol.asyncIterator]();
   return new ReadableStream<Uint8Array>(

@@ -1,3 +1,8 @@
+/**
+ * Edits, moves and removes many files per request through `POST /v1/changes`. Implements `editMany`, `removeMany` and
+ * the matching calls of `BatchingClient`.
+ */
+
 import { digestHeader, sha256Of } from "../base/sha256.ts";
 import type { ChangeResult, ChangesResponse } from "../batch-wire.ts";
 import { type Connection, readJson } from "../connection/connection.ts";
@@ -7,25 +12,25 @@ import { type FailedFile, isUnknownRoute, orFailed, toFileResult } from "./resul
 import { retryBatch } from "./retry-batch.ts";
 
 export interface EditOptions {
-  /** `etag` of the record: only if the file still has these bytes; or `"v<version>"`: only if nothing has changed. */
+  /** A precondition. The record's `etag` requires unchanged content; `"v<version>"` requires unchanged metadata too. */
   readonly ifMatch?: string | undefined;
-  /** Resolve when every replica is there, or after so many seconds, 60 at most. */
+  /** Wait up to this many seconds (at most 60) for all replicas to exist. */
   readonly waitSeconds?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
 export interface MoveOptions extends EditOptions {
-  /** False: refused where a file of the new name is there. */
+  /** If false, the move fails when a file with the new name exists. */
   readonly overwrite?: boolean | undefined;
 }
 
-/** A file to remove; with `ifMatch` only while it has that entity tag. */
+/** A file to remove. With `ifMatch`, it is removed only if it has that entity tag. */
 export interface FileToRemove {
   readonly name: string;
   readonly ifMatch?: string | undefined;
 }
 
-/** A file to edit: `change` as `edit` takes it. */
+/** A file to edit. `change` is the same as the argument of `edit`. */
 export interface FileToEdit extends FileToRemove {
   readonly change: EditRequest;
 }
@@ -35,13 +40,13 @@ export interface Removal {
   readonly outcome: "removed";
 }
 
-/** A file under its new name. */
+/** The new name and version of a moved file. */
 export type Moved = Pick<FileRecordJson, "name" | "version">;
 
 export type RemovalResult = Removal | FailedFile;
 export type EditResult = FileRecordJson | FailedFile;
 
-/** One of many, as nodes take it. */
+/** One item in the request body. */
 interface ChangeJson extends FileToRemove {
   readonly ifNoneMatch?: string | undefined;
   readonly remove?: true;
@@ -53,7 +58,10 @@ const batchLimits = { maxItems: 1000, maxBytes: 1024 * 1024 };
 const concurrentBatches = 2;
 const fallbackConcurrency = 16;
 
-/** Results in the order of `changes`. @throws {DepositoProblem} what is refused for all */
+/**
+ * Sends `changes` and returns their results in the same order.
+ * @throws {DepositoProblem} if the whole request is refused.
+ */
 export async function changeFiles(
   connection: Connection,
   changes: readonly ChangeJson[],
@@ -61,7 +69,7 @@ export async function changeFiles(
   prefer?: "return=minimal",
 ): Promise<readonly (ChangeResult | FailedFile)[]> {
   return await retryBatch(connection, changes, signal, async (batch, key) => {
-    // A damaged name would change or remove another file.
+    // The body carries a digest, because a name corrupted in transit would change or remove the wrong file.
     const body = JSON.stringify({ changes: batch });
     const headers = {
       prefer,
@@ -77,7 +85,7 @@ export async function changeFiles(
   });
 }
 
-/** The calls for single files, by which it is done with nodes of earlier releases. */
+/** The single-file calls, used as a fallback for older nodes that have no batch route. */
 export interface SingleFileChanges {
   edit(name: string, change: EditRequest, options: EditOptions): Promise<FileRecordJson>;
   remove(name: string, options: Pick<EditOptions, "ifMatch" | "signal">): Promise<void>;
@@ -91,7 +99,7 @@ interface ChangesOptions<File, Result> {
   readonly changeOne: (file: File) => Promise<Result>;
 }
 
-/** Changes of one kind to many files, together as far as the nodes know that. */
+/** Applies one kind of change to many files: in batches, or one by one if the nodes do not support batches. */
 export class BatchChanges<File extends FileToRemove, Result extends object> {
   readonly #options: ChangesOptions<File, Result>;
   #supportsBatch = true;
@@ -109,7 +117,7 @@ export class BatchChanges<File extends FileToRemove, Result extends object> {
     });
   }
 
-  /** Edits whose caller needs no records. */
+  /** Like `edits`, but asks the node not to return full records. */
   static moves(connection: Connection, fallback: SingleFileChanges, signal: AbortSignal | undefined) {
     const edits = BatchChanges.edits(connection, fallback, signal).#options;
     return new BatchChanges<FileToEdit, Moved>({ ...edits, prefer: "return=minimal" });
@@ -127,7 +135,7 @@ export class BatchChanges<File extends FileToRemove, Result extends object> {
     });
   }
 
-  /** Results in the order of `files`. */
+  /** Splits `files` into batches and yields the results in input order. */
   run(files: Many<File>): AsyncGenerator<Result | FailedFile, void, undefined> {
     const bytesOf = (file: File) => 2 * JSON.stringify(this.#options.jsonOf(file)).length;
     const namesOf = (file: File) => {
@@ -138,11 +146,11 @@ export class BatchChanges<File extends FileToRemove, Result extends object> {
     return runBatches(batches, { concurrency: concurrentBatches, namesOf }, (batch) => this.change(batch));
   }
 
-  /** Results in the order of `files`, which are few enough for one request. */
+  /** Changes one batch, which must fit in a single request. Returns the results in input order. */
   async change(files: readonly File[]): Promise<readonly (Result | FailedFile)[]> {
     const { connection, signal, prefer, jsonOf, changeOne } = this.#options;
     try {
-      // What a node answers to a change of this kind.
+      // The cast is safe: a node returns `Result` for this kind of change.
       if (this.#supportsBatch)
         return (await changeFiles(connection, files.map(jsonOf), signal, prefer)) as readonly (Result | FailedFile)[];
     } catch (error) {

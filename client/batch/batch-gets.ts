@@ -1,3 +1,5 @@
+/** Implements `getMany`: downloads many small files per request as a tar archive, and verifies each file's sha256. */
+
 import { sha256Of } from "../base/sha256.ts";
 import type { Connection } from "../connection/connection.ts";
 import type { OpenResponse } from "../connection/response-checks.ts";
@@ -7,13 +9,13 @@ import { TarReader } from "../tar/read.ts";
 import { inBatches, type Many, runBatches } from "./in-batches.ts";
 import { type FailedFile, isUnknownRoute, orFailed } from "./results.ts";
 
-/** As a record has it. */
+/** The name and size of a file to download. A record has both. */
 export interface FileToGet {
   readonly name: string;
   readonly size: number;
 }
 
-/** All bytes of a file, verified. */
+/** The complete, verified content of a file. */
 export interface DownloadedFile {
   readonly name: string;
   readonly bytes: Uint8Array;
@@ -26,7 +28,10 @@ const batchLimits = { maxItems: 1000, maxBytes: 4 * 1024 * 1024 };
 const concurrentBatches = 2;
 const fallbackConcurrency = 8;
 
-/** Retrieves many small files together. One that does not come, or comes damaged, is asked for by itself, which tells why. */
+/**
+ * Downloads small files in batches. A file that is missing from the archive or corrupt is requested again on its own,
+ * which yields the file or a specific error.
+ */
 export async function* getMany(
   connection: Connection,
   files: Many<FileToGet>,
@@ -51,7 +56,7 @@ export async function* getMany(
   });
 }
 
-/** Requests for many files each, as long as the nodes know them. */
+/** Sends batch download requests, and stops doing so once a node turns out not to support them. */
 export class BatchGets {
   readonly #connection: Connection;
   readonly #signal: AbortSignal | undefined;
@@ -62,7 +67,7 @@ export class BatchGets {
     this.#signal = signal;
   }
 
-  /** Those that come together, by their names. @throws {NodesUnreachable} where no node has answered */
+  /** Returns the files that arrived intact, keyed by name. @throws {NodesUnreachable} if no node responded. */
   async getBatch(names: readonly string[]): Promise<ReadonlyMap<string, DownloadedFile>> {
     if (!this.#supportsBatch) return new Map();
     let hasResponded = false;
@@ -93,7 +98,7 @@ function fetchArchive(
     const reader = new TarReader(readChunks(open));
     const files: DownloadedFile[] = [];
     for (let entry = await reader.next(); entry !== undefined; entry = await reader.next()) {
-      if (entry.sizeBytes > batchLimits.maxBytes) continue; // it was small when it was listed
+      if (entry.sizeBytes > batchLimits.maxBytes) continue; // the file has grown since it was listed
       const bytes = await reader.readAll();
       const sha256 = sha256Of(bytes);
       if (entry.records.get(sha256Keyword) === sha256) files.push({ name: entry.name, bytes, sha256 });

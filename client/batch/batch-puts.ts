@@ -1,4 +1,10 @@
+/**
+ * Implements `putMany`. It skips content that the cluster already has, packs the other small files into tar archives,
+ * and uploads large files one by one.
+ */
+
 import { type FileMetadata, metadataHeaders, pickMetadata } from "../base/file-metadata.ts";
+import { renamedOption } from "../base/renamed-option.ts";
 import type { ArchiveEnd, DepositedLine } from "../batch-wire.ts";
 import type { Connection } from "../connection/connection.ts";
 import { DigestMismatch, unexpectedResponse } from "../errors.ts";
@@ -11,29 +17,34 @@ import { type BatchResponse, retryBatch } from "./retry-batch.ts";
 import { buildArchive, type FileToPut, readSmall, type SmallFile } from "./upload-archive.ts";
 
 export interface PutManyOptions extends FileMetadata, Pick<PutOptions, "ifNoneMatch" | "signal"> {
-  /** Whether a node is asked first which files it has: as long as it had some. Default: true. */
+  /**
+   * Whether to check by digest which files the cluster already has, and skip uploading those. Checking stops after a
+   * batch with no match. Default: true.
+   */
+  readonly checkExisting?: boolean | undefined;
+  /** @deprecated Use `checkExisting`. */
   readonly isAskedFirst?: boolean | undefined;
 }
 
-/** What a deposit of the file answers, or why it failed. */
+/** The result of one file's deposit, or the error. */
 export type PutResult = DepositAnswerJson | FailedFile;
 
 const batchLimits = { maxItems: 1000, maxBytes: 4 * 1024 * 1024 };
 const concurrentBatches = 2;
 
-/** A large file, or one that could not be read, stands for itself. */
+/** A file that is handled outside the archive, because it is large or could not be read. */
 interface UnbatchedFile {
   readonly name: string;
   readonly alone: () => Promise<PutResult>;
 }
 
-/** Deposits many files: small ones together, and only those that the cluster does not have already. */
+/** Deposits many files in batches. */
 export class BatchPuts {
   readonly #connection: Connection;
   readonly #options: PutManyOptions;
   readonly #putOne: (file: FileToPut) => Promise<DepositAnswerJson>;
   #checksExisting: boolean;
-  /** All nodes that were asked know requests for many files. */
+  /** False once a node turns out not to support batch requests. */
   #supportsBatch = true;
 
   constructor(
@@ -43,11 +54,11 @@ export class BatchPuts {
   ) {
     this.#connection = connection;
     this.#options = options;
-    this.#checksExisting = options.isAskedFirst ?? true;
+    this.#checksExisting = renamedOption(options, "checkExisting", "isAskedFirst") ?? true;
     this.#putOne = putOne;
   }
 
-  /** In the order of `files`. */
+  /** Splits `files` into batches and yields the results in input order. */
   run(files: Many<FileToPut>): AsyncGenerator<PutResult, void, undefined> {
     const bytesOf = (file: SmallFile | UnbatchedFile) =>
       "alone" in file ? batchLimits.maxBytes / 8 : file.bytes.length;
@@ -75,7 +86,7 @@ export class BatchPuts {
     return files.flatMap((file) => ("alone" in file ? others : results).next().value ?? []);
   }
 
-  /** In the order of `files`. */
+  /** Deposits one batch of small files and returns the results in input order. */
   async putBatch(files: readonly SmallFile[]): Promise<readonly PutResult[]> {
     const { signal } = this.#options;
     const results = new Map<SmallFile, PutResult>();
@@ -97,13 +108,16 @@ export class BatchPuts {
     return orFailed(file.name, signal, () => this.#putOne(this.#withCommon(file)));
   }
 
-  /** What the file leaves out, or undefined, is as it is said for all. */
+  /** Fills in the options that the file does not set from the options for all files. */
   #withCommon(file: FileToPut): FileToPut {
     const { ifNoneMatch = this.#options.ifNoneMatch } = file;
     return { ...this.#options, ...file, ...pickMetadata(this.#options), ...pickMetadata(file), ifNoneMatch };
   }
 
-  /** Adds to `results` as it goes: what the first request has deposited stays so where the second one fails. */
+  /**
+   * Fills `results` step by step, so that files deposited by digest keep their result even if the upload of the others
+   * fails.
+   */
   async #putSmall(files: readonly SmallFile[], results: Map<SmallFile, PutResult>): Promise<void> {
     if (this.#checksExisting)
       for (const [file, result] of await this.#depositByDigest(files)) results.set(file, result);
@@ -115,7 +129,7 @@ export class BatchPuts {
       if (sent[index] !== undefined) results.set(file, verifyResult(file, sent[index]));
   }
 
-  /** What comes of the files whose bytes the cluster has. */
+  /** Deposits the files whose content the cluster already has, and returns their results. */
   async #depositByDigest(files: readonly SmallFile[]): Promise<readonly (readonly [SmallFile, PutResult])[]> {
     const changes = files.map(({ name, file, bytes, sha256 }) => {
       const { ifMatch, ifNoneMatch, ...metadata } = this.#withCommon(file);
@@ -144,22 +158,24 @@ export class BatchPuts {
       const parsed = lines.map((line) => JSON.parse(line) as DepositedLine | ArchiveEnd);
       const end = parsed.pop();
       if (end === undefined || !("files" in end) || end.files !== parsed.length)
-        throw unexpectedResponse(response, endpoint, "and not what came of each file");
+        throw unexpectedResponse(response, endpoint, "without a result for each file");
       return { endpoint, results: parsed.map((line) => toFileResult(line as DepositedLine, endpoint)) };
     });
   }
 }
 
-/** Nodes of earlier releases ignore the digests in an archive, so their answer is compared too. */
+/** Compares the returned name and digest with what was sent, because older nodes ignore the digests in an archive. */
 function verifyResult({ name, sha256 }: SmallFile, result: PutResult): PutResult {
   if ("error" in result) return { name, error: result.error };
   if (result.name === name && result.sha256 === sha256) return result;
   const error =
     result.name === name
-      ? new DigestMismatch(`${name} was damaged on its way to the node; deposit it again`, {
+      ? new DigestMismatch(`${name} was corrupted on its way to the node; deposit it again`, {
           expected: sha256,
           actual: result.sha256,
         })
-      : new Error(`the name ${name} was damaged on its way to the node, which stored ${result.name}; deposit it again`);
+      : new Error(
+          `the name ${name} was corrupted on its way to the node, which stored ${result.name}; deposit it again`,
+        );
   return { name, error };
 }

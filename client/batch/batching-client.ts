@@ -1,6 +1,11 @@
+/**
+ * The object that `DepositoClient.batch()` returns. It offers the single-file calls, and merges concurrent calls into
+ * batch requests.
+ */
+
 import type { Source } from "../base/source.ts";
 import type { Connection } from "../connection/connection.ts";
-import type { PutOptions } from "../upload/deposit.ts";
+import { type PutOptions, resumeOptionsOf } from "../upload/deposit.ts";
 import type { DepositAnswerJson, EditRequest, FileRecordJson } from "../wire.ts";
 import {
   BatchChanges,
@@ -24,10 +29,10 @@ interface SingleFileClient {
 }
 
 /**
- * The calls for single files, for programs that make many at the same time: of small files, those that come while a request is under
- * way share the next one. Each is answered or refused by itself, as always.
+ * Single-file calls for programs that make many of them concurrently. Calls that are made while a request is in flight
+ * share the next request; large files are uploaded separately. Each call still succeeds or fails on its own.
  */
-export class Together implements SingleFileClient {
+export class BatchingClient implements SingleFileClient {
   /** @internal */
   readonly putByDigest: DepositByDigest;
   readonly #fallback: SingleFileClient;
@@ -43,7 +48,7 @@ export class Together implements SingleFileClient {
     this.putByDigest = createDigestDepositor(connection, signal);
     const putOne = ({ name, source, ...fileOptions }: FileToPut) =>
       fallback.put(name, source, { ...fileOptions, signal });
-    const puts = new BatchPuts(connection, { signal, isAskedFirst: false }, putOne);
+    const puts = new BatchPuts(connection, { signal, checkExisting: false }, putOne);
     this.#puts = new CallBatcher(
       (files) => puts.putBatch(files),
       ({ bytes }) => bytes.length,
@@ -67,8 +72,9 @@ export class Together implements SingleFileClient {
   }
 
   async put(name: string, source: Source, options: PutOptions = {}): Promise<DepositAnswerJson> {
-    const { size, onProgress, waitSeconds, inParts, paused } = options;
-    const isPlain = waitSeconds === undefined && inParts !== true && paused === undefined;
+    const { size, onProgress, waitSeconds, paused } = options;
+    const { resumable } = resumeOptionsOf(options);
+    const isPlain = waitSeconds === undefined && resumable !== true && paused === undefined;
     const small = isPlain ? await readSmall({ ...options, name, source, size }) : undefined;
     if (small === undefined) return await this.#fallback.put(name, source, options);
     const result = await this.#puts.submit(small, options.signal);
@@ -77,8 +83,8 @@ export class Together implements SingleFileClient {
   }
 
   /**
-   * All bytes of a small file, verified. Undefined for a large one, and where it does not come with others: `get` retrieves it, or
-   * tells why.
+   * Returns the verified content of a small file. Returns undefined if the file is large or was not in the batch
+   * response; `get` then yields the file or a specific error.
    * @internal
    */
   async getSmall(file: FileToGet): Promise<DownloadedFile | undefined> {

@@ -1,3 +1,8 @@
+/**
+ * A queue that coalesces concurrent single-file calls into batch requests. `BatchingClient` has one for each kind of
+ * call.
+ */
+
 import { orAborted } from "../base/abortable.ts";
 import type { FailedFile } from "./results.ts";
 
@@ -12,7 +17,7 @@ const maxBatchSize = 1000;
 const maxBatchBytes = 2 * 1024 * 1024;
 const maxInFlight = 2;
 
-/** Calls for single files that travel together: those that come while requests are under way share the next. */
+/** Calls that arrive while requests are in flight are queued and share the next request. */
 export class CallBatcher<Call extends { readonly name: string }, Result extends object> {
   readonly #send: (calls: readonly Call[]) => Promise<readonly (Result | FailedFile)[]>;
   readonly #bytesOf: (call: Call) => number;
@@ -20,7 +25,7 @@ export class CallBatcher<Call extends { readonly name: string }, Result extends 
   #inFlight = 0;
   #isScheduled = false;
 
-  /** `send`: one result for each call, in their order. */
+  /** `send` must return one result for each call, in the same order. */
   constructor(
     send: (calls: readonly Call[]) => Promise<readonly (Result | FailedFile)[]>,
     bytesOf: (call: Call) => number = () => 0,
@@ -29,7 +34,10 @@ export class CallBatcher<Call extends { readonly name: string }, Result extends 
     this.#bytesOf = bytesOf;
   }
 
-  /** A call that is aborted while it waits is not sent. @throws what the call alone would throw */
+  /**
+   * Queues a call. A call that is aborted while queued is not sent.
+   * @throws the error that the single-file call would throw.
+   */
   submit(call: Call, signal?: AbortSignal): Promise<Result> {
     const result = new Promise<Result>((resolve, reject) => {
       this.#queue.push({ call, signal, resolve, reject });
@@ -38,7 +46,7 @@ export class CallBatcher<Call extends { readonly name: string }, Result extends 
     return orAborted(result, signal);
   }
 
-  /** Calls that are made in the same turn wait for each other. */
+  /** Defers sending by a tick, so that calls made in the same tick share a request. */
   #schedule(): void {
     if (this.#isScheduled || this.#inFlight >= maxInFlight || this.#queue.length === 0) return;
     this.#isScheduled = true;
@@ -53,7 +61,10 @@ export class CallBatcher<Call extends { readonly name: string }, Result extends 
     });
   }
 
-  /** How many of those that wait make a request. It has no name twice, by which a node knows what it has done when a part is sent again. */
+  /**
+   * Returns how many queued calls go into the next request. A name may occur only once in a request, because a node
+   * uses the name to recognize finished work when part of the request is retried.
+   */
   #nextBatchSize(): number {
     let bytes = 0;
     const names = new Set<string>();
@@ -72,7 +83,7 @@ export class CallBatcher<Call extends { readonly name: string }, Result extends 
       for (const [index, { resolve, reject }] of batch.entries()) {
         const result = results[index];
         if (result !== undefined && !("error" in result)) resolve(result);
-        else reject(result?.error ?? new Error("a node did not say what came of a file"));
+        else reject(result?.error ?? new Error("the node returned no result for this file"));
       }
     } catch (error) {
       for (const { reject } of batch) reject(error);

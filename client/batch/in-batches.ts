@@ -1,15 +1,20 @@
-/** Items as they come. */
+/** Splits a stream of items into batches, and runs the batches concurrently while keeping the results in order. */
+
+/** A synchronous or asynchronous sequence of items. */
 export type Many<T> = Iterable<T> | AsyncIterable<T>;
 
 interface BatchLimits<T> {
   readonly maxItems: number;
   readonly maxBytes: number;
   readonly bytesOf: (item: T) => number;
-  /** The files that an item changes. */
+  /** Returns the names of the files that an item changes. */
   readonly namesOf?: (item: T) => readonly string[];
 }
 
-/** Gathers items until a group has so many, or so many bytes, or the next would change one of its files again. */
+/**
+ * Groups items into batches. A batch ends at `maxItems`, at `maxBytes`, or before an item that changes a file which the
+ * batch already changes.
+ */
 export async function* inBatches<T>(
   items: Many<T>,
   { maxItems, maxBytes, bytesOf, namesOf }: BatchLimits<T>,
@@ -35,8 +40,8 @@ export async function* inBatches<T>(
 }
 
 /**
- * The results of all groups in their order; so many groups are under way at a time, but none beside one that changes the same file.
- * Once the caller stops, no further one is begun.
+ * Runs up to `concurrency` batches at a time and yields their results in order. Batches that change the same file never
+ * overlap. No new batch starts after the caller stops iterating.
  */
 export async function* runBatches<T, R>(
   batches: AsyncIterable<readonly T[]>,
@@ -49,7 +54,7 @@ export async function* runBatches<T, R>(
     const touchedNames = namesOf === undefined ? [] : batch.flatMap(namesOf);
     while (inFlight.some(({ names }) => touchedNames.some((name) => names.has(name)))) yield* await first();
     const results = action(batch);
-    results.catch(() => undefined); // its turn comes
+    results.catch(() => undefined); // awaited later, in order
     inFlight.push({ names: new Set(touchedNames), results });
     if (inFlight.length >= concurrency) yield* await first();
   }

@@ -1,14 +1,16 @@
+/** Per-file results of batch calls, where a file that fails yields an error value instead of failing the whole call. */
+
 import type { RefusedFile } from "../batch-wire.ts";
 import { DepositoProblem } from "../errors.ts";
 
-/** A file of many that could not be done; the others are not concerned. */
+/** A file that failed in a batch call. The other files are not affected. */
 export interface FailedFile {
   readonly name: string;
-  /** As the call for this file alone would have thrown it. */
+  /** The error that the single-file call would have thrown. */
   readonly error: Error;
 }
 
-/** A file's part of an answer. */
+/** Converts one item of a batch response to a result, or to a `FailedFile` if the node refused it. */
 export function toFileResult<Result extends object>(part: Result | RefusedFile, endpoint: string): Result | FailedFile {
   if (!isRefused(part)) return part;
   const { type, status, title, detail, instance: requestId } = part.problem;
@@ -22,12 +24,12 @@ function isRefused(part: object): part is RefusedFile {
   return "outcome" in part && part.outcome === "refused";
 }
 
-/** Nodes of earlier releases do not know requests for many files. */
+/** Whether the node lacks the requested route. Older nodes have no batch routes. */
 export function isUnknownRoute(error: unknown): error is DepositoProblem {
   return error instanceof DepositoProblem && error.slug === "no-such-route";
 }
 
-/** What `action` comes to, or why it failed. @throws the signal's reason */
+/** Returns the result of `action`, or a `FailedFile` with its error. @throws the signal's reason. */
 export async function orFailed<T>(
   name: string,
   signal: AbortSignal | undefined,

@@ -1,18 +1,20 @@
+/** Retries the files of a batch request that failed with a transient error, and keeps the results of the others. */
+
 import { isTransient } from "../connection/classify-error.ts";
 import type { Connection } from "../connection/connection.ts";
 import { newIdempotencyKey } from "../connection/idempotency-key.ts";
 import { DepositoProblem } from "../errors.ts";
 import { type FailedFile, isUnknownRoute } from "./results.ts";
 
-/** What a node answered for the first files of those that it was asked for: for all, unless it could not go on. */
+/** A node's results for a batch, in request order. If the node had to stop early, the last files have no result. */
 export interface BatchResponse<Result> {
   readonly endpoint: string;
   readonly results: readonly (Result | FailedFile)[];
 }
 
 /**
- * Asks for many files until each is done or refused for good. Those whose refusal may pass are asked for again, with the same key:
- * so each counts once.
+ * Sends `files` until each has succeeded or failed permanently. Every retry uses the same idempotency key, so no change
+ * is applied twice.
  */
 export async function retryBatch<File extends { readonly name: string }, Result extends object>(
   connection: Connection,
@@ -33,7 +35,8 @@ export async function retryBatch<File extends { readonly name: string }, Result 
     } catch (error) {
       signal?.throwIfAborted();
       if (results.size === 0) throw error;
-      // Those that are decided stay so. A node of an earlier release is passed over, since only this request knows the key.
+      // Keep the results so far. Skip an older node rather than fall back to single-file calls, which would not carry
+      // this idempotency key.
       if (!isUnknownRoute(error)) {
         for (const file of pending) results.set(file, { name: file.name, error: error as Error });
         break;
@@ -47,18 +50,18 @@ export async function retryBatch<File extends { readonly name: string }, Result 
       await connection.failOver({ endpoint, error: failed.error, idleMs: 0 }, retryPolicy, { signal });
     } catch {
       signal?.throwIfAborted();
-      break; // each has its own refusal already
+      break; // out of retries; each pending file already has its error
     }
   }
   return files.map((file) => results.get(file) ?? { name: file.name, error: notAttemptedError });
 }
 
-/** For files behind the one at which a node could not go on. */
+/** The error for files that the node did not attempt, because it stopped at an earlier file. */
 const notAttemptedError = new DepositoProblem({
   slug: "no-quorum",
   status: 503,
-  title: "The node could not go on",
-  detail: "files before this one could not be deposited",
+  title: "The node stopped before this file",
+  detail: "an earlier file in the batch could not be deposited; retry this file",
 });
 
 function isRetryable(result: object | undefined): boolean {

@@ -1,3 +1,8 @@
+/**
+ * Reads small files into memory and packs them into the tar archive that `putMany` uploads. Each file's metadata,
+ * preconditions and sha256 go into pax records.
+ */
+
 import { type FileMetadata, metadataFields, metadataHeaderNames } from "../base/file-metadata.ts";
 import { checkName } from "../base/names.ts";
 import { parseSha256, sha256Of } from "../base/sha256.ts";
@@ -7,32 +12,35 @@ import { paddingOf, type TarHeader } from "../tar/format.ts";
 import { TarHead, tarEnd } from "../tar/write.ts";
 import type { PutOptions } from "../upload/deposit.ts";
 
-/** A file to deposit among others; what it does not say is said for all. */
+/** One file for `putMany`. Options that it does not set are taken from the options of the call. */
 export interface FileToPut extends FileMetadata, Pick<PutOptions, "ifMatch" | "ifNoneMatch" | "sha256"> {
   readonly name: string;
   readonly source: Source;
-  /** The size of a stream or a function, if known: small ones travel together. */
+  /** The size of a stream or a function, if known. A function with a small size can be batched. */
   readonly size?: number | undefined;
 }
 
-/** One that is in memory. */
+/** A small file that has been read into memory. */
 export interface SmallFile {
   readonly name: string;
   readonly file: FileToPut;
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** Of `bytes`, in hex. */
+  /** The digest of `bytes`, in hex. */
   readonly sha256: string;
 }
 
-/** Of larger files the bytes cost more than the request. */
+/** The largest file that is batched. Above this size, the transfer costs more than the request overhead. */
 export const smallBytes = 64 * 1024;
 
-/** Undefined: the file goes by itself. @throws {DepositoProblem} `invalid-name`; what its source throws */
+/**
+ * Reads a file into memory, or returns undefined if it must be uploaded on its own.
+ * @throws {DepositoProblem} `invalid-name`; also any error of the source.
+ */
 export async function readSmall(file: FileToPut): Promise<SmallFile | undefined> {
   checkName(file.name);
   const opened = openSource(file.source, file.size);
   const { sizeBytes = smallBytes + 1, isRepeatable } = opened;
-  // In an archive these would be other names, or folders.
+  // In an archive, a leading slash would change the name, and a trailing slash would mark a folder.
   if (/^\/|\/$/.test(file.name) || sizeBytes > smallBytes || !isRepeatable) return undefined;
   const bytes = opened.bytes ?? (await readAll(opened.open(), sizeBytes));
   return { name: file.name, file, bytes, sha256: parseSha256(file.sha256) ?? sha256Of(bytes) };
@@ -46,10 +54,10 @@ async function readAll(chunks: AsyncIterable<Uint8Array>, sizeBytes: number): Pr
     count += chunk.length;
   }
   if (count === sizeBytes) return bytes;
-  throw new RangeError(`size: ${sizeBytes} bytes were announced, and the source has ${count}`);
+  throw new RangeError(`size: expected ${sizeBytes} bytes, but the source has ${count}`);
 }
 
-/** The archive that deposits the files, with what each says of itself or `common` of all. */
+/** Builds the archive. `common` supplies the metadata that a file does not set itself. */
 export function buildArchive(files: readonly SmallFile[], common: FileMetadata): Uint8Array<ArrayBuffer> {
   const entries = files.map(({ name, file, bytes, sha256 }) => {
     const records = recordsOf(file, common).set(sha256Keyword, sha256);
@@ -67,7 +75,10 @@ export function buildArchive(files: readonly SmallFile[], common: FileMetadata):
   return archive;
 }
 
-/** The entry itself says when a file was changed, from 1970 on, and its permissions; one without a mode says neither. */
+/**
+ * Moves the modification time and the mode from `records` to the tar header, if both are set and the time is not before
+ * 1970. Mode 0 in the header means that the header has neither.
+ */
 function extractFsAttributes(records: Map<string, string>): Pick<TarHeader, "modifiedMs" | "mode"> {
   const [time, permissions] = [
     `${recordPrefix}${metadataHeaderNames.sourceModifiedAt}`,

@@ -1,6 +1,7 @@
+/** Reads a response body chunk by chunk, with an idle timeout. Downloads and the event stream use it. */
+
 import type { IdleTimer } from "./idle-timer.ts";
 
-/** Reads the body of an answer in pieces, and gives up when nothing arrives for too long. */
 export class BodyReader {
   readonly #reader: ReadableStreamDefaultReader<Uint8Array<ArrayBuffer>> | undefined;
   readonly #startIdleTimer: () => IdleTimer;
@@ -16,12 +17,12 @@ export class BodyReader {
   }
 
   /**
-   * Undefined at the end of the body. Time that the caller takes between two calls does not count.
-   * @throws when the connection breaks or falls silent; the signal's reason.
+   * Returns the next chunk, or undefined at the end. Time between two calls does not count towards the idle timeout.
+   * @throws if the connection breaks or times out; the signal's reason.
    */
   async next(): Promise<Uint8Array<ArrayBuffer> | undefined> {
     const idleTimer = this.#startIdleTimer();
-    idleTimer.signal.addEventListener("abort", () => this.cancel()); // ends the read below
+    idleTimer.signal.addEventListener("abort", () => this.cancel()); // unblocks the read below
     try {
       const chunk = await this.#reader?.read();
       this.#signal?.throwIfAborted();
@@ -32,9 +33,9 @@ export class BodyReader {
     }
   }
 
-  /** Releases the connection; a read under way ends. */
+  /** Releases the connection and ends any pending read. */
   cancel(): void {
     this.#signal?.removeEventListener("abort", this.#abort);
-    this.#reader?.cancel().catch(() => undefined); // broken already: as good as cancelled
+    this.#reader?.cancel().catch(() => undefined); // a broken stream needs no cancelling
   }
 }

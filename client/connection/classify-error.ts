@@ -1,6 +1,11 @@
+/**
+ * Classifies request errors for the retry logic: is the error transient or permanent, and may the request have taken
+ * effect?
+ */
+
 import { DepositoProblem, isUnexpected } from "../errors.ts";
 
-/** Codes of Node and its `fetch` for connections that were never made; browsers have none. */
+/** Node's error codes for a connection that was never established. Browsers report no codes. */
 const unsentCodes = new Set([
   "ECONNREFUSED",
   "EHOSTUNREACH",
@@ -10,11 +15,11 @@ const unsentCodes = new Set([
   "UND_ERR_CONNECT_TIMEOUT",
 ]);
 
-/** Codes of Node for a server that cannot prove its name, or speaks no TLS: asking again changes nothing. */
+/** Node's error codes for a server whose certificate is invalid or that does not speak TLS. Retrying does not help. */
 const tlsErrorCodes =
   /^(CERT_|ERR_TLS_CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|ERR_SSL_(WRONG_VERSION|PACKET_LENGTH))/;
 
-/** A request that got no answer, or a broken one. */
+/** A request got no response, or an incomplete one. */
 class NetworkError extends Error {
   readonly isUnsent: boolean;
 
@@ -24,12 +29,12 @@ class NetworkError extends Error {
   }
 }
 
-/** The cause of "fetch failed", or why the request was given up. */
+/** Wraps a transport failure in an error that names the underlying cause of "fetch failed", or the abort reason. */
 export function networkError(thrown: unknown, signal?: AbortSignal): Error {
   const error = signal?.aborted === true ? (signal.reason as unknown) : thrown;
   const { cause } = error instanceof Error ? error : { cause: undefined };
   const { code, message, syscall } = { ...readError(error), ...readError(cause) };
-  // A connection that was made ends with some of the same codes when the network goes away.
+  // An established connection can fail with some of the same codes when the network goes down.
   const wasConnected = syscall === "read" || syscall === "write";
   return new NetworkError(
     code ?? message ?? String(error),
@@ -45,24 +50,24 @@ function readError(error: unknown): { readonly code?: string; readonly message?:
   return error.message === "" ? fields : { ...fields, message: error.message };
 }
 
-/** Whether the requested change may have happened in spite of this error. */
+/** Whether the requested change may have been applied despite this error. */
 export function isOutcomeUnknown(error: Error): boolean {
   if (isUnexpected(error)) return true;
   if (error instanceof DepositoProblem) return error.status >= 500 && error.slug !== "not-enough-nodes";
   return !(error instanceof NetworkError && error.isUnsent);
 }
 
-/** Whether it is about a server that did not prove to be the one that was meant. */
+/** Whether the server failed to prove its identity by TLS. */
 export function isTlsError(error: Error): boolean {
   return error instanceof NetworkError && tlsErrorCodes.test(error.message);
 }
 
-/** Whether every node, now and later, would answer the same request in the same way. */
+/** Whether a retry would fail in the same way, on any node and at any time. */
 export function isPermanent(error: Error): error is DepositoProblem {
   return error instanceof DepositoProblem && !isUnexpected(error) && !isTransient(error);
 }
 
-/** Whether the same server may answer otherwise later. */
+/** Whether a later retry on the same server may succeed. */
 export function isTransient({ retryAfterSeconds, status }: DepositoProblem): boolean {
   return retryAfterSeconds !== undefined || [408, 500, 502, 503, 504].includes(status);
 }

@@ -1,3 +1,8 @@
+/**
+ * The library's HTTP layer, through which every call goes. It adds credentials and idempotency keys, detects
+ * unresponsive nodes, and retries with failover to the next endpoint.
+ */
+
 import { orAborted, sleep } from "../base/abortable.ts";
 import { DepositoProblem, readProblem, unexpectedResponse } from "../errors.ts";
 import { fetchTransport } from "../transport/fetch.ts";
@@ -10,69 +15,78 @@ import { Endpoints } from "./endpoints.ts";
 import { newIdempotencyKey } from "./idempotency-key.ts";
 import { IdleTimer } from "./idle-timer.ts";
 import { account, hasNodeHeaders, hasShape, type OpenResponse, type Shape } from "./response-checks.ts";
-import { type FailedAttempt, type RetryOptions, RetryPolicy } from "./retry-policy.ts";
+import {
+  type AttemptFailure,
+  type RetryOptions,
+  RetryPolicy,
+  type RetrySettings,
+  retrySettingsOf,
+} from "./retry-policy.ts";
 
-/** The nodes, and how to talk to them. */
+/** Which nodes to connect to, and how. */
 export interface ConnectionOptions {
-  /** The URLs of one or more nodes. The first is used as long as it answers, then the next. */
+  /** The URLs of one or more nodes. The library uses the first until it fails, then the next. */
   readonly endpoints: readonly string[];
-  /** Replaces the runtime's own `fetch`. */
+  /** Replaces the runtime's `fetch`. */
   readonly fetch?: typeof globalThis.fetch | undefined;
   readonly retry?: RetryOptions | undefined;
 }
 
-/** Options of every call that can be aborted: it then throws the signal's reason. */
+/** Options of a call that can be aborted. An aborted call throws the signal's reason. */
 export interface Abortable {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A request for any node, and how it may be repeated. */
+/** A request that any node can serve, with its retry settings. */
 export interface RequestOptions {
   readonly method: string;
   readonly path: string;
-  /** Fields without a value are left out. */
+  /** Headers whose value is undefined are omitted. */
   readonly headers?: Readonly<Record<string, string | number | undefined>>;
   readonly json?: unknown;
   /**
-   * Instead of `json`: opened for each attempt before a node is asked; it must call `onActivity` with every piece that
-   * leaves.
+   * An alternative to `json`. Called before each attempt to open the body, which must call `onActivity` for every chunk
+   * sent.
    */
   readonly body?: (onActivity: OnActivity) => Promise<OutgoingRequest["body"]>;
-  /** Whether it changes something; then it gets a key, so that it counts once after a lost response. */
+  /**
+   * Whether the request changes state. If so, it gets an idempotency key, which makes a retry after a lost response
+   * safe.
+   */
   readonly isChange?: boolean;
-  /** How long the node may wait for missing replicas before it answers. */
+  /** How long the node may wait for missing replicas before it responds. */
   readonly waitSeconds?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** A shorter time limit for retries than usual. */
+  /** Shortens the retry timeout for this request. */
   readonly limitMs?: number;
-  /** Whether to repeat it after a failure, by whether the failed attempt may have had an effect; true if left out. */
+  /** Decides whether to retry, given whether a failed attempt may have taken effect. Default: always retry. */
   readonly mayRetry?: (mayHaveHappened: boolean) => boolean;
 }
 
-const defaultIdleTimeoutMs = 30_000;
-/** Shorter answers arrive in one piece. */
+/** Responses below this size are read in one call, without resetting the idle timer. */
 const largeBytes = 64 * 1024;
-/** A node that is up answers a probe within this time. */
+/** A healthy node responds to a probe within this time. */
 const probeTimeoutMs = 1000;
 
-/** Sends requests to one node after the other until one answers, or the time limit is reached. */
+/** Sends each request to one node after another until a node responds or the retry timeout expires. */
 export class Connection {
   readonly #endpoints: Endpoints;
   readonly #authorization: string | undefined;
   readonly #transport: Transport;
-  readonly #retry: RetryOptions;
-  /** Probes under way, by endpoint. */
+  readonly #retry: RetrySettings;
+  /** Probes in flight, by endpoint. */
   readonly #probes = new Map<string, Promise<boolean>>();
 
   constructor(options: ConnectionOptions, authorization?: string) {
     this.#endpoints = new Endpoints(options.endpoints);
     this.#authorization = authorization;
     this.#transport = options.fetch === undefined ? platformTransport() : fetchTransport(options.fetch);
-    this.#retry = options.retry ?? {};
+    this.#retry = retrySettingsOf(options.retry ?? {});
   }
 
   /**
-   * Returns the result of `read` for the answer; an answer that breaks off while it is read counts as none.
+   * Sends a request, with retries, and returns what `read` makes of the response. A response that breaks off during
+   * `read` counts as a failed attempt.
    * @throws {DepositoProblem} a refusal; {NodesUnreachable}; the signal's reason.
    */
   async request<T>(request: RequestOptions, read: (open: OpenResponse) => Promise<T>): Promise<T> {
@@ -80,7 +94,8 @@ export class Connection {
     let mayHaveHappened = false;
     let key: string | undefined;
     for (;;) {
-      // A request that certainly had no effect gets a new key, because under the former one it may count as refused.
+      // Use a new key if no attempt can have taken effect, because the cluster may have stored a refusal under the old
+      // key.
       if (request.isChange === true && !mayHaveHappened) key = newIdempotencyKey();
       const attempt = await this.attempt({ ...request, headers: { "idempotency-key": key, ...request.headers } }, read);
       if ("value" in attempt) return attempt.value;
@@ -92,21 +107,21 @@ export class Connection {
   }
 
   /**
-   * Asks one node once, the present one if left out.
-   * @throws the signal's reason; an error for a request that cannot be sent at all.
+   * Makes a single attempt on `node`, or on the current endpoint by default.
+   * @throws the signal's reason; an error if the request cannot be sent at all.
    */
   async attempt<T>(
     request: RequestOptions,
     read: (open: OpenResponse) => Promise<T>,
     node?: string,
-  ): Promise<{ readonly value: T } | FailedAttempt> {
+  ): Promise<{ readonly value: T } | AttemptFailure> {
     const headers = this.#headersOf(request);
     const watch: { idleTimer?: IdleTimer } = {};
     const onActivity = (graceMs?: number) => watch.idleTimer?.reset(graceMs);
     const opened = request.json === undefined ? request.body?.(onActivity) : JSON.stringify(request.json);
     const body = opened instanceof Promise ? await orAborted(opened, request.signal) : opened;
     const endpoint = node ?? this.#endpoints.current;
-    // A request that cannot be repeated does not leave its node early.
+    // A request that cannot be retried waits for the full idle timeout instead of failing over early.
     const maySwitch = () => request.mayRetry?.(true) ?? true;
     const idleTimer = this.startIdleTimer(endpoint, {
       caller: request.signal,
@@ -124,7 +139,7 @@ export class Connection {
       if (!response.ok && response.status !== 304) throw await readProblem(response, endpoint);
       return { value: await read({ response, endpoint, onActivity }) };
     } catch (thrown) {
-      if (response?.bodyUsed === false) response.body?.cancel().catch(() => undefined); // broken already: as good as cancelled
+      if (response?.bodyUsed === false) response.body?.cancel().catch(() => undefined); // a broken stream needs no cancelling
       request.signal?.throwIfAborted();
       const { idleMs } = idleTimer;
       if (thrown instanceof DepositoProblem) return { endpoint, error: thrown, idleMs };
@@ -136,7 +151,9 @@ export class Connection {
     }
   }
 
-  /** Watches for silence of the node during a transfer. If there are other nodes, it is also probed. */
+  /**
+   * Starts the idle timer for a transfer. If there is another node to fail over to, the timer also probes an idle node.
+   */
   startIdleTimer(
     endpoint: string,
     options: {
@@ -150,7 +167,7 @@ export class Connection {
     return new IdleTimer({ limitMs: this.idleTimeoutMs + extraMs, caller, isAlive });
   }
 
-  /** Whether a node answers at all; one that does not is avoided for a while. */
+  /** Checks whether a node responds at all. An unresponsive node is avoided for a while. */
   #probe(endpoint: string): Promise<boolean> {
     const inFlight = this.#probes.get(endpoint);
     if (inFlight !== undefined) return inFlight;
@@ -159,7 +176,7 @@ export class Connection {
     const probe = this.#transport(outgoing)
       .then(
         (response) => {
-          response.body?.cancel().catch(() => undefined); // broken already: as good as cancelled
+          response.body?.cancel().catch(() => undefined); // a broken stream needs no cancelling
           return true;
         },
         () => {
@@ -172,24 +189,28 @@ export class Connection {
     return probe;
   }
 
-  /** For answers that are JSON, with at least the members of `shape`. */
+  /** Sends a request whose response is JSON with at least the members of `shape`. */
   requestJson<T>(request: RequestOptions, shape: Shape<T>): Promise<T> {
     return this.request(request, (open) => readJson(open, shape));
   }
 
-  /** For answers without a body. */
+  /** Sends a request whose response has no body. */
   requestNoContent(request: RequestOptions): Promise<void> {
     return this.request(request, async ({ response, endpoint }) => {
-      if (response.status !== 204) throw unexpectedResponse(response, endpoint, "and no confirmation");
+      if (response.status !== 204) throw unexpectedResponse(response, endpoint, "instead of 204");
       if (hasNodeHeaders(response)) return;
-      // Proxies may change its header fields. Only a node knows the client.
+      // A proxy may have changed the headers. Confirm that this is a node by fetching the account, which only a node
+      // knows.
       const accountRequest = { method: "GET", path: "/v1/clients/me", signal: request.signal };
       const known = await this.attempt(accountRequest, (open) => readJson(open, account), endpoint);
       if ("error" in known) throw known.error;
     });
   }
 
-  /** For long answers, once `check` has let them pass; the caller reads the body to the end or cancels it. */
+  /**
+   * Sends a request with a streamed response, and returns the response once `check` accepts it. The caller must read
+   * the body to the end or cancel it.
+   */
   open(request: RequestOptions, check: (open: OpenResponse) => void): Promise<OpenResponse> {
     return this.request(request, async (open) => {
       check(open);
@@ -198,11 +219,11 @@ export class Connection {
   }
 
   /**
-   * Changes to the next node, and resolves when it is time to ask it. @throws when the time limit is reached; the
-   * signal's reason.
+   * Switches to the next node and waits out the backoff.
+   * @throws if the retry timeout has expired; the signal's reason.
    */
   async failOver(
-    failure: FailedAttempt,
+    failure: AttemptFailure,
     retryPolicy: RetryPolicy,
     { signal, mayRetry = true }: { readonly signal?: AbortSignal | undefined; readonly mayRetry?: boolean },
   ): Promise<void> {
@@ -210,19 +231,19 @@ export class Connection {
     await sleep(retryPolicy.pauseAfter(failure, mayRetry), signal);
   }
 
-  /** The next node is asked from now on. */
+  /** Sends further requests to the node after `endpoint`. */
   switchFrom(endpoint: string): void {
     this.#endpoints.switchFrom(endpoint);
   }
 
-  /** The retry policy for one request, or for one stalled transfer; `limitMs` can shorten its time limit. */
+  /** Creates the retry state for one request or one stalled transfer. `limitMs` can shorten the retry timeout. */
   retryPolicy(limitMs = Number.POSITIVE_INFINITY): RetryPolicy {
     return new RetryPolicy(this.#retry, this.#endpoints.all.length, limitMs);
   }
 
-  /** How long a node may neither take nor send anything. */
+  /** How long a connection may go without sending or receiving a byte. */
   get idleTimeoutMs(): number {
-    return this.#retry.silenceMs ?? defaultIdleTimeoutMs;
+    return this.#retry.idleTimeoutMs;
   }
 
   #headersOf({ headers, json, waitSeconds }: RequestOptions): Headers {
@@ -240,13 +261,13 @@ export class Connection {
 export async function readJson<T>(open: OpenResponse, shape: Shape<T>): Promise<T> {
   const { response, endpoint } = open;
   if (response.headers.get("content-type")?.startsWith("application/json") !== true)
-    throw unexpectedResponse(response, endpoint, "and no JSON");
+    throw unexpectedResponse(response, endpoint, "without JSON");
   const value: unknown = JSON.parse(await readText(open));
-  if (!hasShape(value, shape)) throw unexpectedResponse(response, endpoint, "and JSON that is no node's");
+  if (!hasShape(value, shape)) throw unexpectedResponse(response, endpoint, "with unexpected JSON");
   return value;
 }
 
-/** The text of an answer; a long one may take any time, as long as bytes arrive. */
+/** Reads a response as text. A large response may take any time, as long as bytes keep arriving. */
 async function readText({ response, onActivity }: OpenResponse): Promise<string> {
   if (Number(response.headers.get("content-length") ?? largeBytes) < largeBytes) return await response.text();
   const reader = response.body?.getReader();

@@ -1,10 +1,12 @@
+/** In a browser, distinguishes a node that rejects the page's origin (CORS) from a node that is down. */
+
 import { CorsRefusal } from "../errors.ts";
 
 const probeTimeoutMs = 1000;
 
 /**
- * The refusal for a page whose origin a server does not allow; undefined elsewhere. A browser tells its pages nothing of
- * such an answer, as if the server were dead; but it sends requests whose answer no page can read.
+ * Returns an error if the server is up but does not allow this page's origin, and undefined otherwise. A browser
+ * reports a CORS failure exactly like a dead server, but a `no-cors` request still succeeds if the server is up.
  */
 export async function detectCorsRefusal(endpoint: string): Promise<CorsRefusal | undefined> {
   const { location } = globalThis as { readonly location?: { readonly origin: string } };
@@ -19,8 +21,8 @@ export async function detectCorsRefusal(endpoint: string): Promise<CorsRefusal |
   return new CorsRefusal({
     slug: "forbidden",
     status: 403,
-    title: "Pages of this origin may not ask the node",
-    detail: `${endpoint} takes no requests from pages of ${location.origin}: name that origin in its configuration's corsOrigins`,
+    title: "The node does not allow this origin",
+    detail: `${endpoint} does not accept requests from ${location.origin}; add that origin to corsOrigins in the node's configuration`,
     endpoint,
   });
 }

@@ -1,18 +1,20 @@
-/** How long a silent node is asked only if there is no other. */
+/** The list of node URLs that a `Connection` fails over between. Tracks the current node and the unresponsive ones. */
+
+/** For this long, an unresponsive node is used only if there is no alternative. */
 const avoidMs = 60_000;
 
-/** The addresses of the nodes. Any node takes every request, so one is used until it fails, and then the next. */
+/** Any node can serve any request, so one endpoint is used until it fails, and then the next. */
 export class Endpoints {
   readonly all: readonly string[];
-  /** Until when silent ones are avoided. */
+  /** For each unresponsive endpoint, the time until which it is avoided. */
   readonly #avoidUntil = new Map<string, number>();
   readonly #responded = new Set<string>();
   #current = 0;
 
-  /** @throws {TypeError} for none, or one that is no http(s) URL. */
+  /** @throws {TypeError} if the list is empty or an entry is not an http(s) URL. */
   constructor(urls: readonly string[]) {
     if (!Array.isArray(urls) || urls.length === 0)
-      throw new TypeError(`endpoints: must be a list with one node's URL at least, such as ["http://127.0.0.1:4001"]`);
+      throw new TypeError(`endpoints: must be a list of at least one node URL, such as ["http://127.0.0.1:4001"]`);
     this.all = [...new Set(urls.map(toBaseUrl))];
   }
 
@@ -20,14 +22,13 @@ export class Endpoints {
     return this.all[this.#current] ?? "";
   }
 
-  /** Changes to the next one after a failure, unless another request has done so already. */
+  /** Moves on to the next endpoint after a failure, unless another request has already done so. */
   switchFrom(endpoint: string): void {
     if (endpoint !== this.current) return;
     const after = this.all.map((_, step) => (this.#current + 1 + step) % this.all.length);
     this.#current = after.find((index) => !this.#isUnresponsive(this.all[index] ?? "")) ?? after[0] ?? 0;
   }
 
-  /** Notes that it does not answer. */
   markUnresponsive(endpoint: string): void {
     this.#avoidUntil.set(endpoint, performance.now() + avoidMs);
   }
@@ -37,12 +38,12 @@ export class Endpoints {
     this.#responded.add(endpoint);
   }
 
-  /** Whether it has ever answered. */
+  /** Whether the endpoint has ever responded. */
   hasResponded(endpoint: string): boolean {
     return this.#responded.has(endpoint);
   }
 
-  /** Whether there is another one that has not fallen silent. */
+  /** Whether any other endpoint is not marked unresponsive. */
   hasOther(endpoint: string): boolean {
     return this.all.some((candidate) => candidate !== endpoint && !this.#isUnresponsive(candidate));
   }

@@ -1,8 +1,8 @@
 /**
- * An `Idempotency-Key`, with which a request counts once, however often it is sent: a random UUID.
+ * Generates an `Idempotency-Key` (a random UUID), which lets nodes apply a retried request only once.
  *
- * A copy of a running machine, as snapshots make them, draws the same random numbers as its original for minutes. So
- * the moment is mixed in, and none are drawn in advance, as `randomUUID` of Node does.
+ * A machine cloned from a snapshot produces the same random numbers as its original for minutes. This function
+ * therefore mixes in the current time, and avoids Node's `randomUUID`, which generates its random bytes in advance.
  */
 export function newIdempotencyKey(): string {
   const bytes = crypto.getRandomValues(new Uint8Array(16));

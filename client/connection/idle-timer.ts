@@ -1,18 +1,20 @@
+/**
+ * The idle timeout of one request: aborts the request when no bytes move for too long, or when its node fails a
+ * liveness probe.
+ */
+
 interface IdleTimerOptions {
-  /** The longest time without a byte moving. */
+  /** The longest allowed time without a byte sent or received. */
   readonly limitMs: number;
   readonly caller?: AbortSignal | undefined;
-  /** Probes the node when nothing has moved for a while. */
+  /** Probes the node. Called when the request has been idle for a while. */
   readonly isAlive?: (() => Promise<boolean>) | undefined;
 }
 
-/** The time without a byte after which the node is probed. */
+/** The idle time after which the node is probed. */
 const probeAfterMs = 1500;
 
-/**
- * Watches one request: its signal aborts with the caller's, when nothing has moved for too long, or when the node does
- * not answer a probe.
- */
+/** Provides a signal that aborts when the caller aborts, the idle timeout expires, or a probe fails. */
 export class IdleTimer {
   readonly #controller = new AbortController();
   readonly #options: IdleTimerOptions;
@@ -37,12 +39,12 @@ export class IdleTimer {
     return Math.max(0, performance.now() - this.#lastActivityMs);
   }
 
-  /** Notes that bytes have moved; the next ones may take `graceMs` longer than the limit. */
+  /** Records activity, and allows the next bytes to take `graceMs` longer than the limit. */
   reset(graceMs = 0): void {
     this.#lastActivityMs = performance.now() + graceMs;
   }
 
-  /** Notes that bytes have moved, and keeps a longer grace. */
+  /** Records activity without shortening a grace period. */
   touch(): void {
     this.#lastActivityMs = Math.max(this.#lastActivityMs, performance.now());
   }
@@ -61,10 +63,10 @@ export class IdleTimer {
   async #check(): Promise<void> {
     const { limitMs, isAlive } = this.#options;
     const remainingMs = limitMs - this.idleMs;
-    if (remainingMs <= 0) return this.#controller.abort(new Error(`nothing came or went for ${limitMs} ms`));
+    if (remainingMs <= 0) return this.#controller.abort(new Error(`no data was sent or received for ${limitMs} ms`));
     const shouldProbe = isAlive !== undefined && this.idleMs >= Math.min(probeAfterMs, limitMs);
     if (shouldProbe && !(await isAlive()) && this.idleMs >= probeAfterMs && !this.#isStopped)
-      return this.#controller.abort(new Error("the node does not answer"));
+      return this.#controller.abort(new Error("the node does not respond"));
     if (this.#isStopped) return;
     this.#arm(isAlive === undefined ? Math.min(remainingMs, limitMs) : Math.min(remainingMs, probeAfterMs));
   }

@@ -1,3 +1,9 @@
+/**
+ * Checks that a response really comes from a deposito node. A login page, a proxy or another server at the same address
+ * may return 200 for everything. The checks use only fields that every released node sends, and allow extra fields from
+ * newer nodes.
+ */
+
 import { parseDigestHeader } from "../base/sha256.ts";
 import { unexpectedResponse } from "../errors.ts";
 import type { PublicFolderJson, PublicFolders } from "../publish-wire.ts";
@@ -26,10 +32,7 @@ import type {
   UsagePage,
 } from "../wire.ts";
 
-// How an answer is known to be a node's: a login page, a proxy or another server at the same address may say 200 to
-// everything. Only what all released nodes send is looked at, because newer ones may send more.
-
-/** Some members of a JSON answer, and what they are. */
+/** The members that a JSON response must have, with their types. */
 export type Shape<T> = { readonly [Member in keyof T]?: "string" | "number" | "list" };
 
 export const account: Shape<ClientAccount> = { clientId: "string" };
@@ -68,7 +71,7 @@ export function hasShape<T>(value: unknown, shape: Shape<T>): value is T {
   });
 }
 
-/** Whether an answer without a body has the header fields that nodes give each of theirs. */
+/** Whether a response has the headers that nodes always send. Used for responses without a body. */
 export function hasNodeHeaders({ headers }: Response): boolean {
   return (
     headers.has("x-request-id") &&
@@ -77,7 +80,10 @@ export function hasNodeHeaders({ headers }: Response): boolean {
   );
 }
 
-/** Checks an answer with bytes of a file, or that these are unchanged. @throws {DepositoProblem} `unexpected-answer` */
+/**
+ * Checks that a response carries file content, or is a node's 304 Not Modified.
+ * @throws {DepositoProblem} `unexpected-answer`
+ */
 export function requireFile({ response, endpoint }: OpenResponse): void {
   const { status, headers } = response;
   const field = (name: string) => headers.get(name) ?? "";
@@ -85,10 +91,10 @@ export function requireFile({ response, endpoint }: OpenResponse): void {
     status === 304
       ? /^(W\/)?"[0-9a-f]{64}/.test(field("etag"))
       : /^\d+$/.test(field("deposito-version")) && parseDigestHeader(field("repr-digest")) !== undefined;
-  if (!isFile) throw unexpectedResponse(response, endpoint, "and no file");
+  if (!isFile) throw unexpectedResponse(response, endpoint, "without a file");
 }
 
-/** The state of an upload in parts. */
+/** The state of a resumable upload. */
 export interface UploadStatus {
   readonly offset: number;
   /** Set once the file is deposited. */
@@ -102,7 +108,7 @@ export function readUploadStatus({ response, endpoint }: OpenResponse): UploadSt
   const { headers } = response;
   const [offset, outcome, etag] = ["upload-offset", "deposito-outcome", "etag"].map((name) => headers.get(name));
   if (!headers.has("tus-resumable") || !/^\d+$/.test(offset ?? ""))
-    throw unexpectedResponse(response, endpoint, "and not how far the upload is");
+    throw unexpectedResponse(response, endpoint, "without the upload offset");
   return {
     offset: Number(offset),
     outcome: outcome ?? null,
@@ -111,17 +117,18 @@ export function readUploadStatus({ response, endpoint }: OpenResponse): UploadSt
   };
 }
 
-/** The path of an upload that was begun. @throws {DepositoProblem} `unexpected-answer` */
+/** Returns the path of a newly created upload. @throws {DepositoProblem} `unexpected-answer` */
 export function readUploadPath({ response, endpoint }: OpenResponse): string {
   const [path] = /\/v1\/uploads\/[^/?#]+$/.exec(response.headers.get("location") ?? "") ?? [];
-  if (response.status !== 201 || path === undefined) throw unexpectedResponse(response, endpoint, "and no upload");
+  if (response.status !== 201 || path === undefined)
+    throw unexpectedResponse(response, endpoint, "without creating an upload");
   return path;
 }
 
-/** An answer whose body is still to be read, and its node. */
+/** A response whose body has not been read yet, and the endpoint that sent it. */
 export interface OpenResponse {
   readonly response: Response;
   readonly endpoint: string;
-  /** The reader must call this within `request` when a part of the body has arrived. */
+  /** Resets the idle timer. The `read` callback of `Connection.request` must call this for each chunk of the body. */
   readonly onActivity: OnActivity;
 }

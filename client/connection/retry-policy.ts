@@ -1,80 +1,107 @@
-import { type BrokenAttempt, DepositoProblem, isUnexpected, NodesUnreachable } from "../errors.ts";
+/**
+ * The library's retry options, and the policy that decides after each failed attempt whether to fail over at once, back
+ * off, or give up.
+ */
+
+import { renamedOption } from "../base/renamed-option.ts";
+import { DepositoProblem, type FailedAttempt, isUnexpected, NodesUnreachable } from "../errors.ts";
 import { isTlsError, isTransient } from "./classify-error.ts";
 
-/** When requests are repeated. */
+/** Controls timeouts and retries. */
 export interface RetryOptions {
   /**
-   * Milliseconds that may pass without a byte moving, pauses between attempts included; 15,000 if left out; 0 sends
-   * each request once. Every node is asked before a call fails, and after a silence another connection is tried.
+   * How long a call may go without progress, in milliseconds, including the pauses between attempts. Default: 15,000.
+   * With 0, each request is sent only once. Otherwise a call tries every node before it fails, and its first idle
+   * timeout does not count.
    */
+  readonly timeoutMs?: number | undefined;
+  /** @deprecated Use `timeoutMs`. */
   readonly limitMs?: number | undefined;
   /**
-   * Milliseconds of silence after which a node is given up; 30,000 if left out. If there is another node, three seconds
-   * are enough when it does not answer a probe either.
+   * How long a connection may be idle before it is dropped, in milliseconds. Default: 30,000. If another node is
+   * available, an idle node that also fails a probe is dropped within three seconds.
    */
+  readonly idleTimeoutMs?: number | undefined;
+  /** @deprecated Use `idleTimeoutMs`. */
   readonly silenceMs?: number | undefined;
-  /** Called before a request is sent again. */
+  /** Called before each retry. */
   readonly onRetry?: ((retry: Retry) => void) | undefined;
 }
 
-/** A failure after which the request is repeated. */
+/** A failed attempt that is about to be retried. */
 export interface Retry {
   /** The node that failed. */
   readonly endpoint: string;
   readonly error: Error;
-  /** The pause before the next attempt; 0 while there are other nodes to ask. */
+  /** The pause before the next attempt; 0 while there are other nodes to try. */
   readonly pauseMs: number;
 }
 
-const defaultLimitMs = 15_000;
+const defaultTimeoutMs = 15_000;
+const defaultIdleTimeoutMs = 30_000;
 const initialBackoffMs = 100;
 const maxBackoffMs = 2000;
 
-/** One failed attempt. */
-export interface FailedAttempt {
+/** `RetryOptions` with deprecated names resolved and defaults applied. */
+export interface RetrySettings extends Pick<RetryOptions, "onRetry"> {
+  readonly timeoutMs: number;
+  readonly idleTimeoutMs: number;
+}
+
+/** @throws {TypeError} if two names of an option conflict. */
+export function retrySettingsOf(options: RetryOptions): RetrySettings {
+  return {
+    timeoutMs: renamedOption(options, "timeoutMs", "limitMs") ?? defaultTimeoutMs,
+    idleTimeoutMs: renamedOption(options, "idleTimeoutMs", "silenceMs") ?? defaultIdleTimeoutMs,
+    onRetry: options.onRetry,
+  };
+}
+
+/** One failed attempt, as input to the retry policy. */
+export interface AttemptFailure {
   readonly endpoint: string;
   readonly error: Error;
-  /** How long no byte had moved before. */
+  /** How long the connection had been idle when the attempt failed. */
   readonly idleMs: number;
 }
 
-/** Decides when one request is repeated, and when it is given up. */
+/** The retry state of one request: exponential backoff with jitter, limited by a timeout. */
 export class RetryPolicy {
   readonly #onRetry: RetryOptions["onRetry"];
   readonly #limitMs: number;
   readonly #endpoints: number;
-  /** The last failure of each node that is no refusal of its own. */
+  /** The last error of each endpoint, excluding refusals by a node. */
   readonly #lastErrors = new Map<string, Error>();
   #refusal: DepositoProblem | undefined;
-  /** Nodes that have failed since the last pause: the others are asked first. */
+  /** Endpoints that have failed since the last pause. The others are tried before pausing again. */
   readonly #failed = new Set<string>();
   readonly #tried = new Set<string>();
-  /** The longest `Retry-After` of them. */
+  /** The longest `Retry-After` since the last pause. */
   #retryAfterMs = 0;
   #spentMs = 0;
   #backoffMs = initialBackoffMs;
 
-  /** `limitMs` can shorten the time limit of the options. */
-  constructor(options: RetryOptions, endpoints: number, limitMs: number) {
+  /** `limitMs` can shorten the timeout that `options` sets. */
+  constructor(options: RetrySettings, endpoints: number, limitMs: number) {
     this.#onRetry = options.onRetry;
-    this.#limitMs = Math.min(options.limitMs ?? defaultLimitMs, limitMs);
+    this.#limitMs = Math.min(options.timeoutMs, limitMs);
     this.#endpoints = endpoints;
   }
 
   /**
-   * Returns the pause before the next attempt.
-   * @throws the last refusal, or {NodesUnreachable}, when the time limit is reached.
+   * Records a failure and returns the pause before the next attempt.
+   * @throws the last refusal, or {NodesUnreachable}, if the request must not be retried.
    */
-  pauseAfter({ endpoint, error, idleMs }: FailedAttempt, mayRetry: boolean): number {
+  pauseAfter({ endpoint, error, idleMs }: AttemptFailure, mayRetry: boolean): number {
     if (error instanceof DepositoProblem && !isUnexpected(error)) this.#refusal = error;
     else this.#lastErrors.set(endpoint, error);
-    // The first silence may be that of one connection, where another would get through.
+    // The first idle period is not counted: only that connection may be stuck, and a new one may work.
     if (this.#tried.size > 0) this.#spentMs += idleMs;
     this.#failed.add(endpoint);
     this.#tried.add(endpoint);
     const pauseMs = this.#pauseMs(error);
     this.#spentMs += pauseMs;
-    // Gives up before a pause that is too long, but not before every node was asked.
+    // Give up rather than pause beyond the timeout, but try every node first.
     const isLate = this.#spentMs > this.#limitMs && (pauseMs > 0 || this.#tried.size >= this.#endpoints);
     const isExhausted = isLate || this.#noEndpointIsNode();
     if (!mayRetry || isExhausted || this.#limitMs === 0) throw this.#finalError(error);
@@ -85,9 +112,10 @@ export class RetryPolicy {
   #pauseMs(error: Error): number {
     const { status, retryAfterSeconds = 0 } = error instanceof DepositoProblem ? error : {};
     this.#retryAfterMs = Math.max(this.#retryAfterMs, 1000 * retryAfterSeconds);
-    // Another node would count the requests anew, which would evade the limit.
+    // Always pause after a 429. Each node counts requests separately, so failing over at once would evade the rate
+    // limit.
     if (this.#failed.size < this.#endpoints && status !== 429) return 0;
-    const backoffMs = this.#backoffMs * (0.5 + Math.random() / 2); // so that many clients do not come back at once
+    const backoffMs = this.#backoffMs * (0.5 + Math.random() / 2); // jitter, so that clients do not retry in step
     const pauseMs = Math.round(Math.max(this.#retryAfterMs, backoffMs));
     this.#failed.clear();
     this.#retryAfterMs = 0;
@@ -95,7 +123,7 @@ export class RetryPolicy {
     return pauseMs;
   }
 
-  /** Whether none of the addresses leads to a node for certain, as behind the login page of a hotel. */
+  /** Whether it is certain that no endpoint leads to a node, for example behind a captive portal. */
   #noEndpointIsNode(): boolean {
     const nonNodeErrors = [...this.#lastErrors.values()].filter(
       (error) => isTlsError(error) || (isUnexpected(error) && !isTransient(error)),
@@ -103,12 +131,12 @@ export class RetryPolicy {
     return nonNodeErrors.length === this.#endpoints;
   }
 
-  /** The last refusal if there was one, because it says more than a missing answer. */
+  /** Prefers the last refusal, which is more informative than a network error. */
   #finalError(error: Error): Error {
     if (this.#refusal !== undefined) return this.#refusal;
     const broken = [...this.#lastErrors];
     if (broken.every(([, failure]) => isUnexpected(failure))) return error;
-    const attempts = broken.map(([endpoint, { message }]): BrokenAttempt => ({ endpoint, reason: message }));
+    const attempts = broken.map(([endpoint, { message }]): FailedAttempt => ({ endpoint, reason: message }));
     return new NodesUnreachable(attempts, { cause: error });
   }
 }

@@ -1,17 +1,19 @@
+/** Escapes invisible and control characters in untrusted text, such as file names, before the text is displayed. */
+
 /**
- * Invisible characters, and those that change the direction of writing, with which `exe` can look like `png`. Those
- * that emoji and some scripts need are not among them.
+ * Invisible characters and bidirectional controls, which can make `exe` look like `png`. Excludes those that emoji and
+ * some scripts need.
  */
 const invisible = /[\u061c\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069\ufeff]/g;
 
-/** A name with such characters shown as codes: `\u202e`. */
+/** Replaces invisible characters with escapes such as `\u202e`. */
 export function escapeInvisible(text: string): string {
   return text.replaceAll(invisible, unicodeEscape);
 }
 
 const control = /[\u0000-\u001f\u007f-\u009f\u2028\u2029]/g;
 
-/** Outside text as one line, with invisible and control characters shown as codes. */
+/** Escapes both invisible and control characters, so that the text prints as one line. */
 export function escapeUnprintable(text: string): string {
   return escapeInvisible(text).replaceAll(control, unicodeEscape);
 }

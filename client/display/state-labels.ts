@@ -1,20 +1,23 @@
-/** The words for states of files, replicas and nodes, shared by the console and the command line. */
+/**
+ * English and Portuguese labels for the states of files, replicas and nodes, shared by the console and the command
+ * line.
+ */
 export const stateLabels = {
   en: {
     fileStates: {
       safe: "safe",
       short: "short of replicas",
       "at-risk": "at risk with one replica",
-      unreachable: "out of reach",
+      unreachable: "unreachable",
       lost: "lost",
     },
     replicaStates: {
       present: "present",
-      missing: "being made",
-      damaged: "damaged, being made anew",
-      away: "out of reach",
+      missing: "being created",
+      damaged: "damaged, being repaired",
+      away: "unreachable",
     },
-    /** The same while no replica can be made. */
+    /** Replica labels for when no new replica can be created. */
     unrepairableStates: { missing: "missing", damaged: "damaged" },
     conditions: {
       up: "up",
@@ -31,14 +34,14 @@ export const stateLabels = {
       safe: "seguro",
       short: "com réplicas a menos",
       "at-risk": "em risco, com uma só réplica",
-      unreachable: "fora de alcance",
+      unreachable: "inacessível",
       lost: "perdido",
     },
     replicaStates: {
       present: "presente",
-      missing: "sendo feita",
-      damaged: "danificada, sendo refeita",
-      away: "fora de alcance",
+      missing: "sendo criada",
+      damaged: "danificada, sendo reparada",
+      away: "inacessível",
     },
     unrepairableStates: { missing: "ausente", damaged: "danificada" },
     conditions: {

@@ -1,17 +1,19 @@
+/** Implements `DepositoClient.archive`: downloads a folder or a list of files as one tar or zip stream. */
+
 import type { Abortable, Connection } from "../connection/connection.ts";
 import type { OpenResponse } from "../connection/response-checks.ts";
 import { unexpectedResponse } from "../errors.ts";
 
-/** All files whose names begin with `prefix`, or those of these names: 10,000 at most. */
+/** Selects the files to archive: all whose names start with `prefix`, or up to 10,000 `names`. */
 export type ArchiveOptions = Abortable & {
   readonly format: "tar" | "zip";
 } & (
     | { readonly prefix: string }
-    /** Without `folder`, with which they all begin, in the archive. */
+    /** `folder` is a prefix of all `names`. It is stripped from the names in the archive. */
     | { readonly names: readonly string[]; readonly folder?: string | undefined }
   );
 
-/** An archive, as it comes. After a break it begins anew, so the stream fails then. */
+/** Opens the archive as a stream. An archive cannot be resumed, so the stream fails if the connection breaks. */
 export async function openArchive(
   connection: Connection,
   { format, signal, ...selection }: ArchiveOptions,
@@ -36,5 +38,5 @@ export async function openArchive(
 
 function requireArchive({ response, endpoint }: OpenResponse): void {
   if (!/^application\/(?:zip|x-tar)$/.test(response.headers.get("content-type") ?? ""))
-    throw unexpectedResponse(response, endpoint, "and no archive");
+    throw unexpectedResponse(response, endpoint, "without an archive");
 }

@@ -1,3 +1,8 @@
+/**
+ * Reads the body of a download. If the connection fails, it resumes at the same offset on another node with a `Range`
+ * request. `Retrieval` is built on it.
+ */
+
 import { BodyReader } from "../connection/body-reader.ts";
 import { networkError } from "../connection/classify-error.ts";
 import type { Connection } from "../connection/connection.ts";
@@ -8,25 +13,25 @@ import { unexpectedResponse } from "../errors.ts";
 export interface ResumableReaderOptions {
   readonly connection: Connection;
   readonly path: string;
-  /** The entity tag, so that bytes of another version are never mixed in. */
+  /** Sent as `If-Match` when resuming, so that bytes of another version are never mixed in. */
   readonly etag: string;
-  /** The first answer and its range; `end` is exclusive. */
+  /** The initial response, which covers the bytes from `start` to `end` (exclusive). */
   readonly first: OpenResponse;
   readonly start: number;
   readonly end: number;
   readonly signal: AbortSignal | undefined;
 }
 
-/** Reads the bytes of one version of a file, from another node after each failure. */
+/** Reads one version of a file across any number of connections. */
 export class ResumableReader {
   readonly #options: ResumableReaderOptions;
-  /** Also ends requests to another node. */
+  /** Aborted by `cancel`. Also aborts a pending request to resume. */
   readonly #cancellation = new AbortController();
-  /** The caller's, too. */
+  /** Aborts on `cancel` or with the caller's signal. */
   readonly #signal: AbortSignal;
   #endpoint = "";
   #body: BodyReader | undefined;
-  /** Renewed whenever bytes arrive. */
+  /** Reset whenever bytes arrive. */
   #retryPolicy: RetryPolicy;
   #offset: number;
 
@@ -39,7 +44,10 @@ export class ResumableReader {
     this.#attach(options.first);
   }
 
-  /** Undefined after the last byte. @throws {DepositoProblem} {NodesUnreachable}, the signal's reason. */
+  /**
+   * Returns the next chunk, or undefined after the last byte.
+   * @throws {DepositoProblem} {NodesUnreachable}, the signal's reason.
+   */
   async next(): Promise<Uint8Array<ArrayBuffer> | undefined> {
     const { connection, end } = this.#options;
     const signal = this.#signal;
@@ -47,7 +55,7 @@ export class ResumableReader {
       const readStartMs = performance.now();
       try {
         const chunk = await this.#body?.next();
-        if (chunk === undefined) throw new Error(`the answer ended before byte ${end}`);
+        if (chunk === undefined) throw new Error(`the response ended before byte ${end}`);
         this.#offset += chunk.byteLength;
         this.#retryPolicy = connection.retryPolicy();
         return chunk;
@@ -64,7 +72,7 @@ export class ResumableReader {
     return undefined;
   }
 
-  /** Drops the rest. */
+  /** Stops the download and discards the remaining bytes. */
   cancel(): void {
     this.#cancellation.abort();
   }
@@ -76,14 +84,14 @@ export class ResumableReader {
     this.#body = new BodyReader(response, () => connection.startIdleTimer(endpoint), this.#signal);
   }
 
-  /** Continues at the same offset, at another node if there is one. */
+  /** Continues at the same offset, on another node if there is one. */
   async #resume(): Promise<void> {
     const { connection, path, etag, end } = this.#options;
     const headers = { range: `bytes=${this.#offset}-${end - 1}`, "if-match": etag };
     const check = (open: OpenResponse) => {
       requireFile(open);
       if (open.response.headers.get("content-range")?.startsWith(`bytes ${this.#offset}-`) === true) return;
-      throw unexpectedResponse(open.response, open.endpoint, `not the bytes from ${this.#offset} on`);
+      throw unexpectedResponse(open.response, open.endpoint, `without the range that starts at byte ${this.#offset}`);
     };
     this.#attach(await connection.open({ method: "GET", path, headers, signal: this.#signal }, check));
   }

@@ -1,3 +1,8 @@
+/**
+ * `Retrieval`, the result of `DepositoClient.get`: a file's metadata, taken from the response headers, and a stream of
+ * its content that verifies the sha256.
+ */
+
 import { metadataHeaderNames } from "../base/file-metadata.ts";
 import { encodeName } from "../base/names.ts";
 import { hexOf, newSha256, parseDigestHeader } from "../base/sha256.ts";
@@ -7,16 +12,16 @@ import { DigestMismatch } from "../errors.ts";
 import type { Progress } from "../upload/upload-source.ts";
 import { ResumableReader } from "./resumable-reader.ts";
 
-/** A part of a file, in bytes from 0. */
+/** A byte range of a file. Offsets start at 0. */
 export interface ByteRange {
   readonly start: number;
-  /** Exclusive; the end of the file if left out. */
+  /** Exclusive. Default: the end of the file. */
   readonly end?: number | undefined;
 }
 
 export interface GetOptions {
   readonly range?: ByteRange | undefined;
-  /** As the file was: the `version` of a deposit, or of its history. */
+  /** Retrieve this version instead of the current one: the `version` of a deposit result or of a history entry. */
   readonly version?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: Progress) => void) | undefined;
@@ -27,7 +32,7 @@ export function filePath(name: string, { version }: Pick<GetOptions, "version"> 
   return `/v1/files/${encodeName(name)}${version === undefined ? "" : `?version=${version}`}`;
 }
 
-/** A retrieved file: its facts, and its bytes, which must be read once or cancelled. */
+/** A file that is being retrieved. The caller must read its content once, or cancel `stream`. */
 export class Retrieval {
   readonly name: string;
   /** The size of the whole file in bytes. */
@@ -39,15 +44,15 @@ export class Retrieval {
   /** The wanted replica count. */
   readonly replicas: number;
   readonly lastModified: Date;
-  /** The modification time and the permissions that the file had where it was deposited from; undefined: that was not said. */
+  /** The modification time and permissions of the original file, if they were given with the deposit. */
   readonly sourceModifiedAt: string | undefined;
   readonly sourceMode: string | undefined;
-  /** The part that `stream` has. */
+  /** The byte range that `stream` covers. */
   readonly range: { readonly start: number; readonly end: number };
   /**
-   * The bytes, requested only as fast as they are read. When a node dies, another one continues at the same offset, or
-   * the stream fails with `precondition-failed` if the file was replaced meanwhile. The stream of a whole file fails at
-   * its end with {@link DigestMismatch} if the bytes are not those that were deposited.
+   * The content, fetched only as fast as it is read. If a node dies, the download resumes at the same offset on another
+   * node; it fails with `precondition-failed` if the file was replaced in the meantime. The stream of a whole file
+   * fails at its end with {@link DigestMismatch} if the bytes differ from those that were deposited.
    */
   readonly stream: ReadableStream<Uint8Array<ArrayBuffer>>;
 
@@ -59,7 +64,7 @@ export class Retrieval {
     this.size = Number(size ?? field("content-length"));
     this.range = { start: Number(start ?? 0), end: last === undefined ? this.size : Number(last) + 1 };
     this.sha256 = parseDigestHeader(field("repr-digest")) ?? "";
-    this.etag = `"${this.sha256}"`; // a proxy that compresses makes the field's own a weak one, which no change may name
+    this.etag = `"${this.sha256}"`; // a compressing proxy makes the ETag header weak, and so unusable in If-Match
     this.contentType = field("content-type");
     this.version = Number(field("deposito-version"));
     this.replicas = Number(field("deposito-replicas"));
@@ -74,7 +79,7 @@ export class Retrieval {
     );
   }
 
-  /** All of them, verified. */
+  /** Reads the whole stream into memory. A whole file is verified against its sha256. */
   async bytes(): Promise<Uint8Array<ArrayBuffer>> {
     const { start, end } = this.range;
     const all = new Uint8Array(end - start);
@@ -88,7 +93,7 @@ export class Retrieval {
     }
   }
 
-  /** All of them as text in UTF-8, verified. */
+  /** Like `bytes`, but decodes the content as UTF-8. */
   async text(): Promise<string> {
     return new TextDecoder().decode(await this.bytes());
   }
@@ -96,7 +101,7 @@ export class Retrieval {
   #open(bytes: ResumableReader, { onProgress }: GetOptions): ReadableStream<Uint8Array<ArrayBuffer>> {
     const { name, sha256: expected, size, range } = this;
     const total = range.end - range.start;
-    const sha256 = total === size ? newSha256() : undefined; // of a part it is not known
+    const sha256 = total === size ? newSha256() : undefined; // the digest of a partial range is unknown
     let count = 0;
     const pull = async (controller: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>): Promise<void> => {
       const chunk = await bytes.next();
@@ -108,7 +113,8 @@ export class Retrieval {
         return;
       }
       const actual = sha256 === undefined ? expected : hexOf(sha256.digest());
-      if (actual !== expected) throw new DigestMismatch(`${name} was damaged on its way here`, { expected, actual });
+      if (actual !== expected)
+        throw new DigestMismatch(`${name} was corrupted during the download`, { expected, actual });
       controller.close();
     };
     return new ReadableStream({ pull, cancel: () => bytes.cancel() }, { highWaterMark: 0 });

@@ -1,3 +1,8 @@
+/**
+ * Implements `events()`: reads a node's server-sent events about the cluster, and reconnects to the next node when the
+ * stream ends.
+ */
+
 import { sleep } from "../base/abortable.ts";
 import { BodyReader } from "../connection/body-reader.ts";
 import type { Connection } from "../connection/connection.ts";
@@ -14,9 +19,9 @@ import type {
 } from "../wire.ts";
 
 /**
- * A change in the group, as one node sees it. After `connected` comes the present state, then each change; after
- * `disconnected` another node begins in the same way. `file` is for clients, about their own files; `repair` and
- * `emptying` are for operators.
+ * A change in the cluster, as seen by one node. `connected` is followed by the current state and then by each change.
+ * After `disconnected`, the sequence restarts on another node. Only clients get `file` events, for their own files.
+ * Only operators get `repair` and `emptying` events.
  */
 export type ClusterEvent =
   | { readonly type: "connected"; readonly endpoint: string }
@@ -28,12 +33,12 @@ export type ClusterEvent =
   | ({ readonly type: "repair" } & RepairProgress)
   | ({ readonly type: "emptying" } & EmptyingJson);
 
-/** Nodes send something every 15 s at least. */
+/** Nodes send data at least every 15 s. */
 const idleTimeoutMs = 40_000;
-/** After a stream that ended sooner, the next one is delayed. */
+/** If a stream lasted less than this, wait this long before reconnecting. */
 const reconnectDelayMs = 1000;
 
-/** Follows one node after the other, until the signal aborts or the caller stops iterating. */
+/** Yields events from one node after another, until the signal aborts or the caller stops iterating. */
 export async function* followCluster(connection: Connection, signal?: AbortSignal): AsyncGenerator<ClusterEvent> {
   const isAborted = () => signal?.aborted === true;
   let wasConnected = false;
@@ -48,7 +53,7 @@ export async function* followCluster(connection: Connection, signal?: AbortSigna
         yield { type: "connected", endpoint };
         yield* readEvents(body);
       } finally {
-        body.cancel(); // also where no more than the first event is wanted
+        body.cancel(); // also runs if the caller stops after the first event
       }
       connection.switchFrom(endpoint);
       if (isAborted()) return;
@@ -56,7 +61,7 @@ export async function* followCluster(connection: Connection, signal?: AbortSigna
       if (performance.now() - openedAtMs < reconnectDelayMs) await sleep(reconnectDelayMs, signal);
     } catch (error) {
       if (isAborted()) return;
-      // Once connected, it goes on until the cluster is back.
+      // After the first successful connection, keep trying until the cluster is back.
       if (!wasConnected || !(error instanceof NodesUnreachable)) throw error;
     }
   }
@@ -64,15 +69,15 @@ export async function* followCluster(connection: Connection, signal?: AbortSigna
 
 function requireEvents({ response, endpoint }: OpenResponse): void {
   if (response.headers.get("content-type")?.startsWith("text/event-stream") !== true)
-    throw unexpectedResponse(response, endpoint, "and no events");
+    throw unexpectedResponse(response, endpoint, "without an event stream");
 }
 
-/** The events until the connection ends or breaks. */
+/** Yields events until the connection closes or breaks. */
 async function* readEvents(body: BodyReader): AsyncGenerator<ClusterEvent> {
   const parser = new EventStreamParser();
   const decoder = new TextDecoder();
   for (;;) {
-    const chunk = await body.next().catch(() => undefined); // broken or silent: another node is asked
+    const chunk = await body.next().catch(() => undefined); // broken or idle: the caller tries another node
     if (chunk === undefined) return;
     for (const sent of parser.push(decoder.decode(chunk, { stream: true }))) {
       const event = parseEvent(sent);
@@ -90,7 +95,7 @@ const shapes: { readonly [Type in ClusterEvent["type"]]?: Shape<Extract<ClusterE
   emptying: { id: "string", condition: "string" },
 };
 
-/** Undefined for what only newer nodes send, or none. */
+/** Returns undefined for a malformed event, or for a type that only newer nodes send. */
 function parseEvent({ event, data }: ServerSentEvent): ClusterEvent | undefined {
   const [, shape] = Object.entries(shapes).find(([type]) => type === event) ?? [];
   if (shape === undefined) return undefined;
@@ -98,21 +103,21 @@ function parseEvent({ event, data }: ServerSentEvent): ClusterEvent | undefined 
     const value: unknown = JSON.parse(data);
     return hasShape<object>(value, shape) ? ({ type: event, ...value } as ClusterEvent) : undefined;
   } catch {
-    return undefined; // no JSON
+    return undefined; // not JSON
   }
 }
 
-/** One event of a `text/event-stream` (WHATWG HTML §9.2), as far as nodes use it. */
+/** One event of a `text/event-stream` (WHATWG HTML §9.2), with the fields that nodes use. */
 export interface ServerSentEvent {
   readonly event: string;
   readonly data: string;
 }
 
-/** The events in a text that comes in pieces; a piece may end anywhere. */
+/** An incremental parser for server-sent events. A chunk may end anywhere. */
 export class EventStreamParser {
   #rest = "";
 
-  /** Answers the events that are complete with this piece. */
+  /** Returns the events that this chunk completes. */
   push(chunk: string): ServerSentEvent[] {
     const blocks = (this.#rest + chunk).split("\n\n");
     this.#rest = blocks.pop() ?? "";
@@ -120,7 +125,7 @@ export class EventStreamParser {
   }
 }
 
-/** Undefined for a block without data, such as a comment that keeps the connection alive. */
+/** Returns undefined for a block without data, such as a keep-alive comment. */
 function readBlock(block: string): ServerSentEvent | undefined {
   const fields = new Map(
     block.split("\n").map((line): [string, string] => {

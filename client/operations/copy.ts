@@ -1,21 +1,23 @@
+/** Implements `DepositoClient.copy`: a server-side copy of a file. */
+
 import { type FileMetadata, pickMetadata } from "../base/file-metadata.ts";
 import { encodeName } from "../base/names.ts";
 import type { Connection } from "../connection/connection.ts";
 import { deposited } from "../connection/response-checks.ts";
 import type { CopyRequest, DepositAnswerJson } from "../wire.ts";
 
-/** What is left out is as the source has it. */
+/** Metadata that is not set here is copied from the source file. */
 export interface CopyOptions extends FileMetadata {
-  /** Only if the source still has this entity tag. */
+  /** Copy only if the source file still has this entity tag. */
   readonly ifMatch?: string | undefined;
-  /** False: refused where a file of the new name is there. */
+  /** If false, the copy fails when a file with the new name exists. */
   readonly overwrite?: boolean | undefined;
-  /** Only in the place of a file with this entity tag. */
+  /** Copy only if the destination exists and has this entity tag. */
   readonly replaces?: string | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Has the nodes deposit a copy; no bytes are sent. */
+/** Copies the file `from` to `name` without uploading any bytes. */
 export function copyFile(
   connection: Connection,
   from: string,

@@ -1,8 +1,10 @@
+/** Compatibility with nodes of release 0.1.0, whose file records lack the health fields `state` and `remedy`. */
+
 import type { FileRecordJson } from "../wire.ts";
 
 type FileHealth = Pick<FileRecordJson, "state" | "remedy">;
 
-/** Adds the state to records of 0.1.0 nodes, derived from their replicas. */
+/** Derives `state` and `remedy` from the replicas if the record has no `state`. */
 export function withHealth<T extends FileRecordJson>(
   record: T | (Omit<T, "state"> & { readonly state?: undefined }),
 ): T {

@@ -1,6 +1,8 @@
+/** Merges the files and folders of a listing page into one list in name order, for `DepositoClient.list`. */
+
 import type { FileRecordJson, RecordPage } from "../wire.ts";
 
-/** A group of names that have the delimiter after the prefix, such as a folder. */
+/** A folder in a listing: the shared prefix of the names that contain the delimiter after the listed prefix. */
 export interface CommonPrefix {
   readonly prefix: string;
 }
@@ -15,7 +17,7 @@ function nameOf(entry: FileRecordJson | CommonPrefix): string {
   return "prefix" in entry ? entry.prefix : entry.name;
 }
 
-/** Compares by code points: the order of the UTF-8 bytes, and not that of JavaScript's strings. */
+/** Compares by code point, which matches UTF-8 byte order. JavaScript's own string order (UTF-16) does not. */
 function compareNames(one: string, other: string): number {
   const others = other[Symbol.iterator]();
   for (const char of one) {

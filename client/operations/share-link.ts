@@ -1,9 +1,11 @@
+/** Builds the links that `DepositoClient.share` returns: presigned S3 GET URLs (AWS Signature Version 4). */
+
 import { hmac } from "@noble/hashes/hmac.js";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { hexOf } from "../base/sha256.ts";
 
 export interface SharedFile {
-  /** The URL of a node's S3 door. */
+  /** The URL of a node's S3 endpoint. */
   readonly s3: string;
   readonly clientId: string;
   readonly secret: string;
@@ -16,7 +18,10 @@ export interface SharedFile {
 const bytesOf = (text: string) => new TextEncoder().encode(text);
 const sign = (key: Uint8Array, text: string) => hmac(sha256, key, bytesOf(text));
 
-/** A link that opens one file for a while without credentials: a presigned GET of S3, made without asking a node. */
+/**
+ * Returns a link that retrieves one file without credentials until it expires. The link is signed locally, with no
+ * request.
+ */
 export function shareLink({ s3, clientId, secret, name, seconds, now }: SharedFile): string {
   const signedAt = now.toISOString().replace(/[-:]|\.\d{3}/g, "");
   const date = signedAt.slice(0, 8);

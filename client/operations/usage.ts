@@ -1,9 +1,11 @@
+/** Adds up the pages of `GET /v1/usage` into the storage totals that `DepositoClient.usage` returns. */
+
 import type { FolderUsage, UsagePage } from "../wire.ts";
 
-/** What files take together, and by folder where a delimiter was given. */
+/** The total storage that files use, and the totals of each folder if a delimiter was given. */
 export interface Usage extends Omit<UsagePage, "next"> {}
 
-/** The sums of all pages. A folder may go on in the next page. */
+/** Reads and sums all pages. A folder may span several pages. */
 export async function sumUsagePages(read: (after: string | undefined) => Promise<UsagePage>): Promise<Usage> {
   const sum = { files: 0, bytes: 0, replicaBytes: 0 };
   const folders = new Map<string, FolderUsage>();
@@ -29,7 +31,7 @@ function add<Sum extends Sums>(sum: Sum, { files, bytes, replicaBytes }: Sums): 
   return sum;
 }
 
-/** Both are in UTC, and equally long. */
+/** Both timestamps are in UTC and have the same length, so they compare as strings. */
 function later(one: string, other: string): string {
   return one > other ? one : other;
 }

@@ -1,3 +1,5 @@
+/** Implements `client.versions`: lists, restores and permanently deletes the noncurrent versions of files. */
+
 import { encodeName } from "../base/names.ts";
 import { inBatches } from "../batch/in-batches.ts";
 import { isUnknownRoute } from "../batch/results.ts";
@@ -9,20 +11,20 @@ import type { FileRecordJson } from "../wire.ts";
 import { withHealth } from "./legacy-records.ts";
 
 export interface FolderRevertOptions extends Abortable {
-  /** Files whose names begin with it; all if left out. */
+  /** Revert the files whose names start with this prefix. Default: all files. */
   readonly prefix?: string | undefined;
-  /** Only the file whose whole name is `prefix`. Older nodes refuse it. */
+  /** Revert only the file whose whole name is `prefix`. Older nodes refuse this option. */
   readonly exact?: boolean | undefined;
   readonly to: Date;
-  /** Only tell what would come of it. */
+  /** Report what would happen, and change nothing. */
   readonly dryRun?: boolean | undefined;
-  /** Called with the sums so far, after each part. */
+  /** Called with the running totals after each request. */
   readonly onProgress?: ((sums: FolderRevertSums) => void) | undefined;
 }
 export type FolderRevertSums = Pick<FolderReverted, "reverted" | "deleted" | "unchanged" | "lost" | "busy">;
 
 export interface FolderRevertResult extends FolderRevertSums, Pick<FolderReverted, "plannedAt" | "completeSince"> {
-  /** The files that each sum counts. Older nodes name none. */
+  /** The names of the files behind each total. Older nodes return no names. */
   readonly revertedNames: readonly string[];
   readonly deletedNames: readonly string[];
   readonly lostNames: readonly string[];
@@ -34,7 +36,10 @@ export type PurgeSums = Omit<Purged, "next">;
 const nameLists = ["revertedNames", "deletedNames", "lostNames", "busyNames"] as const;
 const purgeConcurrency = 16;
 
-/** What files were before they were replaced or removed, as far as the rule of their folder keeps it. */
+/**
+ * The version history of files: their content before they were replaced or removed, as far as the folder's rules keep
+ * it.
+ */
 export class Versions {
   readonly #connection: Connection;
 
@@ -43,12 +48,12 @@ export class Versions {
     this.#connection = connection;
   }
 
-  /** What a file is and was, the newest first. */
+  /** Yields the current and noncurrent versions of a file, newest first. */
   history(name: string, options: Abortable = {}): AsyncGenerator<FileVersion> {
     return this.#versions(pathOf(name), {}, options);
   }
 
-  /** The same with the deletions and moves of the name between the versions; only those have a `type`. */
+  /** Like `history`, but also yields the deletions and moves between the versions. Only those entries have a `type`. */
   async *entries(name: string, options: Abortable = {}): AsyncGenerator<FileVersion | HistoryEvent> {
     const positionOf = (entry: FileVersion | HistoryEvent) =>
       "ended" in entry && entry.ended === null ? Number.MAX_SAFE_INTEGER : entry.version;
@@ -56,7 +61,10 @@ export class Versions {
       yield* [...versions, ...events].toSorted((one, other) => positionOf(other) - positionOf(one));
   }
 
-  /** Former versions in name order, the newest of each first; with `deleted`, only the last one of each file that is gone. */
+  /**
+   * Yields noncurrent versions in name order, newest first within each name. With `deleted`, yields only the last
+   * version of each deleted file.
+   */
   list({
     prefix = "",
     deleted = false,
@@ -68,13 +76,16 @@ export class Versions {
     return this.#versions("/v1/versions", { prefix, deleted: String(deleted) }, options);
   }
 
-  /** Gives a file a content again that it had; what it has now becomes a former version. */
+  /** Restores an earlier version of a file. The current content becomes a noncurrent version. */
   async revert(name: string, version: number, options: Abortable = {}): Promise<FileRecordJson> {
     const request = { method: "POST", path: pathOf(name), json: { version }, isChange: true, ...options };
     return withHealth(await this.#connection.requestJson(request, record));
   }
 
-  /** Gives all files of a folder the content again that they had at a time. After an interruption, the same call goes on. */
+  /**
+   * Restores all files of a folder to their content at the time `to`. If the call is interrupted, repeat it to
+   * continue.
+   */
   async revertFolder(options: FolderRevertOptions): Promise<FolderRevertResult> {
     const { prefix = "", exact, to, dryRun, onProgress, signal } = options;
     let times: Pick<FolderReverted, "plannedAt" | "completeSince"> = {};
@@ -100,14 +111,16 @@ export class Versions {
     return { ...sums, ...names, ...times };
   }
 
-  /** Deletes former versions of a file for good: one, or all; the file stays. */
+  /** Permanently deletes one noncurrent version of a file, or all of them. The current file stays. */
   async remove(name: string, { version, signal }: Abortable & { readonly version?: number } = {}): Promise<void> {
     const query = version === undefined ? "" : `?version=${version}`;
     const path = `${pathOf(name)}${query}`;
     await this.#connection.requestNoContent({ method: "DELETE", path, isChange: true, signal });
   }
 
-  /** Deletes the histories of all names that begin with `prefix` for good. Current files stay, and so do locked versions. */
+  /**
+   * Permanently deletes the histories of all names that start with `prefix`. Current files and locked versions stay.
+   */
   async purge({ prefix, signal }: Abortable & { readonly prefix: string }): Promise<PurgeSums> {
     const sums = { versions: 0, bytes: 0, locked: 0 };
     try {
@@ -119,7 +132,7 @@ export class Versions {
       }
     } catch (error) {
       if (!isUnknownRoute(error)) throw error;
-      sums.locked = 0; // they are counted again
+      sums.locked = 0; // the fallback for older nodes counts them again
       const histories = groupByName(this.list({ prefix, signal }));
       for await (const batch of inBatches(histories, { maxItems: purgeConcurrency, maxBytes: 0, bytesOf: () => 0 }))
         for (const part of await Promise.all(batch.map((history) => this.#purgeName(history, signal))))

@@ -1,12 +1,17 @@
+/**
+ * Recognizes compression and archive formats by their magic bytes, so that an upload which is not a plain tar archive
+ * can be decompressed or refused with a clear message.
+ */
+
 import { hexOf } from "../base/sha256.ts";
 
-/** The compressions that a node accepts around a tar archive. */
+/** The compression formats in which a node accepts a tar archive. */
 export type Compression = "gzip" | "zstd";
 
-/** The first bytes, in hex, of formats that users send in place of a plain tar archive. */
+/** The magic bytes, in hex, of formats that users send instead of a plain tar archive. */
 const signatures = {
   gzip: /^1f8b08/,
-  // A frame, or a skippable frame, with which pzstd begins.
+  // A regular frame, or the skippable frame that pzstd writes first.
   zstd: /^(?:28b52ffd|5.2a4d18)/,
   bzip2: /^425a683[1-9]/,
   xz: /^fd377a58/,
@@ -23,7 +28,7 @@ const signatures = {
 /** `detectFormat` needs this many bytes. */
 export const signatureBytes = 4;
 
-/** The format of a file that begins with these bytes; undefined if it is not known. */
+/** Returns the format of a file that starts with these bytes, or undefined if the format is unknown. */
 export function detectFormat(firstBytes: Uint8Array): string | undefined {
   const hex = hexOf(firstBytes.subarray(0, signatureBytes));
   return Object.entries(signatures).find(([, signature]) => signature.test(hex))?.[0];

@@ -1,24 +1,25 @@
 /**
- * The blocks of a tar archive (POSIX.1-2001, `pax`). It ends with two blocks of zeros; each entry before has these:
+ * The block layout of a tar archive (POSIX.1-2001, `pax`), shared by the reader and the writer. An archive ends with
+ * two blocks of zeros. Each entry before them consists of:
  *
- *   [a header for records, the records]   header   bytes of the file   zeros up to the next block
+ *   [pax header, pax records]   header   file content   zero padding up to the next block
  */
 
 export const blockBytes = 512;
 
-/** What stands before the bytes of a file. */
+/** The metadata that precedes a file's content in the archive. */
 export interface TarHeader {
   readonly name: string;
   readonly sizeBytes: number;
-  /** Since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly modifiedMs: number;
-  /** As for `chmod`. */
+  /** Permission bits, as for `chmod`. */
   readonly mode: number;
-  /** By their keywords. */
+  /** The pax records, by keyword. */
   readonly records: ReadonlyMap<string, string>;
 }
 
-/** Where the fields of a header are, and how long. */
+/** The offset and length of each header field. */
 export const fields = {
   name: [0, 100],
   mode: [100, 8],
@@ -30,11 +31,11 @@ export const fields = {
   type: 156,
   magic: [257, 8],
   prefix: [345, 155],
-  /** GNU sparse files: not zero if a block with more of the map follows the header, or follows such a block. */
+  /** GNU sparse files: this flag, in the header or in a map block, is nonzero if another map block follows. */
   sparseContinues: { header: 482, map: 504 },
 } as const;
 
-/** The sum of all bytes, with spaces in the place of itself. */
+/** The header checksum: the sum of all bytes, counting the checksum field as spaces. */
 export function checksumOf(block: Uint8Array): number {
   const [offset, length] = fields.checksum;
   let sum = 0x20 * length;
@@ -43,17 +44,17 @@ export function checksumOf(block: Uint8Array): number {
   return sum;
 }
 
-/** Whether a name and a size are those of a folder; S3 programs mark folders with such files. */
+/** Whether an entry is a folder: empty, with a trailing slash. S3 clients mark folders with such files too. */
 export function isFolder({ name, sizeBytes }: Pick<TarHeader, "name" | "sizeBytes">): boolean {
   return sizeBytes === 0 && name.endsWith("/");
 }
 
-/** How many zeros follow so many bytes. */
+/** The number of zeros that pad `sizeBytes` to a whole block. */
 export function paddingOf(sizeBytes: number): number {
   return (blockBytes - (sizeBytes % blockBytes)) % blockBytes;
 }
 
-/** This is no tar archive, or it ends in the middle. */
+/** The input is not a valid tar archive, or is truncated. */
 export class TarError extends Error {
   override readonly name = "TarError";
 }

@@ -1,3 +1,8 @@
+/**
+ * Parses the pax extended headers of a tar archive for `TarReader`, enforces size limits on them, and verifies their
+ * digest.
+ */
+
 import { sha256Of } from "../base/sha256.ts";
 import { recordPrefix, recordsSha256Keyword } from "./digests.ts";
 import { TarError } from "./format.ts";
@@ -11,7 +16,10 @@ const sparsePrefix = "GNU.sparse.";
 const standardKeywords: ReadonlySet<string> = new Set(["path", "size", "mtime", "GNU.sparse.name"]);
 const decoder = new TextDecoder();
 
-/** The pax records of one entry, or the global ones. Records without a meaning here, such as extended attributes, are skipped. */
+/**
+ * The pax records of one entry, or the global records. Records that deposito does not use, such as extended attributes,
+ * are skipped.
+ */
 export class PaxRecords {
   readonly #values: Map<string, TarText>;
   readonly #isGlobal: boolean;
@@ -38,9 +46,9 @@ export class PaxRecords {
     return new Map(Array.from(this.#values, ([keyword, { text }]) => [keyword, text]));
   }
 
-  /** @throws {TarError} past the limits */
+  /** @throws {TarError} if the records exceed the limits. */
   set(keyword: string, value: Uint8Array): void {
-    // An entry's own name is never copied. If it is too long, only that file is refused.
+    // An entry's own name is never copied, so the size limit excludes it. A name that is too long fails only that file.
     const isOwnName = !this.#isGlobal && (keyword === "path" || keyword === "GNU.sparse.name");
     if (!isOwnName) this.#sizeBytes += keyword.length + value.length;
     if (this.#sizeBytes > maxRecordsBytes || this.#values.size >= maxRecords)
@@ -50,13 +58,13 @@ export class PaxRecords {
 
   /** Adds the records of a pax header: `<length> <keyword>=<value>\n`, where the length counts the whole record. @throws {TarError} */
   read(bytes: Uint8Array): void {
-    // Some programs count the padding into the header's size.
+    // Some programs include the padding in the header's size.
     for (let offset = 0; offset < bytes.length && bytes[offset] !== 0; ) {
       const { keywordAt, valueAt, end } = recordAt(bytes, offset);
       const keyword = decoder.decode(bytes.subarray(keywordAt, valueAt - 1));
       if (keyword.startsWith(sparsePrefix)) this.#isSparse = true;
       if (keyword === recordsSha256Keyword) {
-        // Only the first record may be one, so that a header is hashed once.
+        // The digest must be the first record, so that each header is hashed at most once.
         if (offset > 0 || decoder.decode(bytes.subarray(valueAt, end - 1)) !== sha256Of(bytes.subarray(end)))
           throw damaged();
       } else if (standardKeywords.has(keyword) || keyword.startsWith(recordPrefix))
@@ -66,7 +74,10 @@ export class PaxRecords {
   }
 }
 
-/** @throws {TarError} for a malformed record, which may have been a name or a condition */
+/**
+ * Locates the record at `start`.
+ * @throws {TarError} if it is malformed. It cannot be skipped, because it may hold a name or a precondition.
+ */
 function recordAt(bytes: Uint8Array, start: number): Readonly<Record<"keywordAt" | "valueAt" | "end", number>> {
   let offset = start;
   let length = 0;

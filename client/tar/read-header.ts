@@ -1,15 +1,17 @@
+/** Decodes the fields of a 512-byte tar header (name, numbers, entry type) for `TarReader`. */
+
 import { fields, isFolder, type TarHeader } from "./format.ts";
 
 const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const lenient = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** A text as far as it can be shown. */
+/** Decoded text. If the bytes were not valid UTF-8, `text` contains replacement characters. */
 export interface TarText {
   readonly text: string;
   readonly isUtf8: boolean;
 }
 
-/** By the type of the entry. */
+/** Descriptions of the entries that are not regular files, by type flag. */
 const otherKinds: Readonly<Record<string, string>> = {
   "1": "a hard link",
   "2": "a symbolic link",
@@ -18,19 +20,19 @@ const otherKinds: Readonly<Record<string, string>> = {
   "5": "a folder",
   "6": "a named pipe",
   D: "a folder",
-  M: "a part of a file",
+  M: "part of a multi-volume file",
   S: "a sparse file",
-  V: "the name of the archive",
+  V: "a volume label",
 };
 
-/** What an entry is that has not all bytes of a file; undefined for one that has. */
+/** Describes an entry that is not a complete regular file. Returns undefined for a regular file. */
 export function kindOf(type: string, header: Pick<TarHeader, "name" | "sizeBytes">): string | undefined {
   const isFile = "07\0".includes(type);
-  if (isFile && isFolder(header)) return "a folder"; // as the oldest programs write it
-  return isFile ? undefined : (otherKinds[type] ?? `an entry of the type ${JSON.stringify(type)}`);
+  if (isFile && isFolder(header)) return "a folder"; // the oldest tar programs write folders this way
+  return isFile ? undefined : (otherKinds[type] ?? `an entry of type ${JSON.stringify(type)}`);
 }
 
-/** The name in the header itself. */
+/** Returns the name stored in the header block, ignoring pax records. */
 export function nameIn(block: Uint8Array): TarText {
   const isPosix = lenient.decode(block.subarray(fields.magic[0], fields.magic[0] + 6)) === "ustar\0";
   const name = textOf(fieldIn(block, fields.name));
@@ -47,13 +49,13 @@ export function textOf(bytes: Uint8Array): TarText {
   }
 }
 
-/** What is before the first NUL. */
+/** Returns the bytes before the first NUL. */
 export function untilNul(bytes: Uint8Array): Uint8Array {
   const end = bytes.indexOf(0);
   return end === -1 ? bytes : bytes.subarray(0, end);
 }
 
-/** Octal digits, or for what is larger a number in binary behind a first bit. */
+/** Reads a numeric field: octal digits, or base-256 if the first bit is set (used for large values). */
 export function readNumber(block: Uint8Array, [offset, length]: readonly [number, number]): number {
   const first = block[offset] ?? 0;
   if (first < 0x80) return readOctal(block, offset, offset + length);
@@ -62,7 +64,7 @@ export function readNumber(block: Uint8Array, [offset, length]: readonly [number
   return value;
 }
 
-/** Digits between spaces, up to what is none. */
+/** Skips leading spaces and reads up to the first byte that is not an octal digit. */
 function readOctal(block: Uint8Array, from: number, end: number): number {
   let offset = from;
   while (offset < end && block[offset] === 0x20) offset += 1;

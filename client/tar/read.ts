@@ -1,46 +1,55 @@
+/**
+ * A streaming tar reader for the POSIX, GNU and older formats. Nodes use it for uploaded archives, and the library for
+ * batch downloads.
+ */
+
 import { detectFormat, signatureBytes } from "./detect-format.ts";
 import { blockBytes, checksumOf, fields, paddingOf, TarError, type TarHeader } from "./format.ts";
 import { PaxRecords } from "./pax-records.ts";
 import { kindOf, nameIn, numberOf, readNumber, untilNul } from "./read-header.ts";
 
-/** Names and records are short; who sends more would have it kept in memory. */
+/** Limits an entry's long name and pax records, which are held in memory. */
 const maxExtraBytes = 1024 * 1024;
 
-/** An entry, whose bytes are to be read before the next one. */
+/** An archive entry. Read its content before asking for the next entry. */
 export interface TarEntry extends TarHeader {
-  /** What it is instead of a file with all its bytes. */
+  /** What the entry is, such as "a symbolic link". Undefined for a regular file. */
   readonly otherKind: string | undefined;
-  /** Whether the name is UTF-8; else it shows as much of it as is. */
+  /** Whether the name is valid UTF-8. If not, `name` contains replacement characters. */
   readonly isUtf8: boolean;
 }
 
 /**
- * Reads a tar archive from its beginning, as POSIX, GNU and older programs write it. Of it there is no more in memory than comes
- * at once, and one entry that is asked for as a whole.
+ * Reads an archive entry by entry. It holds only the current input chunk in memory, plus one entry if `readAll` is
+ * used.
  */
 export class TarReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
   #chunk: Uint8Array = emptyBytes;
-  /** Of the present entry, and the zeros behind them. */
+  /** The unread content of the current entry, and the padding after it. */
   #remainingBytes = 0;
   #paddingBytes = 0;
   readonly #global = new PaxRecords();
   #globalBytes = 0;
-  /** The first bytes of the archive, until a header was valid; they tell what was sent instead of a tar archive. */
+  /** The first bytes of the archive, kept until a header is valid. They identify the format if the input is not tar. */
   #signature: number[] | undefined = [];
 
   constructor(archive: AsyncIterable<Uint8Array>) {
     this.#chunks = archive[Symbol.asyncIterator]();
   }
 
-  /** The next entry; undefined at the end. What was not read of the former one is passed over. @throws {TarError} */
+  /**
+   * Returns the next entry, or undefined at the end. Skips any unread content of the previous entry.
+   * @throws {TarError}
+   */
   async next(): Promise<TarEntry | undefined> {
     const records = new PaxRecords(this.#global);
     let extraBytes = this.#globalBytes;
     for (;;) {
       while ((await this.readChunk()) !== undefined);
       const block = await this.#take(blockBytes);
-      if (block === undefined) throw new TarError("the archive has no end: the program that made it may have failed");
+      if (block === undefined)
+        throw new TarError("the archive has no end marker: the program that created it may have failed");
       if (block.every((byte) => byte === 0)) return await this.#skipTrailer();
       if (readNumber(block, fields.checksum) !== checksumOf(block)) throw this.#otherFormat() ?? badChecksumError();
       this.#signature = undefined;
@@ -50,7 +59,7 @@ export class TarReader {
       if (!"xgLK".includes(type)) return this.#entryOf(block, type, records);
       extraBytes += this.#remainingBytes;
       if (type === "g") this.#globalBytes += this.#remainingBytes;
-      if (extraBytes > maxExtraBytes) throw new TarError("a name or its records have more than 1 MiB");
+      if (extraBytes > maxExtraBytes) throw new TarError("the name and pax records of an entry take more than 1 MiB");
       const bytes = await this.readAll();
       if (type === "L") records.set("path", untilNul(bytes));
       if (type === "x" || type === "g") records.read(bytes);
@@ -58,7 +67,10 @@ export class TarReader {
     }
   }
 
-  /** All bytes of the present entry at once, maybe a part of a larger buffer. @throws {TarError} */
+  /**
+   * Returns the whole content of the current entry. The result may be a view into a larger buffer.
+   * @throws {TarError}
+   */
   async readAll(): Promise<Uint8Array> {
     const sizeBytes = this.#remainingBytes;
     const bytes = await this.#take(sizeBytes);
@@ -67,7 +79,7 @@ export class TarReader {
     return bytes ?? emptyBytes;
   }
 
-  /** The next bytes of the present entry, as they come; undefined behind the last. @throws {TarError} */
+  /** Returns the next chunk of the current entry, or undefined at its end. @throws {TarError} */
   async readChunk(): Promise<Uint8Array | undefined> {
     if (this.#remainingBytes === 0) {
       const paddingBytes = this.#paddingBytes;
@@ -82,12 +94,15 @@ export class TarReader {
   }
 
   #startEntry(sizeBytes: number): void {
-    if (!Number.isSafeInteger(sizeBytes) || sizeBytes < 0) throw new TarError("an entry has no valid size");
+    if (!Number.isSafeInteger(sizeBytes) || sizeBytes < 0) throw new TarError("an entry has an invalid size");
     this.#remainingBytes = sizeBytes;
     this.#paddingBytes = paddingOf(sizeBytes);
   }
 
-  /** The header of a GNU sparse file lists four parts. Blocks with the others follow it, and its size does not count them. */
+  /**
+   * The header of a GNU sparse file lists four regions. Extra blocks after the header list the rest, and the entry's
+   * size excludes those blocks.
+   */
   async #skipSparseMap(header: Uint8Array): Promise<void> {
     for (let continues = header[fields.sparseContinues.header]; continues !== 0; ) {
       const block = await this.#take(blockBytes);
@@ -110,7 +125,7 @@ export class TarReader {
     const name = records.name ?? nameIn(block);
     const size = numberRecord("size");
     if (size !== undefined) this.#startEntry(size);
-    // Links, devices and folders have no bytes, whatever size some programs say.
+    // Links, devices and folders have no content, even if some programs write a size for them.
     if ("123456".includes(type)) this.#startEntry(0);
     const modifiedMs = Math.round(1000 * (numberRecord("mtime") ?? readNumber(block, fields.modified)));
     const header = { name: name.text, sizeBytes: this.#remainingBytes, records: texts };
@@ -123,7 +138,10 @@ export class TarReader {
     };
   }
 
-  /** So many bytes in one piece; undefined where nothing more comes. @throws {TarError} where some do */
+  /**
+   * Returns exactly `sizeBytes` contiguous bytes, or undefined at the end of the input.
+   * @throws {TarError} if the input ends partway.
+   */
   async #take(sizeBytes: number): Promise<Uint8Array | undefined> {
     if (this.#chunk.length < sizeBytes) {
       const parts = [this.#chunk];
@@ -141,14 +159,17 @@ export class TarReader {
     return this.#cut(sizeBytes);
   }
 
-  /** Of what is here the first bytes, at most so many. Their reader may give their memory away, and nothing here names it then. */
+  /**
+   * Takes up to `maxBytes` from the current chunk. Keeps no reference to a fully consumed chunk, because the caller may
+   * transfer its memory.
+   */
   #cut(maxBytes: number): Uint8Array {
     const chunk = this.#chunk;
     this.#chunk = chunk.length <= maxBytes ? emptyBytes : chunk.subarray(maxBytes);
     return chunk.length <= maxBytes ? chunk : chunk.subarray(0, maxBytes);
   }
 
-  /** The bytes that `parts` begin with; the rest of the last one stays. */
+  /** Concatenates the first `sizeBytes` of `parts`. The rest of the last part becomes the current chunk. */
   #joined(parts: readonly Uint8Array[], sizeBytes: number): Uint8Array {
     const bytes = new Uint8Array(sizeBytes);
     let offset = 0;
@@ -171,11 +192,14 @@ export class TarReader {
     return true;
   }
 
-  /** Programs fill up the last of their records, of 10 KiB or more, with zeros. @throws {TarError} where files would be lost */
+  /**
+   * Skips the zeros with which tar programs pad their last record (10 KiB or more).
+   * @throws {TarError} if other data follows, because its files would be silently lost.
+   */
   async #skipTrailer(): Promise<undefined> {
     do {
       if (this.#chunk.some((byte) => byte !== 0))
-        throw new TarError("there is more behind the end of the archive: send each archive by itself");
+        throw new TarError("there is data after the end of the archive: send each archive separately");
     } while (await this.#fill());
     this.#chunk = emptyBytes;
     return undefined;
@@ -185,9 +209,9 @@ export class TarReader {
 const emptyBytes = new Uint8Array();
 
 function badChecksumError(): TarError {
-  return new TarError("this is no tar archive, or it was damaged: a header has another checksum");
+  return new TarError("this is not a tar archive, or it is damaged: a header checksum does not match");
 }
 
 function truncatedError(): TarError {
-  return new TarError("the archive ends in the middle: the program that made it may have failed");
+  return new TarError("the archive is truncated: the program that created it may have failed");
 }

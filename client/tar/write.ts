@@ -1,16 +1,21 @@
+/**
+ * Writes the headers of tar entries in the pax format. The library uses it for batch uploads, and nodes for archive
+ * downloads.
+ */
+
 import { sha256Of } from "../base/sha256.ts";
 import { recordsSha256Keyword, sha256Keyword } from "./digests.ts";
 import { blockBytes, fields, isFolder, paddingOf, type TarHeader } from "./format.ts";
 
 const encoder = new TextEncoder();
-/** What fits into the eleven octal digits of a header. */
+/** The largest value that fits in the eleven octal digits of a header field. */
 const maxOctal = 8 ** 11 - 1;
 const digestRecordBytes = recordText(recordsSha256Keyword, "0".repeat(64)).length;
 
-/** What an archive ends with. */
+/** The end-of-archive marker. */
 export const tarEnd = new Uint8Array(2 * blockBytes);
 
-/** What comes before the bytes of a file; behind them follow `paddingOf` zeros. */
+/** Returns the header blocks that precede a file's content. The caller appends the content and `paddingOf` zeros. */
 export function tarHead(header: TarHeader): Uint8Array<ArrayBuffer> {
   const head = new TarHead(header);
   const bytes = new Uint8Array(head.sizeBytes);
@@ -18,7 +23,10 @@ export function tarHead(header: TarHeader): Uint8Array<ArrayBuffer> {
   return bytes;
 }
 
-/** The same for an archive in memory, where a buffer for each head would cost more than writing it. */
+/**
+ * Like `tarHead`, but writes into an existing buffer. For an archive in memory, allocating a buffer for each header
+ * would cost more than writing the header.
+ */
 export class TarHead {
   readonly sizeBytes: number;
   readonly #header: TarHeader;
@@ -26,7 +34,9 @@ export class TarHead {
   /** The pax records. */
   readonly #text: string;
   readonly #textBytes: number;
-  /** Records that have a digest of the file get a digest of their own. */
+  /**
+   * The size of the record that holds the digest of the other records. 0 unless the records include the file's digest.
+   */
   readonly #digestBytes: number;
 
   constructor(header: TarHeader) {
@@ -35,7 +45,7 @@ export class TarHead {
     const isPlain = name.length <= fields.name[1] && /^[ -~]*$/.test(name);
     if (!isPlain) records.set("path", name);
     if (sizeBytes > maxOctal) records.set("size", String(sizeBytes));
-    // A header has whole seconds from 1970 on.
+    // The header field holds only whole seconds since 1970.
     const seconds = Math.floor(modifiedMs / 1000);
     if (modifiedMs % 1000 !== 0 || seconds < 0 || seconds > maxOctal) records.set("mtime", secondsText(modifiedMs));
     this.#header = isPlain ? header : { ...header, name: plainName(name) };
@@ -49,7 +59,7 @@ export class TarHead {
     this.sizeBytes = paxBytes === 0 ? blockBytes : blockBytes + paxBytes + paddingOf(paxBytes) + blockBytes;
   }
 
-  /** `archive` has only zeros from `start` on. */
+  /** `archive` must be zero-filled from `start` on. */
   writeTo(archive: Uint8Array, start: number): void {
     const header = this.#header;
     writeBlock(archive, start + this.sizeBytes - blockBytes, header, this.#type);
@@ -65,7 +75,10 @@ export class TarHead {
   }
 }
 
-/** For programs that do not know pax headers. A shortened name must not begin with `/` or `../`. */
+/**
+ * Returns a short ASCII name for programs that do not support pax headers. A shortened name must not start with `/` or
+ * `../`.
+ */
 function plainName(name: string): string {
   return name
     .replaceAll(/[^ -~]/g, "_")
@@ -82,7 +95,7 @@ function utf8Bytes(text: string): number {
   return /^[\n -~]*$/.test(text) ? text.length : encoder.encode(text).length;
 }
 
-/** The length at its beginning counts itself. */
+/** Formats a pax record. Its length prefix includes the digits of the length itself. */
 function recordText(keyword: string, value: string): string {
   const rest = ` ${keyword}=${value}\n`;
   const restBytes = utf8Bytes(rest);
@@ -91,7 +104,7 @@ function recordText(keyword: string, value: string): string {
   return `${length}${rest}`;
 }
 
-/** Writes a header into `archive` from `start` on, where only zeros are. */
+/** Writes a header block at `start`. The block must be zero-filled. */
 function writeBlock(archive: Uint8Array, start: number, header: TarHeader, type: "0" | "5" | "x"): void {
   const { name, mode, sizeBytes, modifiedMs } = header;
   const seconds = Math.min(maxOctal, Math.max(0, Math.floor(modifiedMs / 1000)));
@@ -108,14 +121,14 @@ function writeBlock(archive: Uint8Array, start: number, header: TarHeader, type:
   writeText(archive, start + fields.checksum[0], `${sum.toString(8).padStart(6, "0")}\0 `);
 }
 
-/** For ASCII. Returns the sum of its bytes. */
+/** Writes ASCII text and returns the sum of its bytes, for the checksum. */
 function writeText(archive: Uint8Array, offset: number, text: string): number {
   let sum = 0;
   for (let index = 0; index < text.length; index++) sum += archive[offset + index] = text.charCodeAt(index);
   return sum;
 }
 
-/** Fills a field but for its last byte. Returns the sum of the digits' bytes. */
+/** Fills all but the last byte of a field with octal digits, and returns the sum of those bytes. */
 function writeOctal(archive: Uint8Array, start: number, field: readonly [number, number], value: number): number {
   const first = start + field[0];
   let sum = 0;

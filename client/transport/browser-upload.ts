@@ -1,3 +1,8 @@
+/**
+ * The upload transport for browsers. It uses `XMLHttpRequest`, which can send a Blob from disk over any connection and
+ * report progress. A browser's `fetch` streams a body only over HTTP/2, and reports no progress.
+ */
+
 import { toReadableStream } from "../base/source.ts";
 import type { OutgoingRequest, StreamedBody } from "./request.ts";
 
@@ -19,10 +24,7 @@ interface BrowserRequest {
 /** Undefined outside of browsers. */
 export const { XMLHttpRequest: Browser } = globalThis as { readonly XMLHttpRequest?: new () => BrowserRequest };
 
-/**
- * One upload by a browser. Its `fetch` streams a body over HTTP/2 only, and reports no progress; the older XMLHttpRequest
- * sends a Blob from the disk over any connection, with progress. A stream is gathered in a Blob first.
- */
+/** Sends one upload. A stream is first buffered in a Blob. */
 export async function uploadByBrowser(
   request: OutgoingRequest,
   { chunks, blob, onSent }: StreamedBody,
@@ -33,7 +35,8 @@ export async function uploadByBrowser(
     isDone = true;
   });
   response.catch(() => undefined); // awaited below
-  // The browser reads the Blob itself; reading `chunks` beside it hashes the same bytes. A refusal ends that early.
+  // The browser reads the Blob itself. Reading `chunks` in parallel hashes the same bytes, and stops early on a
+  // refusal.
   for await (const _ of chunks) if (isDone && !(await response).ok) break;
   return await response;
 }
@@ -44,7 +47,8 @@ function sendBlob(
   onSent: (bytes: number) => void,
 ): Promise<Response> {
   return new Promise((resolve, reject) => {
-    if (Browser === undefined) throw new TypeError("only browsers send Blobs by themselves");
+    if (Browser === undefined)
+      throw new TypeError("XMLHttpRequest is not available: this upload method requires a browser");
     signal.throwIfAborted();
     const xhr = new Browser();
     const onAbort = () => {
@@ -55,25 +59,25 @@ function sendBlob(
     signal.addEventListener("abort", onAbort);
     xhr.open(method, url);
     xhr.responseType = "arraybuffer";
-    // Browsers set the length themselves, and refuse it here.
+    // Browsers set `Content-Length` themselves and reject it here.
     for (const [name, value] of headers) if (name !== "content-length") xhr.setRequestHeader(name, value);
-    // A node that refuses the credentials then does not ask for others with the browser's own dialog.
+    // With this header, a node that rejects the credentials does not trigger the browser's login dialog.
     xhr.setRequestHeader("x-requested-with", "XMLHttpRequest");
     xhr.upload.onprogress = ({ loaded }) => onSent(loaded);
     xhr.onload = () => {
       end();
-      const body = xhr.response.byteLength === 0 ? null : xhr.response; // 204 must have none
+      const body = xhr.response.byteLength === 0 ? null : xhr.response; // a 204 must have no body
       resolve(new Response(body, { status: xhr.status, headers: fieldsOf(xhr.getAllResponseHeaders()) }));
     };
     xhr.onerror = () => {
       end();
-      reject(new TypeError("the connection broke or was never made"));
+      reject(new TypeError("the connection broke or could not be established"));
     };
     xhr.send(blob);
   });
 }
 
-/** Header fields from the lines of `getAllResponseHeaders`. */
+/** Parses the output of `getAllResponseHeaders`. */
 function fieldsOf(lines: string): [string, string][] {
   return lines
     .trim()

@@ -1,7 +1,8 @@
+/** The default transport: sends a request with the runtime's `fetch`, or with one that the caller supplies. */
+
 import { toReadableStream } from "../base/source.ts";
 import { isStreamed, type OutgoingRequest, type StreamedBody, type Transport } from "./request.ts";
 
-/** By `fetch`, the runtime's own or another. */
 export function fetchTransport(fetch: typeof globalThis.fetch): Transport {
   return ({ method, url, headers, body, signal }: OutgoingRequest) => {
     const sent: RequestInit & { duplex?: "half" } = isStreamed(body)
@@ -12,7 +13,8 @@ export function fetchTransport(fetch: typeof globalThis.fetch): Transport {
       headers,
       signal,
       ...sent,
-      // Credentials are in the header fields. With `include` a browser would show its own login dialog after a refusal.
+      // The credentials are already in the headers. With `include`, a browser would show its login dialog after a
+      // refusal.
       credentials: "omit",
       cache: "no-store",
       redirect: "manual",

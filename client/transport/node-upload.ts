@@ -1,8 +1,13 @@
+/**
+ * The upload transport for Node.js. It sends large bodies with `node:http` instead of `fetch`, to get
+ * `Expect: 100-continue`, progress reports and fewer copies.
+ */
+
 import type { OutgoingRequest, StreamedBody } from "./request.ts";
 
 /**
- * The part of `node:http` and `node:https` that is used here. With their own types, pages that bundle this would need
- * Node's.
+ * The part of `node:http` and `node:https` that is used here. Importing their real types would force browser projects
+ * to install Node's types.
  */
 export interface NodeHttp {
   request(
@@ -29,10 +34,10 @@ interface NodeResponse {
   toArray(): Promise<string[]>;
 }
 
-/** On a slow line even these take a while. */
+/** Kept small, so that activity is reported often enough on a slow connection. */
 const chunkBytes = 64 * 1024;
 
-/** Sends bytes that are in memory, which `fetch` would copy twice, and would not tell that they move. */
+/** Sends an in-memory body. `fetch` would copy the bytes twice and would not report activity. */
 export async function sendBytes(
   http: NodeHttp,
   { method, url, headers, signal, onActivity }: Omit<OutgoingRequest, "body">,
@@ -59,7 +64,7 @@ export async function sendBytes(
   try {
     return await toFetchResponse(await response);
   } finally {
-    if (!isDone) request.destroy(); // the rest is not wanted
+    if (!isDone) request.destroy(); // the node responded early or failed; drop the rest
     isDone = true;
   }
 }
@@ -70,17 +75,17 @@ async function toFetchResponse(response: NodeResponse): Promise<Response> {
   return new Response(text === "" ? null : text, { status: response.statusCode ?? 0, headers });
 }
 
-/** The time to wait for `100 Continue`, which a proxy may not pass on; then the body is sent anyway. */
+/** How long to wait for `100 Continue`, which a proxy may drop. After that, the body is sent anyway. */
 const continueMs = 2000;
 
 /**
- * One upload by Node's HTTP client. With `Expect: 100-continue`, which `fetch` does not support, a refusal or
- * `unchanged` costs no transfer, and a stream that can be read only once is not begun in vain.
+ * One streamed upload with `Expect: 100-continue`, which `fetch` does not support. If the node responds with a refusal
+ * or `unchanged`, no bytes are transferred, and a single-use stream stays unread.
  */
 export class NodeUpload {
   readonly #request: NodeRequest;
   readonly #response: Promise<NodeResponse>;
-  /** Set when the request was answered or has failed, and no more of the body is needed. */
+  /** Set once the request has a response or has failed, so that no more of the body is needed. */
   #isDone = false;
   #isSent = false;
   #wake: () => void = () => undefined;
@@ -95,12 +100,12 @@ export class NodeUpload {
     this.#response = new Promise((resolve, reject) => {
       this.#request.once("response", resolve).on("error", reject);
     });
-    this.#response.catch(() => undefined); // `run` hears of it when it gets there
+    this.#response.catch(() => undefined); // `run` awaits it later
     this.#request
       .once("response", end)
       .once("close", end)
       .once("continue", () => {
-        // On a slow line it comes long after the last byte has left.
+        // On a slow connection, `100 Continue` can arrive long after the last byte was written.
         onActivity?.();
         this.#wake();
       })
@@ -113,14 +118,14 @@ export class NodeUpload {
       const timer = setTimeout(() => this.#wake(), continueMs);
       await this.#waitForWake().finally(() => clearTimeout(timer));
       const sending = this.#send(body);
-      // A refusal, a failure or an abort must not wait for a source that pauses.
+      // A refusal, failure or abort must not wait for a stalled source.
       await Promise.race([
         sending,
         this.#response.then(({ statusCode = 0 }) => (statusCode < 300 ? sending : undefined)),
       ]);
       return await toFetchResponse(await this.#response);
     } finally {
-      if (!this.#isSent) this.#request.destroy(); // the rest is not wanted
+      if (!this.#isSent) this.#request.destroy(); // the node responded early or failed; drop the rest
     }
   }
 
@@ -137,7 +142,7 @@ export class NodeUpload {
     this.#isSent = true;
   }
 
-  /** Resolves when the connection takes more, or has ended. */
+  /** Resolves when the connection can accept more data, or has closed. */
   #waitForWake(): Promise<void> {
     return new Promise((resolve) => {
       this.#wake = resolve;

@@ -1,13 +1,18 @@
+/**
+ * Chooses the transport for each request: `fetch` for small bodies, and `node:http` or `XMLHttpRequest` for large or
+ * streamed uploads.
+ */
+
 import { runtimeModule } from "../base/runtime-module.ts";
 import { Browser, uploadByBrowser } from "./browser-upload.ts";
 import { fetchTransport } from "./fetch.ts";
 import { type NodeHttp, NodeUpload, sendBytes } from "./node-upload.ts";
 import { isStreamed, type Transport } from "./request.ts";
 
-/** Programs may have changed how `fetch` sends these: through a proxy, or to a mock. */
+/** Bodies up to this size go through `fetch`, which a program may have redirected to a proxy or a mock. */
 const smallBytes = 256 * 1024;
 
-/** Uses `fetch`, and for many bytes the runtime's best way to send them, with progress if they are streamed. */
+/** Returns the transport that is used unless the caller supplies its own `fetch`. */
 export function platformTransport(): Transport {
   const viaFetch = fetchTransport(globalThis.fetch.bind(globalThis));
   return (request) => {

@@ -1,5 +1,11 @@
+/**
+ * The options of `DepositoClient.put`, and its simple path: uploading a file in one PUT request. Large files use
+ * `resumable-upload.ts` instead.
+ */
+
 import { type FileMetadata, metadataHeaders } from "../base/file-metadata.ts";
 import { encodeName } from "../base/names.ts";
+import { renamedOption } from "../base/renamed-option.ts";
 import { digestHeader } from "../base/sha256.ts";
 import type { Connection, RequestOptions } from "../connection/connection.ts";
 import { deposited } from "../connection/response-checks.ts";
@@ -7,54 +13,74 @@ import type { DepositAnswerJson } from "../wire.ts";
 import type { Progress, UploadSource } from "./upload-source.ts";
 
 export interface PutOptions extends FileMetadata {
-  /** The replica count; if left out, that of the file, or the cluster's default for a new one. */
+  /** The replica count. Default: the existing file's count, or the cluster's default for a new file. */
   readonly replicas?: number | undefined;
   readonly contentType?: string | undefined;
-  /** Replaces only the file with this entity tag, `etag` of its record. */
+  /** Replace the file only if it has this entity tag (the `etag` of its record). */
   readonly ifMatch?: string | undefined;
-  /** `*`: creates only. */
+  /** With `*`, create the file only if it does not exist. */
   readonly ifNoneMatch?: string | undefined;
-  /** The size of a stream or a function, if known, so that a file that is too large is refused before it is sent. */
+  /** The size of a stream or a function, if known. Lets the node refuse an oversized file before it is sent. */
   readonly size?: number | undefined;
   /**
-   * The sha256 of a stream or a function, in hex, so that the node refuses damaged bytes. Without it, damage is reported
-   * only after the file was stored. For other sources the library computes it.
+   * The hex sha256 of a stream or a function, which lets the node refuse corrupted bytes. Without it, corruption is
+   * reported only after the file is stored. The library computes the digest of other sources itself.
    */
   readonly sha256?: string | undefined;
   /**
-   * Whether to send in parts by the tus protocol, so that after a broken connection only the rest is sent again; the
-   * node copies the file to the others once it is complete. Default: from 64 MiB on, for sources that can be opened
-   * again and have a known size.
+   * Whether to use a resumable (tus) upload, which resends only the remainder after a broken connection. The node
+   * replicates the file once the upload is complete. Default: true from 64 MiB on, if the source can be reopened and
+   * its size is known.
    */
+  readonly resumable?: boolean | undefined;
+  /** @deprecated Use `resumable`. */
   readonly inParts?: boolean | undefined;
   /**
-   * Called where an upload in parts is given up by `signal`, or because no node answers: its node keeps for a while what it
-   * has. Give this to the next call as `paused`, and only the rest is sent. It can be kept as JSON.
+   * Called when a resumable upload is interrupted by `signal` or because no node responds. The node keeps the received
+   * bytes for a while. Pass the argument to the next call as `paused` to send only the remainder. It can be stored as
+   * JSON.
    */
   readonly onPaused?: ((upload: PausedUpload) => void) | undefined;
   /**
-   * Called when an upload in parts has begun, for callers that may end without another word, as when their machine fails. The same as
-   * `paused` goes on with it, without comparing its beginning: the caller must know that the source is the same.
+   * Called when a resumable upload has started, for programs that may crash before `onPaused` is called. The argument
+   * also works as `paused`, but the bytes already sent are then not compared with the source. The caller must know that
+   * the source is unchanged.
    */
+  readonly onStarted?: ((upload: PausedUpload) => void) | undefined;
+  /** @deprecated Use `onStarted`. */
   readonly onBegun?: ((upload: PausedUpload) => void) | undefined;
-  /** What `onPaused` or `onBegun` was called with. All is sent where the source begins otherwise now, or something else is wished for. */
+  /**
+   * The value from `onPaused` or `onStarted`. The upload restarts if the start of the source, the name or the file's
+   * options differ.
+   */
   readonly paused?: PausedUpload | undefined;
-  /** Resolve when every replica is there, or after so many seconds, 60 at most. */
+  /** Wait up to this many seconds (at most 60) for all replicas to exist. */
   readonly waitSeconds?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: Progress) => void) | undefined;
 }
 
-/** An upload in parts that can be gone on with. */
+/** Reads the options that also have a deprecated name. @throws {TypeError} if two names of an option conflict. */
+export function resumeOptionsOf(options: PutOptions): Pick<PutOptions, "resumable" | "onStarted"> {
+  return {
+    resumable: renamedOption(options, "resumable", "inParts"),
+    onStarted: renamedOption(options, "onStarted", "onBegun"),
+  };
+}
+
+/** The state needed to resume an interrupted upload. */
 export interface PausedUpload {
   readonly path: string;
-  /** What was wished for. */
+  /** A fingerprint of the upload's name, metadata, preconditions, size and digest. */
   readonly terms: string;
-  /** So many bytes were read of the source, whose sha256 this is in hex; left out by `onBegun`. */
+  /** How many bytes were read from the source, and their hex sha256. Absent in the value from `onStarted`. */
   readonly begun?: { readonly count: number; readonly sha256: string };
 }
 
-/** Deposits a source with one request, repeated from the first byte when it breaks. @throws {DigestMismatch} and what `Connection.request` does. */
+/**
+ * Deposits a source in one request. A retry starts again from the first byte.
+ * @throws {DigestMismatch} and the errors of `Connection.request`.
+ */
 export async function depositInOneRequest(
   connection: Connection,
   name: string,

@@ -1,13 +1,14 @@
-/** How much is held back: enough for days of silence, one byte at a time. */
+/**
+ * Keeps an upload alive while its source stalls, as a pipe from `sort` does. It holds back the most recent bytes and
+ * sends them one at a time during a stall, so that the node does not time out.
+ */
+
+/** How many bytes are held back: enough for a stall of several days. */
 const reserveBytes = 64 * 1024;
-/** Much shorter than a node waits for the next byte. */
+/** Much shorter than a node's idle timeout. */
 const keepAliveMs = 5000;
 
-/**
- * The pieces of a source that may pause, such as a pipe from `sort`. The last bytes are held back, and sent one by one
- * while the source pauses, so that the node does not time out. The last byte is sent only after the source has ended
- * without an error.
- */
+/** Yields the chunks of a source. The last byte is sent only after the source has ended without an error. */
 export class KeepAliveStream implements AsyncIterable<Uint8Array> {
   readonly #source: AsyncIterator<Uint8Array>;
   readonly #onActivity: OnActivity;
@@ -20,7 +21,7 @@ export class KeepAliveStream implements AsyncIterable<Uint8Array> {
     this.#onActivity = onActivity;
   }
 
-  /** Resolves when there are bytes to begin with, or the source has ended. */
+  /** Resolves when the reserve is full or the source has ended. */
   async prefill(): Promise<void> {
     while (this.#bufferedBytes < reserveBytes) {
       const { done, value } = await this.#read();
@@ -29,14 +30,14 @@ export class KeepAliveStream implements AsyncIterable<Uint8Array> {
     }
   }
 
-  /** Ends the source without reading the rest. */
+  /** Closes the source without reading the rest. */
   close(): void {
-    this.#source.return?.()?.catch(() => undefined); // its failure matters no more
+    this.#source.return?.()?.catch(() => undefined); // an error is irrelevant at this point
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
     for (;;) {
-      this.#onActivity(Number.POSITIVE_INFINITY); // the node is not waited for meanwhile
+      this.#onActivity(Number.POSITIVE_INFINITY); // suspend the idle timeout while waiting for the source
       while (await this.#isStalled()) if (this.#bufferedBytes > 1) yield this.#take(1);
       const { done, value } = await this.#read();
       this.#onActivity();
@@ -47,7 +48,7 @@ export class KeepAliveStream implements AsyncIterable<Uint8Array> {
     while (this.#buffer.length > 0) yield this.#take();
   }
 
-  /** The next piece; after the end it returns the end again. */
+  /** Returns the next chunk. After the end of the source, keeps returning `done`. */
   async #read(): Promise<IteratorResult<Uint8Array>> {
     this.#next ??= this.#source.next();
     const result = await this.#next;
@@ -83,5 +84,5 @@ export class KeepAliveStream implements AsyncIterable<Uint8Array> {
   }
 }
 
-/** Called when bytes have moved; the next ones may take `graceMs` longer than usual. */
+/** Reports that bytes were sent or received. The next bytes may take `graceMs` longer than the idle timeout. */
 export type OnActivity = (graceMs?: number) => void;

@@ -1,32 +1,35 @@
+/**
+ * Uploads a large file with the tus protocol 1.0 at `/v1/uploads`. After a broken connection, only the bytes that the
+ * node does not have yet are sent again.
+ *
+ *   create ──► send from the offset ──last byte──► deposited
+ *     ▲           │ broken     ▲
+ *     │           ▼            │
+ *     └──lost── query offset ──┘
+ */
+
 import { metadataFields, pickMetadata, tusMetadataKeys } from "../base/file-metadata.ts";
 import { base64 } from "../base/headers.ts";
 import { isPermanent } from "../connection/classify-error.ts";
 import type { Connection, RequestOptions } from "../connection/connection.ts";
 import { newIdempotencyKey } from "../connection/idempotency-key.ts";
 import { readUploadPath, readUploadStatus, record, type UploadStatus } from "../connection/response-checks.ts";
-import type { FailedAttempt } from "../connection/retry-policy.ts";
+import type { AttemptFailure } from "../connection/retry-policy.ts";
 import { DepositoProblem, isUnexpected, NodesUnreachable } from "../errors.ts";
 import type { DepositAnswerJson, FileRecordJson } from "../wire.ts";
-import { type PutOptions, recordPath } from "./deposit.ts";
+import { type PutOptions, recordPath, resumeOptionsOf } from "./deposit.ts";
 import type { UploadSource } from "./upload-source.ts";
 
-/** After the last byte the node copies the file to others; if it is slower than this, it is given up. */
+/** After the last byte, the node replicates the file. The request times out if replication is slower than this. */
 const minReplicationBytesPerMs = 16 * 1024;
-/** How often an upload begins anew because its node was lost. */
+/** How many times an upload may start from scratch when its nodes are lost. */
 const maxStarts = 5;
-/** The time limit for asking after an upload of an earlier call. */
+/** The retry timeout for querying an upload that an earlier call started. */
 const resumeTimeoutMs = 5000;
-/** The time limit for telling a node that an upload was given up. */
+/** The timeout for deleting an abandoned upload. */
 const terminateTimeoutMs = 2000;
 
-/**
- * Deposits a large source by the tus protocol 1.0, at `/v1/uploads`: when a connection breaks, what has arrived need not be sent again.
- *
- *   begin ──► send from the offset ──last byte──► deposited
- *     ▲           │ broken     ▲
- *     │           ▼            │
- *     └──lost── ask how far ───┘
- */
+/** One `put` call that uses a resumable upload. */
 export class ResumableUpload {
   readonly #connection: Connection;
   readonly #name: string;
@@ -34,7 +37,7 @@ export class ResumableUpload {
   readonly #sizeBytes: number;
   readonly #options: PutOptions;
   readonly #signal: AbortSignal;
-  /** The deposit's key, so that it counts once even if the upload begins anew at another node. */
+  /** The deposit's idempotency key. It stays the same if the upload restarts on another node. */
   readonly #key = newIdempotencyKey();
   /** Whether an upload was lost, perhaps after its file was deposited. */
   #wasRestarted = false;
@@ -49,7 +52,7 @@ export class ResumableUpload {
     this.#signal = source.signalWith(options.signal);
   }
 
-  /** @throws {DigestMismatch} and what `Connection.request` does. */
+  /** @throws {DigestMismatch} and the errors of `Connection.request`. */
   async run(): Promise<DepositAnswerJson> {
     this.#declaredSha256 = await this.#source.declareSha256(this.#signal);
     try {
@@ -71,11 +74,14 @@ export class ResumableUpload {
     return now?.sha256 === sha256 ? { ...now, outcome } : this.#synthesizeRecord(deposited, outcome, now);
   }
 
-  /** The present file of that name, which may be another one already; undefined if there is none. */
+  /**
+   * Returns the current record for the name, which may already belong to a newer deposit. Undefined if no such file
+   * exists.
+   */
   async #fetchRecord(): Promise<FileRecordJson | undefined> {
     const { waitSeconds } = this.#options;
     try {
-      // An edit without changes returns the record like a read, and can also wait for the replicas.
+      // An empty edit returns the record like a read does, but can also wait for the replicas.
       const how = waitSeconds === undefined ? { method: "GET" } : { method: "PATCH", json: {}, waitSeconds };
       const request = { ...how, path: recordPath(this.#name), signal: this.#signal };
       return await this.#connection.requestJson(request, record);
@@ -85,7 +91,7 @@ export class ResumableUpload {
     }
   }
 
-  /** The known facts of a deposit that was replaced or removed since, instead of the other file's record. */
+  /** Builds a result from what is known locally, for a file that was replaced or removed right after this deposit. */
   #synthesizeRecord(
     { etag, version }: UploadStatus,
     outcome: DepositAnswerJson["outcome"],
@@ -101,8 +107,8 @@ export class ResumableUpload {
   }
 
   /**
-   * Handles a refusal after an earlier upload was lost with its node. If the file has exactly these bytes now, the
-   * earlier upload was deposited, and only therefore the precondition fails. Undefined if the refusal is right.
+   * Handles a refusal that follows a lost upload. If the file has exactly our content, the lost upload did succeed, and
+   * that is why the precondition fails. Returns undefined if the refusal is genuine.
    */
   async #resolveLostUpload({ slug }: DepositoProblem): Promise<DepositAnswerJson | undefined> {
     if (slug !== "precondition-failed") return undefined;
@@ -112,10 +118,11 @@ export class ResumableUpload {
   }
 
   async #upload(): Promise<UploadStatus> {
+    const { onStarted } = resumeOptionsOf(this.#options);
     let paused = await this.#findResumable();
     for (let starts = 1; ; starts++) {
       const path = paused?.path ?? (await this.#create());
-      if (paused === undefined) this.#options.onBegun?.({ path, terms: this.#fingerprint() });
+      if (paused === undefined) onStarted?.call(this.#options, { path, terms: this.#fingerprint() });
       try {
         const status = await this.#sendAll(path, paused?.status);
         if (status !== undefined) return status;
@@ -123,25 +130,28 @@ export class ResumableUpload {
         void this.#terminate(path); // its node may be back
       } catch (error) {
         if (this.#pause(path, error)) throw error;
-        // Removes the abandoned upload, whose bytes would stay until it expires. A caller that aborted does not wait
-        // for that.
+        // Delete the abandoned upload, which would otherwise use space until it expires. An aborted call does not wait
+        // for the deletion.
         const forgotten = this.#terminate(path);
         if (!this.#signal.aborted) await forgotten;
         throw error;
       }
-      if (starts === maxStarts) throw new Error(`${starts} nodes were lost with what they had of ${this.#name}`);
+      if (starts === maxStarts)
+        throw new Error(
+          `the upload of ${this.#name} was lost with its node ${starts} times; check the cluster and retry`,
+        );
       this.#wasRestarted = true;
     }
   }
 
-  /** The upload that an earlier call has begun, if it can be gone on with. */
+  /** Returns the upload that an earlier call started, if it can be resumed. */
   async #findResumable(): Promise<{ readonly path: string; readonly status: UploadStatus } | undefined> {
     const { paused } = this.#options;
     if (paused === undefined) return undefined;
     const { path, terms, begun } = paused;
     try {
       const status = terms === this.#fingerprint() ? await this.#fetchStatus(path, resumeTimeoutMs) : undefined;
-      // One that has ended may have been followed by other changes of the file.
+      // A finished upload is not reused, because the file may have changed since.
       if (
         status?.outcome === null &&
         (begun === undefined || (status.offset <= begun.count && (await this.#source.resumeAfter(begun, this.#signal))))
@@ -155,7 +165,10 @@ export class ResumableUpload {
     return undefined;
   }
 
-  /** Leaves the upload to a later call, where the caller wants that; false: nobody would go on with it. */
+  /**
+   * Hands an interrupted upload to `onPaused`, so that a later call can resume it. Returns false if the upload will not
+   * be resumed.
+   */
   #pause(path: string, error: unknown): boolean {
     const { onPaused } = this.#options;
     const begun = onPaused !== undefined && this.#isInterruption(error) ? this.#source.stop() : undefined;
@@ -168,7 +181,7 @@ export class ResumableUpload {
     return this.#options.signal?.aborted === true || error instanceof NodesUnreachable;
   }
 
-  /** As the upload's metadata has it. */
+  /** The fields of the tus `Upload-Metadata` header that come from the caller. */
   get #metadata(): Readonly<Record<string, unknown>> {
     const { ifMatch, ifNoneMatch } = this.#options;
     const terms = Object.fromEntries(metadataFields.map((name) => [tusMetadataKeys[name], this.#options[name]]));
@@ -176,7 +189,7 @@ export class ResumableUpload {
   }
 
   #fingerprint(): string {
-    // An upload that began with one digest cannot end with another.
+    // The digest is included because an upload cannot change its declared digest.
     return JSON.stringify({ ...this.#metadata, size: this.#sizeBytes, sha256: this.#declaredSha256 });
   }
 
@@ -197,18 +210,19 @@ export class ResumableUpload {
     return await this.#connection.request(request, async (open) => readUploadPath(open));
   }
 
-  /** Undefined when the upload is lost. */
+  /** Sends the remaining bytes, with retries. Returns undefined if the upload is lost. */
   async #sendAll(path: string, begun = initialStatus): Promise<UploadStatus | undefined> {
     const startMs = performance.now();
     let retryPolicy = this.#connection.retryPolicy();
     let status: UploadStatus | undefined = begun;
     while (status?.outcome === null) {
       const offset: number = status.offset;
-      const sent: FailedAttempt | { readonly value: UploadStatus } = await this.#connection.attempt(
+      const sent: AttemptFailure | { readonly value: UploadStatus } = await this.#connection.attempt(
         this.#patchRequest(path, offset),
         async (open) => {
           const after = readUploadStatus(open);
-          if (after.outcome === null && after.offset <= offset) throw new Error("nothing of what was sent was kept");
+          if (after.outcome === null && after.offset <= offset)
+            throw new Error("the node stored none of the bytes that were sent");
           return after;
         },
       );
@@ -216,7 +230,7 @@ export class ResumableUpload {
         status = sent.value;
         continue;
       }
-      // Another offset means that a response was lost: ask for the state.
+      // An offset conflict means that a response was lost, so query the upload's status instead of failing.
       if (isPermanent(sent.error) && !lostSlugs.includes(sent.error.slug)) throw sent.error;
       await this.#connection.failOver(sent, retryPolicy, { signal: this.#signal });
       status = await this.#fetchStatus(path, Math.max(performance.now() - startMs, 1000));
@@ -240,11 +254,11 @@ export class ResumableUpload {
   }
 
   /**
-   * The state of the upload; undefined when its node is gone, or stays away for `limitMs`, in which everything could be
-   * sent again.
+   * Returns the upload's status. Returns undefined if its node is gone or stays unreachable for `limitMs`, which is
+   * about the time that resending everything would take.
    */
   async #fetchStatus(path: string, limitMs: number): Promise<UploadStatus | undefined> {
-    const headers = { ...tus, "x-http-method-override": "HEAD" }; // a refusal of HEAD itself could not say why
+    const headers = { ...tus, "x-http-method-override": "HEAD" }; // an error response to a real HEAD has no body to explain it
     try {
       return await this.#connection.request({ ...this.#request("POST", path), headers, limitMs }, async (open) =>
         readUploadStatus(open),
@@ -253,7 +267,8 @@ export class ResumableUpload {
       this.#signal.throwIfAborted();
       if (error instanceof DepositoProblem && isPermanent(error) && !lostSlugs.includes(error.slug)) throw error;
       if (!(error instanceof NodesUnreachable || (error instanceof Error && isUnexpected(error)))) return undefined;
-      // While no node answers, none takes the bytes again either: what one has is still there when the network is back.
+      // If no node responds, restarting is pointless too. The uploaded bytes will still be there when the network is
+      // back.
       if (limitMs === Number.POSITIVE_INFINITY) throw error;
       return await this.#fetchStatus(path, Number.POSITIVE_INFINITY);
     }
@@ -262,7 +277,7 @@ export class ResumableUpload {
   /** Removes an abandoned upload. */
   async #terminate(path: string): Promise<void> {
     const request = { method: "DELETE", path, headers: tus, signal: AbortSignal.timeout(terminateTimeoutMs) };
-    await this.#connection.attempt(request, async () => undefined).catch(() => undefined); // it expires by itself
+    await this.#connection.attempt(request, async () => undefined).catch(() => undefined); // otherwise the upload expires
   }
 
   #request(method: string, path: string) {

@@ -1,3 +1,8 @@
+/**
+ * Reads the source of an upload across any number of attempts. It counts and hashes the bytes, reports progress, and
+ * detects a source that changes between attempts.
+ */
+
 import { hexOf, newSha256, parseSha256, sha256Of } from "../base/sha256.ts";
 import { openSource, type Source } from "../base/source.ts";
 import { DigestMismatch } from "../errors.ts";
@@ -6,18 +11,18 @@ import { KeepAliveStream, type OnActivity } from "./keep-alive-stream.ts";
 
 /** The progress of a transfer. */
 export interface Progress {
-  /** The bytes sent so far; 0 again when a deposit begins anew. */
+  /** The bytes transferred so far. Goes back to 0 when a deposit restarts. */
   readonly bytes: number;
-  /** Undefined where the size is not known. */
+  /** Undefined if the size is unknown. */
   readonly total: number | undefined;
 }
 
-/** Sources in memory up to this size are sent in one piece. */
+/** In-memory sources up to this size are sent as one buffer instead of a stream. */
 const smallBytes = 256 * 1024;
 
-/** Sends a source over any number of attempts, and counts and hashes its bytes. */
+/** The source of one `put` call. */
 export class UploadSource {
-  /** Undefined where it is not known before the end. */
+  /** Undefined if the size is unknown until the source ends. */
   readonly sizeBytes: number | undefined;
   readonly #name: string;
   readonly #source: ReturnType<typeof openSource>;
@@ -25,7 +30,7 @@ export class UploadSource {
   readonly #failure = new AbortController();
   #declaredSha256: string | undefined;
   #sha256: string | undefined;
-  /** What was read of it when a node got its beginning. Only the rest of the same bytes may follow. */
+  /** The prefix that earlier attempts read, part of which a node has. A resumed attempt must read the same prefix. */
   #sentPrefix: HashedPrefix | undefined;
   #pass: ReadPass | undefined;
   #wasOpened = false;
@@ -47,14 +52,15 @@ export class UploadSource {
     this.#declaredSha256 = parseSha256(options.sha256) ?? (bytes && sha256Of(bytes));
   }
 
-  /** In hex; undefined until every byte was read, unless it was declared. */
+  /** The hex digest. Unless it was declared, it is undefined until every byte has been read. */
   get sha256(): string | undefined {
     return this.#declaredSha256 ?? this.#sha256;
   }
 
   /**
-   * The digest to send before the bytes, so that the node refuses damaged ones. A Blob is read once more for it. Undefined
-   * for a stream or a function without a given digest: a function may be costly, or have other bytes each time.
+   * Returns the digest to send ahead of the content, so that the node can refuse corrupted bytes. This reads a Blob one
+   * extra time. Returns undefined for a stream or a function without a given digest, because a function may be
+   * expensive or return different bytes each time.
    */
   async declareSha256(signal: AbortSignal | undefined): Promise<string | undefined> {
     if (this.#declaredSha256 !== undefined || this.#source.blob === undefined) return this.#declaredSha256;
@@ -67,22 +73,22 @@ export class UploadSource {
     return this.#declaredSha256;
   }
 
-  /** Whether it can be sent from its beginning. */
+  /** Whether the source can still be sent from its first byte. */
   get canRestart(): boolean {
     return this.#source.isRepeatable || !this.#wasOpened;
   }
 
-  /** Whether it can be opened more than once. */
+  /** Whether the source can be opened more than once. */
   get isRepeatable(): boolean {
     return this.#source.isRepeatable;
   }
 
-  /** Ends its reading, and answers what was read until now. */
+  /** Stops hashing and returns the prefix that has been read so far. */
   stop(): HashedPrefix | undefined {
     return this.#pass?.isSame === true ? this.#pass.prefix : this.#sentPrefix;
   }
 
-  /** Whether it begins with these bytes, of which a node has some: only the rest of them needs to be sent then. */
+  /** Checks whether the source starts with `sentPrefix`. If so, the upload can resume at the node's offset. */
   async resumeAfter(sentPrefix: HashedPrefix, signal: AbortSignal): Promise<boolean> {
     const hash = newSha256();
     let remaining = sentPrefix.count;
@@ -97,15 +103,17 @@ export class UploadSource {
     return isSame;
   }
 
-  /** Also aborts when the source itself fails, which must not count as a node's failure. */
+  /**
+   * Returns a signal that also aborts when the source fails, so that a source error is not mistaken for a node failure.
+   */
   signalWith(signal: AbortSignal | undefined): AbortSignal {
     return signal === undefined ? this.#failure.signal : AbortSignal.any([signal, this.#failure.signal]);
   }
 
   /**
-   * The bytes from `start` on, for one attempt. Resolves when they can be sent, so that no node waits for a source that
-   * is slow to begin, or must be read again up to there. `onActivity` is called with every piece; after the last one the
-   * answer may take `workMs` longer.
+   * Returns the body for one attempt, from offset `start`. Resolves only when the bytes are ready, so that no node
+   * waits while the source starts up or is reread up to `start`. `onActivity` is called for every chunk. After the last
+   * chunk, the response may take `workMs` longer.
    */
   async body(start: number, onActivity: OnActivity, workMs = 0): Promise<Uint8Array<ArrayBuffer> | StreamedBody> {
     const { bytes, blob, isRepeatable } = this.#source;
@@ -117,24 +125,25 @@ export class UploadSource {
     if (bytes !== undefined && bytes.byteLength <= smallBytes) return bytes.subarray(start);
     const chunks = new KeepAliveStream(this.#chunks(start), onActivity);
     const close = () => chunks.close();
-    // A stream is not read before a node wants it, so that the caller can still use it after a refusal.
+    // Do not read a single-use stream until a node accepts the request, so that the caller can still use it after a
+    // refusal.
     if (isRepeatable) await chunks.prefill();
     return { chunks, blob: start === 0 ? blob : blob?.slice(start), onSent, close };
   }
 
-  /** All of it has arrived as these bytes. @throws {DigestMismatch} when they are others. */
+  /** Compares the digest that the node computed with the source's digest. @throws {DigestMismatch} if they differ. */
   verifyDigest(sha256: string): void {
     const expected = this.sha256 ?? sha256;
     if (sha256 !== expected)
-      throw new DigestMismatch(`${this.#name} was damaged on its way to the node; deposit it again`, {
+      throw new DigestMismatch(`${this.#name} was corrupted on its way to the node; deposit it again`, {
         expected,
         actual: sha256,
       });
   }
 
-  /** The bytes from `start` on; the earlier ones are read too, for the digest. */
+  /** Yields the bytes from `start` on. Earlier bytes are read too, to compute the digest. */
   async *#chunks(start: number): AsyncGenerator<Uint8Array> {
-    // A source in memory does not change, and was hashed before.
+    // An in-memory source does not change and has already been hashed.
     const pass = this.#source.bytes ? undefined : new ReadPass(start === 0 ? undefined : this.#sentPrefix);
     this.#pass = pass;
     let count = 0;
@@ -146,11 +155,12 @@ export class UploadSource {
         if (count > (this.sizeBytes ?? count)) throw sizeMismatchError(this.sizeBytes, "more");
         if (count <= start || chunk.byteLength === 0) continue;
         const rest = chunk.subarray(Math.max(0, chunk.byteLength - (count - start)));
-        // A copy, because many sources reuse their buffer while these bytes still wait for the network.
+        // Copy the chunk, because many sources reuse their buffer while these bytes are still waiting to be sent.
         yield pass === undefined ? rest : new Uint8Array(rest);
       }
       if (count < (this.sizeBytes ?? count)) throw sizeMismatchError(this.sizeBytes, `only ${count}`);
-      if (pass?.isSame === false) throw new Error(`${this.#name}: its source had other bytes when it was read again`);
+      if (pass?.isSame === false)
+        throw new Error(`${this.#name}: the source returned different bytes when it was read again`);
     } catch (error) {
       this.#failure.abort(error);
       throw error;
@@ -162,39 +172,39 @@ export class UploadSource {
 }
 
 function sizeMismatchError(announced: number | undefined, found: string): RangeError {
-  return new RangeError(`size: ${announced} bytes were announced, and the source has ${found}`);
+  return new RangeError(`size: expected ${announced} bytes, but the source has ${found}`);
 }
 
-/** The first bytes of a source: how many, and their digest in hex. */
+/** The length and hex digest of the first bytes of a source. */
 export interface HashedPrefix {
   readonly count: number;
   readonly sha256: string;
 }
 
-/** One reading of a source from its beginning, which may break off anywhere. */
+/** Hashes one read of a source from its first byte. The read may stop at any point. */
 class ReadPass {
   readonly #hash = newSha256();
-  /** This one must begin with the same bytes. */
+  /** The prefix that this pass must reproduce. */
   readonly #expectedPrefix: HashedPrefix | undefined;
   readonly #prefixHash = newSha256();
   #count = 0;
   #sha256: string | undefined;
   #isSame: boolean | undefined;
 
-  /** `expectedPrefix`: what a node has some of. */
+  /** `expectedPrefix` is what an earlier pass read and partly uploaded. */
   constructor(expectedPrefix: HashedPrefix | undefined) {
     this.#expectedPrefix = expectedPrefix;
   }
 
   update(chunk: Uint8Array): void {
-    if (this.#sha256 !== undefined || this.#isSame !== undefined) return; // it was given up in the middle
+    if (this.#sha256 !== undefined || this.#isSame !== undefined) return; // this pass was abandoned partway
     this.#hash.update(chunk);
     const remaining = (this.#expectedPrefix?.count ?? 0) - this.#count;
     if (remaining > 0) this.#prefixHash.update(chunk.subarray(0, remaining));
     this.#count += chunk.byteLength;
   }
 
-  /** The digest of all bytes in hex; call it only at the end. */
+  /** The hex digest of all bytes read. Call it only at the end of the pass. */
   get sha256(): string {
     this.#sha256 ??= hexOf(this.#hash.digest());
     return this.#sha256;
@@ -204,7 +214,7 @@ class ReadPass {
     return { count: this.#count, sha256: this.sha256 };
   }
 
-  /** Whether it began with the bytes of the former reading; call it only at the end. */
+  /** Whether this pass started with the same bytes as the previous pass. Call it only at the end of the pass. */
   get isSame(): boolean {
     this.#isSame ??=
       this.#expectedPrefix === undefined || hexOf(this.#prefixHash.digest()) === this.#expectedPrefix.sha256;
