@@ -1,32 +1,37 @@
+/**
+ * Checks where a download may write. File names come from the cluster and are untrusted, so a path must not escape the
+ * target folder, not even through a symbolic link.
+ */
+
 import { lstatSync, realpathSync, type Stats, statSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
 import { CommandError } from "../errors/command-error.ts";
 import type { IsExcluded } from "../fs/walk-folder.ts";
 import { isWithin } from "../profile/app-paths.ts";
 
-/** A folder that receives files under names from the cluster, which anyone with a key may have chosen. */
+/** A local folder that receives downloads. Anyone with a key may have chosen the names of these files. */
 export interface TargetFolder {
-  /** As the user named it; it may be a link itself. */
+  /** The path as the user gave it. The folder itself may be a symbolic link. */
   readonly folder: string;
-  /** Which links below it are followed: those that stay `inside` it, `all`, or `none`. */
+  /** Which symbolic links below the folder are followed: those that stay `inside` it, `all`, or `none`. */
   readonly links: "inside" | "all" | "none";
   readonly isExcluded?: IsExcluded | undefined;
 }
 
-/** `named`: the user gave the path of this very file, which may be a link, a pipe or a device. */
+/** `named`: the user gave the exact path of the file, which may be a symbolic link, a pipe or a device. */
 export type DownloadTarget = TargetFolder | "named";
 
 class UnfollowedLink extends CommandError {
   readonly link: string;
 
   constructor(link: string) {
-    const hint = "remove the link, or let --copy-links write to what it leads to";
-    super("conflict", `${link} is a link here, and is not followed`, hint);
+    const hint = "remove the link, or use --copy-links to write through it";
+    super("conflict", `${link} is a symbolic link and is not followed`, hint);
     this.link = link;
   }
 }
 
-/** The links that a command has reported as failures. Each is reported once, however many files it keeps from being written. */
+/** The symbolic links that a command has reported as failures. Each is reported once, however many files it blocks. */
 export class ReportedLinks {
   readonly #paths = new Set<string>();
 
@@ -34,7 +39,7 @@ export class ReportedLinks {
     this.#paths.add(resolve(path));
   }
 
-  /** Runs `write`, and passes on what it throws, except the refusal of a link that has been reported. */
+  /** Runs `write` and rethrows its error, unless the error is about a link that was already reported. */
   async reportOnce(write: () => Promise<void>): Promise<void> {
     try {
       await write();
@@ -49,32 +54,36 @@ export class ReportedLinks {
 }
 
 /**
- * Decides whether a download may create, replace or change `path`. `retrieveFile` calls it for every file.
- * @throws {CommandError} `conflict` if the path leads out of the target, to something excluded, or to a pipe or a device
+ * Checks that a download may create, replace or change `path`. `retrieveFile` calls it for every file.
+ * @throws {CommandError} `conflict` if the path resolves outside the target, to an excluded path, or to a pipe or a
+ * device
  */
 export function requireWritable(target: DownloadTarget, path: string): void {
   if (target === "named") return;
   const { folder, isExcluded } = target;
   if (!isWithin(resolve(folder), resolve(path))) throw new CommandError("conflict", `${path} is outside ${folder}`);
   const root = realPathOf(folder);
-  if (root === undefined) return; // everything below it is still to be created
+  if (root === undefined) return; // the folder does not exist yet, so it contains no links
   const { real, existing } = resolveLinks(target, root, path);
   const isFolder = existing?.isDirectory() === true;
   if (existing !== undefined && !isFolder && !existing.isFile())
     throw new CommandError(
       "conflict",
       `${path} is not a regular file`,
-      "deposito get --output writes to a pipe or a device",
+      "use deposito get --output to write to a pipe or a device",
     );
   if (isExcluded === undefined || !isWithin(root, real)) return;
   const relativePath = relative(root, real).replaceAll(sep, "/");
   if (!isExcluded(isFolder ? `${relativePath}/` : relativePath)) return;
   const isDirect = real === join(root, relative(folder, path));
-  const reason = isDirect ? `${path} is excluded here` : `${path} leads to ${relativePath}, which is excluded`;
+  const reason = isDirect ? `${path} is excluded` : `${path} resolves to ${relativePath}, which is excluded`;
   throw new CommandError("conflict", reason, "move it out of the way, or exclude this name too");
 }
 
-/** Where a write to `path` ends up, and what exists there. @throws {CommandError} for a link that the target does not follow */
+/**
+ * Returns the real path that a write to `path` would reach, and the stats of the entry at that path.
+ * @throws {CommandError} for a link that the target does not follow
+ */
 function resolveLinks(
   { folder, links }: TargetFolder,
   root: string,
@@ -86,7 +95,7 @@ function resolveLinks(
   for (const [index, part] of parts.entries()) {
     const next = join(real, part);
     const entry: Stats | undefined = existing?.isDirectory() ? lstatSync(next, { throwIfNoEntry: false }) : undefined;
-    // Also of what is no link: a disk that ignores case has `.ENV` as `.env`.
+    // Resolve regular entries too: on a case-insensitive disk, `.ENV` resolves to `.env`.
     const resolved = entry && realPathOf(next);
     const isFollowed = links === "all" || (links === "inside" && resolved !== undefined && isWithin(root, resolved));
     const isLink: boolean = entry?.isSymbolicLink() === true;
@@ -97,7 +106,7 @@ function resolveLinks(
   return { real, existing };
 }
 
-/** The path with all links resolved; undefined if it leads nowhere. */
+/** Returns the path with all symbolic links resolved, or undefined if it cannot be resolved. */
 export function realPathOf(path: string): string | undefined {
   try {
     return realpathSync.native(path);

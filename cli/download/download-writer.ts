@@ -1,3 +1,8 @@
+/**
+ * Writes downloaded files to the local disk atomically and durably: to a partial file first, then fsync and rename.
+ * Used by `deposito get` and `deposito sync`.
+ */
+
 import { createWriteStream, renameSync, rmSync, type Stats, statSync } from "node:fs";
 import { chmod, mkdir, realpath, rm, utimes } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -11,36 +16,42 @@ import { FolderFsync } from "../fs/folder-fsync.ts";
 import type { FsAttributes } from "../fs/fs-attributes.ts";
 import { claimPartial, cleanUpPartials, isResumable, newPartialPath, type PartialFile } from "../fs/partial-files.ts";
 
-/** What is being written. A second Ctrl-C ends this program at once, and must leave nothing of no use. */
+/** The partial files being written. A second Ctrl-C exits immediately and must leave only resumable ones behind. */
 const unfinished = new Set<string>();
 process.on("exit", () => {
   for (const part of unfinished) if (!isResumable(part)) rmSync(part, { force: true });
 });
 
-/** What is known of bytes that are all of a file. */
+/** Options for writing a complete file, as opposed to a byte range. */
 export interface WriteOptions {
   readonly sha256: string;
-  /** What is here of them already; the others follow from `start` on. */
+  /** The partial file to resume. The new bytes are written from offset `start`. */
   readonly resume?: { readonly part: PartialFile; readonly start: number } | undefined;
-  /** Its own time and permissions; left out: those of a new file, or of the one that it replaces. */
+  /**
+   * The modification time and permissions to set. Default: those of a new file, or the permissions of the replaced
+   * file.
+   */
   readonly attributes?: FsAttributes | undefined;
-  /** So many bytes stay here after an interruption. */
+  /** Called with the size of the partial file that is kept after an interruption. */
   readonly onPartialKept: (sizeBytes: number) => void;
 }
 
 /**
- * Writes the files that one command retrieves. Two of their names may lead to one local file, by a link or because the
- * file system does not distinguish `A` and `a`: the second is refused, because it would replace the first.
+ * Writes the files that one command retrieves. Two names may map to one local file, through a link or on a
+ * case-insensitive file system. The second is refused, because it would overwrite the first.
  */
 export class DownloadWriter {
-  /** Device and inode of what was put there. */
+  /** The device and inode of each file written. */
   readonly #writtenInodes = new Set<string>();
-  /** By folder: what interrupted commands have left there. */
+  /** The names of the partial files left by interrupted commands, by folder. */
   readonly #partials = new Map<string, Promise<string[]>>();
   readonly #pendingMkdirs = new Map<string, Promise<unknown>>();
   readonly #fsync = new FolderFsync();
 
-  /** What an interrupted command has left of a file for `path`, where `existing` is now; the caller puts it there, or drops it. */
+  /**
+   * Claims the partial file that an interrupted command left for `path`; `existing` is the current stats of `path`. The
+   * caller must complete or delete the partial file.
+   */
   async claimPartial(path: string, existing: Stats | undefined): Promise<PartialFile | undefined> {
     const targetPath = await resolveTarget(path, existing);
     return targetPath === undefined
@@ -48,11 +59,11 @@ export class DownloadWriter {
       : await claimPartial(dirname(targetPath), await this.#partialsIn(dirname(targetPath)), targetPath);
   }
 
-  /** Replaces the bytes at `path` as a whole. They are durable once this resolves. */
+  /** Atomically replaces the file at `path`. The bytes are durable once this resolves. */
   async write(path: string, bytes: Readable | Uint8Array, options?: WriteOptions): Promise<void> {
     const existing = await statIfExists(path);
     const targetPath = await resolveTarget(path, existing);
-    // Write into a device or a pipe, instead of replacing it by a file.
+    // Write into a device or a pipe instead of replacing it with a file.
     if (targetPath === undefined)
       return await pipeline(bytes instanceof Uint8Array ? [bytes] : bytes, createWriteStream(path));
     await this.#partialsIn(dirname(targetPath));
@@ -69,7 +80,7 @@ export class DownloadWriter {
       const from = resume === undefined ? { flags: "wx" } : { flags: "r+", start: resume.start };
       if (isSmall) await writeSmallFile(part, bytes, { ...streamOptions, modifiedMs: attributes?.modifiedMs });
       else await pipeline(bytes, createWriteStream(part, { ...streamOptions, ...from }));
-      // Keep the permissions, also those that the umask takes from new files; some file systems have none.
+      // Restore the permission bits that the umask cleared. Errors are ignored: some file systems have no permissions.
       if (existing !== undefined || sourceMode !== undefined) await chmod(part, mode).catch(() => undefined);
       if (attributes !== undefined && !isSmall) await applyFsAttributes(part, { ...attributes, mode: undefined });
       this.#commit(targetPath, part);
@@ -87,7 +98,7 @@ export class DownloadWriter {
     }
   }
 
-  /** Many files that come at once may need the same one. */
+  /** Concurrent downloads into the same folder share one `mkdir`. */
   async #makeFolder(folder: string): Promise<void> {
     const pending =
       this.#pendingMkdirs.get(folder) ?? makeFolders(folder, (created) => this.#fsync.markCreated(created));
@@ -95,58 +106,61 @@ export class DownloadWriter {
     await pending.finally(() => this.#pendingMkdirs.delete(folder));
   }
 
-  /** Removes what is of no more use, once in each folder, and answers the rest. */
+  /** Deletes abandoned partial files, once for each folder, and returns the names of the partial files found. */
   #partialsIn(folder: string): Promise<string[]> {
     const parts = this.#partials.get(folder) ?? cleanUpPartials(folder);
     this.#partials.set(folder, parts);
     return parts;
   }
 
-  /** Whether one of the files lies at `path`. */
+  /** Whether the file at `path` is one of those that this command retrieved. */
   has(path: string): boolean {
     return this.#writtenInodes.has(inodeAt(path)?.id ?? "");
   }
 
-  /** Notes that a requested file is at `path` already. */
+  /** Records that the file at `path` is one of those that this command retrieved. */
   markWritten(path: string): void {
     const { nlink, id } = inodeAt(path) ?? {};
-    if (nlink === 1n && id !== undefined) this.#writtenInodes.add(id); // further links are places of their own
+    // Skip files with several hard links: replacing another link does not affect this path.
+    if (nlink === 1n && id !== undefined) this.#writtenInodes.add(id);
   }
 
-  /** Renames without an `await` after the check, so that no other file can come between. */
+  /** Checks and renames with no `await` in between, so that concurrent downloads cannot race. */
   #commit(path: string, part: string): void {
     if (this.has(path))
       throw new CommandError(
         "conflict",
-        `another of these files is at ${path} already`,
-        "retrieve them one by one, each with an --output of its own",
+        `this command already retrieved another file to ${path}`,
+        "retrieve them one at a time, each with its own --output",
       );
     renameSync(part, path);
     this.markWritten(path);
   }
 }
 
-/** Gives a file its time and permissions, as far as the file system has them. */
+/** Sets the modification time and permissions of a file, if the file system supports them. */
 export async function applyFsAttributes(path: string, { modifiedMs, mode }: FsAttributes): Promise<void> {
   if (mode !== undefined) await chmod(path, Number.parseInt(mode, 8)).catch(() => undefined);
   if (modifiedMs !== undefined) await utimes(path, modifiedMs / 1000, modifiedMs / 1000).catch(() => undefined);
 }
 
-/** Where the file at `path` lies: a link stays one. Undefined for a device or a pipe. */
+/**
+ * Returns the real path to replace, so that a symbolic link at `path` is preserved. Undefined for a device or a pipe.
+ */
 async function resolveTarget(path: string, existing: Stats | undefined): Promise<string | undefined> {
   if (existing === undefined) return path;
   return existing.isFile() ? await realpath(path) : undefined;
 }
 
-/** Whether the bytes stopped coming, and nothing was wrong with those that came. */
+/** Whether the transfer was interrupted, so that the bytes received so far are still valid. */
 function isInterruption(error: unknown): boolean {
   if (error instanceof DepositoProblem) return error.status >= 500;
   return error instanceof NodesUnreachable || (error instanceof Error && error.name === "AbortError");
 }
 
 /**
- * Makes a folder with those above it, and answers the highest that was made. Node's own `recursive` never ends where the system
- * says ENOENT to a new folder, as below the `/home` of an automounter.
+ * Creates a folder and its parents, and returns the topmost one created. Node's `recursive` option loops forever where
+ * `mkdir` fails with ENOENT, such as below an automounted `/home`.
  */
 export async function makeFolders(
   folder: string,
@@ -158,7 +172,7 @@ export async function makeFolders(
   await mkdir(folder).then(
     () => onCreated(folder),
     async (error: unknown) => {
-      if (!(await isFolder(folder))) throw error; // else another file needed it, too
+      if (!(await isFolder(folder))) throw error; // otherwise a concurrent download created it
     },
   );
   return topmost ?? folder;

@@ -1,3 +1,8 @@
+/**
+ * Detects, before `deposito get` writes anything, files whose local paths conflict: two files with the same path, or a
+ * file at a path where another file needs a folder.
+ */
+
 import { statSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
 import { CommandError } from "../errors/command-error.ts";
@@ -6,12 +11,12 @@ import type { Session } from "../session.ts";
 import type { Destination } from "./retrieve-file.ts";
 
 /**
- * Of names that come in the order of their bytes, the few that have to be compared with others before files are written under
- * them: the first, and each file whose name is a folder of another one, with the first file in there.
+ * Collects the few names of a sorted listing that must be checked for conflicts: the first name, and each file whose
+ * name is also a folder, together with the first file in that folder. Names must be added in byte order.
  */
 export class ConflictCandidates {
   readonly names = new Set<string>();
-  /** Files that the present name begins with; it may still be in a folder of their name. */
+  /** The file names that are prefixes of the current name. A later name may still use one of them as a folder. */
   #prefixes: string[] = [];
 
   add(name: string): void {
@@ -26,7 +31,9 @@ export class ConflictCandidates {
   }
 }
 
-/** Reports files that would replace each other here, or that lie where others need a folder; the places of these. */
+/**
+ * Reports files that would overwrite each other or occupy the path of a needed folder. Returns their absolute paths.
+ */
 export function reportPathConflicts(session: Session, destinations: readonly Destination[]): ReadonlySet<string> {
   const files = new Map<string, Set<string>>();
   const folders = new Map<string, string>();
@@ -46,15 +53,15 @@ export function reportPathConflicts(session: Session, destinations: readonly Des
     conflicts.add(absolutePath);
     const reason =
       others.length > 0
-        ? `${first} and ${others.join(", ")} would both be ${relative("", absolutePath)}`
-        : `${first} would be a file where ${inside} needs a folder`;
-    const hint = `retrieve it by itself: deposito get ${shellQuote(first)} --output ANOTHER-NAME`;
+        ? `${first} and ${others.join(", ")} would both be saved as ${relative("", absolutePath)}`
+        : `cannot save ${first} as a file: ${inside} needs a folder at that path`;
+    const hint = `retrieve it separately: deposito get ${shellQuote(first)} --output ANOTHER-NAME`;
     session.fail(new CommandError("conflict", reason, hint));
   }
   return conflicts;
 }
 
-/** Whether something at a path can be replaced; false for a device, which keeps nothing. */
+/** Whether a write to `path` could overwrite data. False for a device, which stores nothing. */
 function isFileOrMissing(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() !== false;
 }

@@ -1,3 +1,8 @@
+/**
+ * Resumes an interrupted download: hashes the partial file, requests the rest with a range request, and verifies the
+ * digest of the whole file.
+ */
+
 import { createHash, type Hash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { rm } from "node:fs/promises";
@@ -10,7 +15,7 @@ import type { TransferProgress } from "../output/progress.ts";
 import type { Session } from "../session.ts";
 import type { DownloadWriter, WriteOptions } from "./download-writer.ts";
 
-/** What is known of a whole file that is being retrieved. */
+/** Returns the write options for downloading a complete file. */
 export function writeOptionsFor(
   { output }: Session,
   { name, size, sha256 }: Pick<Retrieval, "name" | "size" | "sha256">,
@@ -27,13 +32,13 @@ interface ResumeTarget {
   readonly name: string;
   readonly path: string;
   readonly attributesOf: (file: Retrieval) => WriteOptions["attributes"];
-  /** Of the file that is there. */
+  /** The digest of the file that already exists at `path`, if any. */
   readonly sha256: string | undefined;
 }
 
 /**
- * Retrieves what is missing of a file whose beginning an interrupted command has left. Undefined if that is of no use: the file
- * was replaced since, or is here already (`sha256`), or the beginning is damaged. It is gone then.
+ * Downloads the rest of a partial file. Returns undefined and deletes the partial file if it cannot be used: the remote
+ * file was replaced, the local file is already up to date (`sha256`), or the partial file is corrupt.
  */
 export async function resumeDownload(
   session: Session,
@@ -42,11 +47,11 @@ export async function resumeDownload(
   transfer: TransferProgress,
   writer: DownloadWriter,
 ): Promise<Retrieval | undefined> {
-  const start = part.sizeBytes - 1; // one byte is asked for again, since all may be here
+  const start = part.sizeBytes - 1; // request the last byte again, because the partial file may be complete
   const isResumable = start > 0 && !part.matchesDigest(sha256) && part.matchesDigest(await fetchDigest(session, name));
   if (isResumable) transfer.phase(session.output.texts.progress.reading);
   const hash = isResumable ? await hashPrefix(part, start, session.signal) : undefined;
-  // Asked for only now, because a node does not wait for long until its bytes are read.
+  // Send the request only after hashing, because a node times out a response that is not being read.
   const retrieval = hash && (await requestRemainder(session, name, part, start, transfer));
   if (hash === undefined || retrieval === undefined) {
     await rm(part.path, { force: true });
@@ -70,7 +75,7 @@ async function fetchDigest(session: Session, name: string): Promise<string> {
   return (await session.client().stat(name, { signal: session.signal })).sha256;
 }
 
-/** What was hashed of the bytes before `end`. */
+/** Returns the hash state after the first `end` bytes of the partial file. */
 async function hashPrefix({ path }: PartialFile, end: number, signal: AbortSignal): Promise<Hash> {
   const hash = createHash("sha256");
   const bytes = createReadStream(path, { end: end - 1, highWaterMark: chunkBytes });
@@ -97,12 +102,12 @@ async function requestRemainder(
   return undefined;
 }
 
-/** The rest of a file behind what was hashed already. */
+/** Yields the rest of the file and verifies the digest. `hash` already covers the start of the file. */
 async function* verifyRemainder({ name, stream, sha256 }: Retrieval, hash: Hash): AsyncGenerator<Uint8Array> {
   for await (const chunk of stream) {
     hash.update(chunk);
     yield chunk;
   }
   const actual = hash.digest("hex");
-  if (actual !== sha256) throw new DigestMismatch(`${name} was damaged on its way here`, { expected: sha256, actual });
+  if (actual !== sha256) throw new DigestMismatch(`${name} was corrupted in transit`, { expected: sha256, actual });
 }

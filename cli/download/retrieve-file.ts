@@ -1,3 +1,8 @@
+/**
+ * Downloads one file from the cluster to a local path or to standard output, for `deposito get`, `cat` and `sync`.
+ * Skips a file that is already up to date and resumes an interrupted download.
+ */
+
 import { createWriteStream, fstatSync, type Stats } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { Readable } from "node:stream";
@@ -17,25 +22,29 @@ import { resumeDownload, writeOptionsFor } from "./resume-download.ts";
 
 type SourceMetadata = Pick<FileRecordJson, "sourceModifiedAt" | "sourceMode">;
 
-/** Where a file of the cluster goes; standard output if there is no path. */
+/** Where to save a remote file. Without a `path`, the file is written to standard output. */
 export interface Destination {
   readonly name: string;
   readonly path: string | undefined;
-  /** What `path` must not lead out of; left out: the current folder. */
+  /** The folder that `path` must stay inside. Default: the current folder. */
   readonly target?: DownloadTarget | undefined;
-  /** What the file is to have here besides its bytes, even if those are here already. Left out: new bytes get the file's own time. */
+  /**
+   * Returns the time and permissions to set, even if the local bytes are already up to date. By default only a
+   * downloaded file gets its modification time.
+   */
   readonly attributesOf?: ((file: SourceMetadata) => FsAttributes) | undefined;
-  /** A file that is here with other bytes stays. */
+  /** Never overwrite an existing local file whose bytes differ. */
   readonly keepsExisting?: boolean | undefined;
-  /** As the file was; left out: as it is now. */
+  /** The version to retrieve. Default: the current one. */
   readonly version?: number | undefined;
-  /** As a list had it: small files come together. */
+  /** The file's entry in a listing, which lets small files be downloaded in batches. */
   readonly listed?: (Pick<FileRecordJson, "size" | "sha256"> & SourceMetadata) | undefined;
 }
 
 /**
- * `requestedName` is what the person typed: the file's name, or a prefix that it was found under. `output` is `--output`.
- * @throws {CommandError} as `localPath`
+ * Chooses the local path for the file `name`. `requestedName` is what the user typed: the file's name, or a prefix of
+ * it. `output` is the value of `--output`.
+ * @throws {CommandError} see `localPath`
  */
 export async function destinationFor(
   name: string,
@@ -47,7 +56,7 @@ export async function destinationFor(
   if (output === "-") return { name, path: undefined };
   const isFolder = async (path: string) => path.endsWith("/") || (await statIfExists(path))?.isDirectory() === true;
   if (output !== undefined && !isMultiple && !(await isFolder(output))) return { name, path: output, target: "named" };
-  // What lies under `photos/` comes as the folder `photos`, and `photos/cat.jpg` as `cat.jpg`.
+  // Files under `photos/` are saved in the folder `photos`; `photos/cat.jpg` alone is saved as `cat.jpg`.
   const typed = requestedName.replace(/\/+$/, "");
   const start = typed.lastIndexOf("/") + 1;
   const local = localPath(name, name.slice(start));
@@ -57,17 +66,20 @@ export async function destinationFor(
 }
 
 export interface Retrieved {
-  /** Of what was retrieved: the range, if one was given. */
+  /** The number of bytes retrieved: the length of the range, if one was given. */
   readonly size: number;
-  /** Of the whole file. */
+  /** The digest of the whole file. */
   readonly sha256: string;
-  /** False where the same bytes were here already. */
+  /** False if the local file already had the same bytes. */
   readonly isNew: boolean;
-  /** Other bytes are here, and were spared. */
+  /** The local file has different bytes and was not overwritten. */
   readonly isSkipped?: true;
 }
 
-/** Retrieves one file. Under its path there are either the old bytes or all of the new ones. `writer` is for all that one command retrieves. */
+/**
+ * Retrieves one file atomically: its path has either the old bytes or all of the new ones. All downloads of one command
+ * must share one `writer`.
+ */
 export async function retrieveFile(
   session: Session,
   destination: Destination,
@@ -106,7 +118,7 @@ export async function retrieveFile(
     );
     if (resumed !== undefined) return { size: resumed.size, sha256: resumed.sha256, isNew: true };
   }
-  // The list was read by this command: what it says held at a moment of it.
+  // This command fetched the listing, so the entry was current at some point during the command.
   if (existing !== undefined && listed?.sha256 === existing.sha256)
     return await keepExisting(destination, existing, listed, writer);
   const small =
@@ -122,7 +134,7 @@ export async function retrieveFile(
     version,
     signal,
     onProgress,
-    // A 304 lacks the time and the permissions.
+    // A 304 response lacks the time and permissions, so match no digest if they are needed.
     ifNoneMatch: `"${destination.attributesOf === undefined ? (existing?.sha256 ?? "") : ""}"`,
   });
   if (retrieval === undefined || retrieval.sha256 === existing?.sha256) {
@@ -147,7 +159,7 @@ export async function retrieveFile(
 
 const currentFolder: DownloadTarget = { folder: ".", links: "inside" };
 
-/** Completes a download whose bytes are here already. */
+/** Completes a download for which the local file already has the right bytes. */
 async function keepExisting(
   { path, attributesOf }: Destination,
   existing: Pick<Retrieved, "size" | "sha256">,
@@ -159,12 +171,16 @@ async function keepExisting(
   return { ...existing, isNew: false };
 }
 
-/** A file that comes with others. Undefined where it is to be asked for by itself, as one that is `existing` since it was listed. */
+/**
+ * Downloads a small file as part of a batch. Returns undefined if the file needs its own request, for example because
+ * it has changed since the listing to match the local digest `existing`.
+ */
 async function getSmall(session: Session, { name, listed }: Pick<Destination, "name" | "listed">, existing = "") {
   if (listed === undefined || session.rate.isSet) return undefined;
   const small = await session.batch().getSmall({ name, size: listed.size });
   if (small === undefined || small.sha256 === existing) return undefined;
-  const sourceMetadata: SourceMetadata = small.sha256 === listed.sha256 ? listed : {}; // it was replaced since
+  // A different digest means that the file was replaced after the listing.
+  const sourceMetadata: SourceMetadata = small.sha256 === listed.sha256 ? listed : {};
   return { ...small, ...sourceMetadata, size: small.bytes.length };
 }
 
@@ -172,22 +188,25 @@ function modifiedTimeOnly(file: SourceMetadata): FsAttributes {
   return { ...fromSourceMetadata(file), mode: undefined };
 }
 
-/** S3 has no folders: its programs deposit a file without bytes whose name ends with `/`. */
+/**
+ * Creates the folder for a folder marker. S3 has no folders, so S3 tools store an empty file whose name ends with `/`.
+ */
 async function makeFolder(path: string, { name, size, sha256 }: FileRecordJson): Promise<Retrieved> {
   if (size > 0)
     throw new CommandError(
       "failed",
-      `${name} has bytes, and can only be a folder here`,
-      `deposito cat ${shellQuote(name)} writes them to standard output`,
+      `cannot save ${name}: its name ends with /, but it is not empty`,
+      `deposito cat ${shellQuote(name)} writes its contents to standard output`,
     );
   await statCheckingParents(path);
   return { size, sha256, isNew: (await makeFolders(path)) !== undefined };
 }
 
-/** @throws {CommandError} where there can be no file */
+/** @throws {CommandError} if `path` is a folder, or one of its parents is a file */
 async function statTargetFile(path: string): Promise<Stats | undefined> {
   const stats = await statCheckingParents(path);
-  if (stats?.isDirectory() === true) throw new CommandError("failed", `${path} is a folder here`, outputHint);
+  if (stats?.isDirectory() === true)
+    throw new CommandError("failed", `cannot save ${path}: it is a folder`, outputHint);
   return stats;
 }
 
@@ -198,22 +217,22 @@ async function statCheckingParents(path: string): Promise<Stats | undefined> {
     const folder = await statIfExists(parent);
     if (folder?.isDirectory() === true) break;
     if (folder !== undefined)
-      throw new CommandError("failed", `${path} needs a folder where a file is here`, outputHint);
+      throw new CommandError("failed", `cannot save ${path}: one of its parent folders is a file`, outputHint);
   }
   return undefined;
 }
 
-const outputHint = "choose another place with --output";
+const outputHint = "choose another path with --output";
 
-/** The reader may have read enough (`deposito cat large | head`). */
+/** The reader may close the pipe early (`deposito cat large | head`). */
 function ignoreBrokenPipe(error: NodeJS.ErrnoException): void {
   if (error.code !== "EPIPE") throw error;
 }
 
-/** To standard output, which stays open. */
+/** Writes the stream to standard output without closing it. */
 async function writeToStdout(bytes: Readable): Promise<void> {
   const { fd } = process.stdout;
-  // Of a piece for which a disk has only half the room, `process.stdout` loses the rest without a word.
+  // When the disk fills up in the middle of a chunk, `process.stdout` silently drops the rest of the chunk.
   if (fstatSync(fd).isFile()) await pipeline(bytes, createWriteStream("", { fd, autoClose: false }));
   else await pipeline(bytes, process.stdout, { end: false }).catch(ignoreBrokenPipe);
 }

@@ -1,11 +1,13 @@
+/** The error that a CLI command throws for an expected failure. It carries the exit reason and a hint for the user. */
+
 import type { ExitReason } from "./exit-codes.ts";
 
-/** A command cannot continue for a local reason. */
+/** A failure that the CLI itself detects, as opposed to an error response from a node. */
 export class CommandError extends Error {
   readonly exitReason: ExitReason;
-  /** The message, in one line or several. */
+  /** The lines of the message. */
   readonly lines: readonly string[];
-  /** What to do about it. */
+  /** What the user can do about the failure. */
   readonly hint: string | undefined;
 
   constructor(exitReason: ExitReason, message: string | readonly string[], hint?: string) {

@@ -1,24 +1,26 @@
+/** Converts any error thrown by a CLI command into a `Failure`: the message and hint to print, and the exit reason. */
+
 import { DepositoProblem, DigestMismatch, NodesUnreachable } from "../../client/index.ts";
 import type { Texts } from "../texts/texts.ts";
 import { CommandError } from "./command-error.ts";
 import { describeError, isSystemError } from "./describe-error.ts";
 import type { ExitReason } from "./exit-codes.ts";
 
-/** A failure as it is printed. */
+/** A failure, ready to be printed. */
 export interface Failure {
-  /** How the command ends because of it. */
+  /** Determines the command's exit code. */
   readonly exitReason: ExitReason;
   /** One line, or several. */
   readonly message: string | readonly string[];
   readonly hint?: string | undefined;
-  /** The kind of problem, where a node refused. */
+  /** The problem type, if a node refused the request. */
   readonly slug?: string | undefined;
   readonly status?: number | undefined;
   readonly requestId?: string | undefined;
   readonly endpoint?: string | undefined;
 }
 
-/** The failure for a thrown error; `subject` is the file or node that it is about. */
+/** Converts a thrown error. `subject` is the file or node concerned, and prefixes the message. */
 export function toFailure(error: unknown, texts: Texts, subject?: string): Failure {
   const withSubject = (message: string) => (subject ? `${subject}: ${message}` : message);
   if (error instanceof CommandError) return { exitReason: error.exitReason, message: error.lines, hint: error.hint };
@@ -42,20 +44,20 @@ export function toFailure(error: unknown, texts: Texts, subject?: string): Failu
   return localFailure(error, texts, withSubject);
 }
 
-/** Locks and quotas have no slugs of their own, so only the detail tells them from other refusals. */
+/** Lock and quota errors have no slugs of their own, so they are recognized by their detail text. */
 function hintOf({ slug, detail }: DepositoProblem, texts: Texts): string | undefined {
-  // No credentials lift a lock.
+  // The usual hint is about credentials, but no credentials override a lock.
   if (slug === "forbidden" && /^this version is (locked|under legal hold)|^\d+ locked version/.test(detail))
     return undefined;
   if (slug === "not-enough-space" && detail.includes("the client may store")) return texts.overQuotaHint;
-  // A key for a folder is not told which of the two is full.
+  // A key limited to a folder is not told whether the disks or the quota are full.
   if (slug === "not-enough-space" && detail.includes("the client's quota")) return texts.noSpaceOrQuotaHint;
   return texts.hints[slug];
 }
 
 function exitReasonOf({ slug, status }: DepositoProblem): ExitReason {
   if (slug === "digest-mismatch") return "different";
-  if (slug === "unexpected-answer") return status >= 502 && status <= 504 ? "unavailable" : "failed"; // not a node's own
+  if (slug === "unexpected-answer") return status >= 502 && status <= 504 ? "unavailable" : "failed"; // the response is not from a node
   switch (status) {
     case 401:
     case 403:
@@ -77,7 +79,7 @@ function exitReasonOf({ slug, status }: DepositoProblem): ExitReason {
   }
 }
 
-/** What the operating system refused, or a bug of this program. */
+/** Converts an interruption, an operating system error or a bug. */
 function localFailure(error: unknown, texts: Texts, withSubject: (text: string) => string): Failure {
   if (error instanceof Error && (error.name === "AbortError" || error.name === "ExitPromptError"))
     return { exitReason: "interrupted", message: texts.interrupted };

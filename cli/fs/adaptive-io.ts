@@ -1,3 +1,8 @@
+/**
+ * File system calls tuned for transferring many small files. Calls run synchronously while they are fast, and move to
+ * the thread pool when the disk is slow.
+ */
+
 import {
   closeSync,
   fsync,
@@ -12,13 +17,14 @@ import {
 import { readFile, stat } from "node:fs/promises";
 import { promisify } from "node:util";
 
-/** What the system answers from memory takes less. */
+/** A call served from the kernel's cache takes less than this. */
 const fastCallMs = 0.2;
 const maxAsyncCalls = 64;
 
 /**
- * Calls to the system for many small files. Most are answered from memory: to wait for a thread would take several times as long. After one
- * that had to wait for a disk or another machine, the next are left to threads, side by side: the more, the more such there were.
+ * Chooses between the synchronous and the asynchronous form of a system call. Most calls hit the kernel's cache, where
+ * the thread pool would take several times as long. After a slow call (disk or network), the next calls run
+ * concurrently in the thread pool; their number doubles with each consecutive slow call.
  */
 export class AdaptiveIo {
   readonly #now: () => number;
@@ -46,7 +52,7 @@ export class AdaptiveIo {
 
 const [statCalls, readCalls, openCalls] = [new AdaptiveIo(), new AdaptiveIo(), new AdaptiveIo()];
 
-/** The facts of a path, with links followed; undefined where nothing can be seen. */
+/** Returns the stats of a path, following symbolic links, or undefined on any error. */
 export function statIfExists(path: string): Promise<Stats | undefined> {
   const none = () => undefined;
   return statCalls
@@ -57,7 +63,7 @@ export function statIfExists(path: string): Promise<Stats | undefined> {
     .catch(none);
 }
 
-/** All bytes of a small regular file. */
+/** Reads a small regular file into memory. */
 export function readSmallFile(path: string, signal: AbortSignal): Promise<Buffer> {
   return readCalls.run(
     () => readFileSync(path),
@@ -68,7 +74,7 @@ export function readSmallFile(path: string, signal: AbortSignal): Promise<Buffer
 const openAsync = promisify(open);
 const fsyncAsync = promisify((file: number, done: (error: Error | null) => void) => fsync(file, done));
 
-/** Writes a new file of few bytes, and syncs it. */
+/** Creates a small file and fsyncs it. */
 export async function writeSmallFile(
   path: string,
   bytes: Uint8Array,
@@ -87,11 +93,11 @@ export async function writeSmallFile(
   }
 }
 
-/** As far as the file system has times. */
+/** Sets the file's times, if the file system supports that. */
 function setTime(file: number, seconds: number): void {
   try {
     futimesSync(file, seconds, seconds);
   } catch {
-    // The bytes are what matters.
+    // Failing to set the time does not fail the download.
   }
 }

@@ -1,22 +1,24 @@
+/** Group commit for directory fsyncs: makes the directory entries of many downloaded files durable with few fsyncs. */
+
 import { dirname, resolve } from "node:path";
 import { syncFolder } from "../../node/storage/system/atomic-file.ts";
 
 /**
- * Makes the names of many new files durable, with those of the folders that were made for them. Files whose names come while their
- * folder is being synced share its next sync.
+ * Syncs the folders of new files, and the parents of newly created folders. All files added to a folder during one
+ * fsync share the next.
  */
 export class FolderFsync {
-  /** Those that have not begun. */
+  /** The fsyncs that have not started yet, by folder. */
   readonly #queued = new Map<string, Promise<void>>();
   readonly #latest = new Map<string, Promise<void>>();
-  /** Folders that were made, and once a file in them was reported, the sync of their own names. */
+  /** The newly created folders. The value is the fsync of the parent, which starts when the folder is first synced. */
   readonly #createdFolders = new Map<string, Promise<void> | undefined>();
 
   markCreated(folder: string): void {
     this.#createdFolders.set(resolve(folder), undefined);
   }
 
-  /** Resolves when all names that are in `folder` now would outlive a loss of power. */
+  /** Resolves when all current entries of `folder` would survive a power loss. */
   async sync(folder: string): Promise<void> {
     const path = resolve(folder);
     await Promise.all([this.#syncEntries(path), this.#syncParent(path)]);
@@ -38,7 +40,7 @@ export class FolderFsync {
   }
 
   async #syncAfter(path: string, last: Promise<void> | undefined): Promise<void> {
-    await last?.catch(() => undefined); // told to those who waited for it
+    await last?.catch(() => undefined); // its own callers get the error
     this.#queued.delete(path);
     await syncFolder(path);
   }

@@ -1,11 +1,16 @@
+/**
+ * Converts a local file's modification time and permissions to and from the source metadata in its record, so that a
+ * download can restore them.
+ */
+
 import type { BigIntStats, Stats } from "node:fs";
 import type { FileRecordJson } from "../../client/index.ts";
 
-/** What a file has besides its name and its bytes. */
+/** The attributes of a local file that are preserved. */
 export interface FsAttributes {
   /** Milliseconds since 1970. */
   readonly modifiedMs: number | undefined;
-  /** The permissions in four octal digits, 0777 at most; undefined where the system has none. */
+  /** The permissions as four octal digits, at most 0777. Undefined on systems without permissions. */
   readonly mode: string | undefined;
 }
 
@@ -22,26 +27,26 @@ function permissionsOf(mode: number): string | undefined {
   return process.platform === "win32" ? undefined : (mode & 0o777).toString(8).padStart(4, "0");
 }
 
-/** To the same fraction as `mtimeMs` has it, so that both are rounded alike. */
+/** Computes the same fraction as `mtimeMs`, so that both round to the same value. */
 function inMilliseconds(ns: bigint): number {
   return Number(ns / 1_000_000_000n) * 1000 + Number(ns % 1_000_000_000n) / 1e6;
 }
 
-/** The same as a deposit says it. */
+/** Converts attributes to the metadata fields of a deposit. */
 export function toSourceMetadata({ modifiedMs, mode }: FsAttributes): SourceMetadata {
   return { sourceModifiedAt: toIsoTime(modifiedMs), sourceMode: mode };
 }
 
-/** Those that a file had where it was deposited from, as far as that was said. */
+/** Returns the attributes that the original file had, if the deposit recorded them. */
 export function fromSourceMetadata({ sourceModifiedAt, sourceMode }: SourceMetadata): FsAttributes {
   return {
     modifiedMs: sourceModifiedAt === undefined ? undefined : Date.parse(sourceModifiedAt),
-    // Whoever deposited the file chose these bits: setuid, setgid and sticky would be those of the user who restores it.
+    // Drop setuid, setgid and sticky: the depositor chose these bits, but they would apply to the user who restores the
+    // file.
     mode: sourceMode === undefined ? undefined : permissionsOf(Number.parseInt(sourceMode, 8)),
   };
 }
 
-/** As it is kept in the cluster. */
 function toIsoTime(modifiedMs: number | undefined): string | undefined {
   return modifiedMs === undefined ? undefined : new Date(modifiedMs).toISOString();
 }

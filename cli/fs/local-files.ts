@@ -1,3 +1,8 @@
+/**
+ * Expands the path arguments of `deposito put` and `check` into local files with their names in the cluster. Also has
+ * helpers that read and hash local files.
+ */
+
 import { createHash, hash } from "node:crypto";
 import { createReadStream, existsSync, type Stats } from "node:fs";
 import { glob } from "node:fs/promises";
@@ -17,18 +22,21 @@ export interface LocalFile {
   readonly sizeBytes: number | undefined;
 }
 
-/** The options that decide the names. */
+/** The options that determine the files' names in the cluster. */
 export interface NamingOptions {
-  /** The whole name, for a single file. */
+  /** The full name; only valid for a single file. */
   readonly name?: string | undefined;
-  /** Put in front of every name, without a separator. */
+  /** Prepended to every name, without a separator. */
   readonly prefix?: string | undefined;
 }
 
-/** How files are searched. Without `onSkipped`, a file that cannot be taken is an error. */
+/** Options for finding files. Without `onSkipped`, a file that must be skipped throws an error. */
 export type SearchOptions = Partial<WalkOptions>;
 
-/** How a command searches: what cannot be taken is a failure among others, and what is this program's own is only named. */
+/**
+ * Returns a command's search options: a skipped file is reported as a failure and the search continues; deposito's own
+ * files are skipped with a note.
+ */
 export function searchOptionsFor(session: Session, { copyLinks }: Pick<WalkOptions, "copyLinks">): SearchOptions {
   const { output, signal } = session;
   return {
@@ -41,17 +49,18 @@ export function searchOptionsFor(session: Session, { copyLinks }: Pick<WalkOptio
 }
 
 /**
- * The files for the given paths: a file has its own name, those of a folder have the folder's name and their path in
- * it. Patterns that the shell has not expanded are expanded here. `-` is standard input.
- * @throws {CommandError} `notFound` for a path that leads nowhere; `usage` where two files would have one name
+ * Returns the files for the given paths. A file is named by its base name; a file in a folder by the folder's name plus
+ * its relative path. Expands glob patterns that the shell left unexpanded. `-` is standard input.
+ * @throws {CommandError} `notFound` if a path does not exist; `usage` if two files would get the same name
  */
 export async function findLocalFiles(
   paths: readonly string[],
   { name, prefix = "" }: NamingOptions,
   { copyLinks = false, signal, onSkipped = raise, appPaths, onAppPath }: SearchOptions = {},
 ): Promise<LocalFile[]> {
-  if (paths.length > 1 && paths.includes("-")) throw new CommandError("usage", "standard input (-) is taken by itself");
-  // The shell names `<(…)` by a number, which it uses again: the next stream would replace this one.
+  if (paths.length > 1 && paths.includes("-"))
+    throw new CommandError("usage", "standard input (-) cannot be combined with other paths");
+  // The shell reuses the descriptor number of `<(…)`, so as a name it would let the next stream overwrite this one.
   const nameless = name === undefined ? paths.find((path) => path === "-" || /^\/dev\/fd\/\d+$/.test(path)) : undefined;
   if (nameless !== undefined)
     throw new CommandError(
@@ -73,14 +82,14 @@ export async function findLocalFiles(
   if (name === undefined) return requireUniqueNames(files);
   const [first] = files;
   if (first !== undefined && files.length === 1) return [{ ...first, name: prefix + name }];
-  throw new CommandError("usage", `--name is for one file, and these are ${files.length}`, "use --prefix instead");
+  throw new CommandError("usage", `--name needs exactly one file, but found ${files.length}`, "use --prefix instead");
 }
 
-/** A file by its own name, or those of a folder by its name and their place in it. */
+/** Yields the file at `path`, or all files below it if it is a folder. */
 async function* filesAt(path: string, stats: Stats, options: WalkOptions): AsyncGenerator<LocalFile> {
   const baseName = basename(path);
   if (!stats.isDirectory()) return yield { path, name: baseName, sizeBytes: stats.isFile() ? stats.size : undefined };
-  const namePrefix = baseName === "." || baseName === ".." ? "" : `${baseName}/`; // what is meant by `.` is what lies in it
+  const namePrefix = baseName === "." || baseName === ".." ? "" : `${baseName}/`; // `.` means the contents of the folder
   for await (const { path: found, relativePath, sizeBytes } of walkFolder(path, options))
     yield { path: found, name: namePrefix + relativePath, sizeBytes };
 }
@@ -89,7 +98,7 @@ function raise(error: unknown): never {
   throw error;
 }
 
-/** Refuses two files with one name, because the second would replace the first. */
+/** Refuses two files with the same name, because the second would overwrite the first. */
 function requireUniqueNames(files: LocalFile[]): LocalFile[] {
   const paths = new Map<string, string>();
   for (const { path, name } of files) {
@@ -97,26 +106,28 @@ function requireUniqueNames(files: LocalFile[]): LocalFile[] {
     if (other !== undefined && resolve(other) !== resolve(path))
       throw new CommandError(
         "usage",
-        `${other} and ${path} would both be ${name}`,
-        "name them one by one, with --name or --prefix",
+        `${other} and ${path} would both be named ${name}`,
+        "name them one at a time, with --name or --prefix",
       );
     paths.set(name, path);
   }
   return files;
 }
 
-/** The files of a pattern that the shell has not expanded, or the path itself. */
+/** Returns the matches of a glob pattern that the shell left unexpanded, or else the path itself. */
 async function expand(path: string): Promise<readonly string[]> {
   const exists = existsSync(path);
-  // Node replaces bytes that are not UTF-8 by this character.
+  // Node replaces invalid UTF-8 in arguments with U+FFFD.
   if (!exists && path.includes("\ufffd")) throw notUtf8Error(path);
   if (exists || !/[*?[{]/.test(path)) return [path];
   const matches = (await Array.fromAsync(glob(path))).sort();
-  if (matches.length === 0) throw new CommandError("notFound", `nothing here matches ${path}`);
+  if (matches.length === 0) throw new CommandError("notFound", `no local file matches ${path}`);
   return matches;
 }
 
-/** All bytes of a small file, of which there may be many; undefined for a large one, and where the size says nothing. */
+/**
+ * Reads a small file in one call. Returns undefined for a large file, and for size 0, which special files also report.
+ */
 export async function readIfSmall(
   path: string,
   sizeBytes: number,
@@ -125,7 +136,7 @@ export async function readIfSmall(
   return sizeBytes > 0 && sizeBytes <= chunkBytes ? await readSmallFile(path, signal) : undefined;
 }
 
-/** The sha256 of a file's bytes, in hex. `sizeBytes`, where it is known, has a small file read at once. */
+/** Returns the SHA-256 of a file in hex. Passing `sizeBytes` lets a small file be read in one call. */
 export async function hashFile(path: string, signal: AbortSignal, sizeBytes = 0): Promise<string> {
   const bytes = await readIfSmall(path, sizeBytes, signal);
   if (bytes !== undefined) return hash("sha256", bytes);
@@ -134,10 +145,10 @@ export async function hashFile(path: string, signal: AbortSignal, sizeBytes = 0)
   return sha256.digest("hex");
 }
 
-/** The bytes at a path as a stream; `-` is standard input. */
+/** Opens a path for reading; `-` is standard input. */
 export function openReadStream(path: string): Readable {
   return path === "-" ? process.stdin : createReadStream(path, { highWaterMark: chunkBytes });
 }
 
-/** Large enough that reading costs little, small enough that memory stays flat. */
+/** The read size: large enough for low overhead, small enough to keep memory use flat. */
 export const chunkBytes = 256 * 1024;

@@ -1,16 +1,22 @@
+/**
+ * Converts the name of a file in the cluster to a safe relative path for a download. Refuses names that would escape
+ * the target folder or are invalid on Windows.
+ */
+
 import { posix, win32 } from "node:path";
 import { CommandError } from "../errors/command-error.ts";
 
 /**
- * What Windows takes for something else, or does not take: `\` and `:` lead elsewhere, dots and blanks at an end go, and some names are
- * those of devices, whatever ending they have.
+ * Matches names that Windows rejects or reinterprets: `\` and `:` change the path, trailing dots and spaces are
+ * dropped, and some names denote devices whatever their extension.
  */
 const invalidOnWindows =
   /[<>:"|?*\\\0-\x1f]|[. ](\/|$)|(^|\/)(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9¹²³]) *(\.[^/]*)?(\/|$)/i;
 
 /**
- * The path of a file of the cluster below a folder here, from `relativePath`, the end of its `name` behind that of the folder.
- * @throws {CommandError} where there can be none of this name: it would lie elsewhere
+ * Returns the path of a remote file relative to the local target folder. `relativePath` is the part of `name` after the
+ * remote folder.
+ * @throws {CommandError} if the name is not a valid path inside the folder
  */
 export function localPath(name: string, relativePath: string, platform: NodeJS.Platform = process.platform): string {
   const isWindows = platform === "win32";
@@ -23,7 +29,7 @@ export function localPath(name: string, relativePath: string, platform: NodeJS.P
 export function invalidLocalNameError(name: string): CommandError {
   return new CommandError(
     "failed",
-    `${name} can be no file's name here`,
-    "deposito mv gives it another one, and deposito get --output another place",
+    `${name} is not a valid local file name`,
+    "rename it with deposito mv, or choose a path with deposito get --output",
   );
 }

@@ -1,3 +1,16 @@
+/**
+ * Reads a consistent snapshot of a local file for upload. If another program writes to the file during the read, the
+ * bytes could mix two versions. Size and timestamps detect such a write, except in two cases:
+ *
+ * - A write is stamped with the time at which it started. It may still be in progress, and other writes in the same
+ *   clock tick get the same timestamp.
+ * - A write through a memory map updates the timestamp only when it dirties a clean page, and writeback takes half a
+ *   minute or more.
+ *
+ * A recently modified file is therefore read twice: if both reads match, the file had these bytes at some moment
+ * between them. A large file is always read twice, because its digest is sent before its bytes.
+ */
+
 import { createHash } from "node:crypto";
 import { type BigIntStats, fstatSync, statSync } from "node:fs";
 import { type FileHandle, open, readFile } from "node:fs/promises";
@@ -10,43 +23,35 @@ import { readSmallFile } from "./adaptive-io.ts";
 import { attributesFromStats, type FsAttributes } from "./fs-attributes.ts";
 import { chunkBytes } from "./local-files.ts";
 
-// Another program may write to a file while it is read, and what was read would be a mixture of two versions that never
-// existed. Size and times tell, but for two cases:
-//
-// - A change has the time at which its program began to write: it may still be at it, and others in the same tick of the clock
-//   have the same time.
-// - Writing through a memory map sets the time only when a page is written for the first time since the system had it on disk,
-//   which takes half a minute or more.
-//
-// So a file that was changed lately is read twice: bytes that were the same both times were there at the moment between.
-// A large file is always read twice, because its digest is sent before its bytes.
-
-/** Longer than a program rests in the middle of a write on a busy machine. */
+/** Longer than a program stalls in the middle of a write on a busy machine. */
 const settledMs = 250;
 const quietMs = 2 * 60_000;
-/** A small file is read so often before it is refused. */
+/** The number of attempts to read a small file that keeps changing. */
 const maxAttempts = 4;
 
-/** A file as it was at one moment, to be sent any number of times. */
+/** A snapshot of a file that can be sent any number of times. */
 export interface StableFile {
   readonly source: Source;
   readonly sizeBytes: number;
-  /** In hex; left out for a file in memory, which the library hashes. */
+  /** In hex. Undefined for a file in memory, which the client library hashes. */
   readonly sha256?: string | undefined;
-  /** Those that it had with these bytes. */
+  /** The file's attributes at the time of the snapshot. */
   readonly attributes: FsAttributes;
-  /** Another file, or this one with other bytes, has another; left out where that is not certain, or the file is small. */
+  /**
+   * Differs for another file, and for this file after a change. Undefined if that is not certain, or if the file is
+   * small.
+   */
   readonly identity?: string | undefined;
 }
 
-/** @throws {CommandError} `conflict` for a file that changes all the time; the source of a large one throws it at its end */
+/** @throws {CommandError} `conflict` if the file keeps changing; for a large file, `source` throws this at its end */
 export async function readStableFile(path: string, signal: AbortSignal): Promise<StableFile> {
   for (let attempt = 1; ; attempt++) {
-    // Synchronous, because the system has the facts in memory.
+    // Synchronous, because the kernel has the inode cached.
     const stats = statSync(path, { bigint: true });
     const attributes = attributesFromStats(stats);
     if (stats.size > chunkBytes) return { ...(await stableStream(path, stats, signal)), attributes };
-    // Of files without a size some never end.
+    // Some special files report size 0 and never end, so this read must be abortable.
     const bytes = stats.size === 0n ? await readFile(path, { signal }) : await readSmallFile(path, signal);
     const isSame = await matchesSecondRead(path, bytes, stats, signal);
     const current = statSync(path, { bigint: true });
@@ -56,14 +61,14 @@ export async function readStableFile(path: string, signal: AbortSignal): Promise
   }
 }
 
-/** Whether a second reading, where one is needed, has the same bytes. */
+/** Whether a second read returns the same bytes. True if no second read is needed. */
 async function matchesSecondRead(
   path: string,
   bytes: Buffer,
   stats: BigIntStats,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (stats.size === 0n) return true; // the system makes such files while they are read, as those of /proc
+  if (stats.size === 0n) return true; // the kernel may generate the contents on each read, as in /proc
   if (stats.size !== BigInt(bytes.byteLength)) return false;
   if (isQuiet(stats)) return true;
   await waitUntilSettled(stats, signal);
@@ -87,7 +92,7 @@ async function stableStream(
         yield chunk;
       }
       const current = await file.stat({ bigint: true });
-      // A program can set a file's time back, but not that of its inode, which a new name or owner changes too.
+      // A program can reset mtime but not ctime. A rename or chown also changes ctime, so compare the bytes again.
       const last = current.ctimeNs === stats.ctimeNs ? first : await digestsOf(file, sizeBytes, signal);
       if (!isUnchanged(stats, current) || first.checksum !== checksum || last.checksum !== checksum)
         throw changedError(path);
@@ -104,7 +109,7 @@ function readChunks(file: FileHandle, sizeBytes: number): AsyncIterable<Buffer> 
   return file.createReadStream({ highWaterMark: chunkBytes, start: 0, end: sizeBytes - 1, autoClose: false });
 }
 
-/** `checksum` tells readings of one file apart, much faster than a digest. */
+/** `checksum` is a CRC-32, which compares two reads of one file much faster than SHA-256. */
 async function digestsOf(
   file: FileHandle,
   sizeBytes: number,
@@ -129,7 +134,10 @@ async function withFile<T>(path: string, action: (file: FileHandle) => Promise<T
   }
 }
 
-/** The pieces of standard input, which may be a file (`< data.db`). @throws {CommandError} `conflict` at the end if it was changed meanwhile */
+/**
+ * Yields the chunks of standard input, which may be a file (`< data.db`).
+ * @throws {CommandError} `conflict` at the end, if that file changed during the read
+ */
 export async function* stableInput(stream: Readable, fd: number): AsyncGenerator<Uint8Array> {
   const stats = fstatSync(fd, { bigint: true });
   yield* stream as AsyncIterable<Uint8Array>;
@@ -140,7 +148,7 @@ function isQuiet({ mtimeMs }: BigIntStats): boolean {
   return Date.now() - Number(mtimeMs) > quietMs;
 }
 
-/** Resolves when the last change is over, and a further one would get another time. */
+/** Waits until the last write has finished and any further write would get a different timestamp. */
 async function waitUntilSettled({ mtimeMs }: BigIntStats, signal: AbortSignal): Promise<void> {
   const ageMs = Date.now() - Number(mtimeMs);
   if (ageMs >= 0 && ageMs < settledMs) await delay(settledMs - ageMs, undefined, { signal });
@@ -153,7 +161,7 @@ function isUnchanged(before: BigIntStats, current: BigIntStats): boolean {
 function changedError(path: string): CommandError {
   return new CommandError(
     "conflict",
-    `${path} was changed while it was read`,
-    "do it again when no program writes to it, or deposit a copy",
+    `${path} changed while it was being read`,
+    "retry when no program is writing to it, or deposit a copy",
   );
 }

@@ -1,3 +1,8 @@
+/**
+ * Walks a local folder recursively and yields its regular files, for `deposito put`, `check` and `sync`. Handles
+ * symbolic links and excludes, and skips deposito's own files.
+ */
+
 import { isUtf8 } from "node:buffer";
 import { type Dirent, type Stats, statSync } from "node:fs";
 import { lstat, readdir, readlink, realpath } from "node:fs/promises";
@@ -12,44 +17,44 @@ import { isPartialName, removeIfAbandoned } from "./partial-files.ts";
 /** A regular file below a folder. */
 export interface TreeFile {
   readonly path: string;
-  /** The path below the folder, with `/` as separator. */
+  /** The path relative to the folder, with `/` as separator. */
   readonly relativePath: string;
   /** The path with all links resolved. */
   readonly real: string;
   readonly sizeBytes: number;
   readonly modifiedMs: FsAttributes["modifiedMs"];
   readonly mode: FsAttributes["mode"];
-  /** When anything about the file last changed (ctime). */
+  /** The time of the last change to the file or its metadata (ctime). */
   readonly changedMs: number;
 }
 
-/** Whether a path below a folder is left out; that of a folder ends with `/`. */
+/** Whether a relative path is excluded. The path of a folder ends with `/`. */
 export type IsExcluded = (relativePath: string) => boolean;
 
 export interface WalkOptions {
-  /** Links are followed wherever they lead; else only within the folder. */
+  /** Follow all symbolic links. If false, only links that stay inside the folder are followed. */
   readonly copyLinks: boolean;
-  /** Links are passed over. */
+  /** Ignore symbolic links. */
   readonly skipLinks?: boolean | undefined;
-  /** What it matches is neither inspected nor entered. */
+  /** Matching entries are neither inspected nor entered. */
   readonly isExcluded?: IsExcluded | undefined;
-  /** What interrupted downloads have left is not cleaned up. */
+  /** Do not delete the partial files of interrupted downloads. */
   readonly dryRun?: boolean | undefined;
   readonly signal: AbortSignal | undefined;
-  /** Called with the reason for each entry that is left out. */
+  /** Called with the error for each entry that is skipped. */
   readonly onSkipped: (error: unknown) => void;
-  /** Called, after `onSkipped`, with the path of such an entry if it is a link. */
+  /** Called after `onSkipped` if the skipped entry is a symbolic link. */
   readonly onLinkSkipped?: ((path: string) => void) | undefined;
-  /** What is found there is left out, unless the folder itself lies there. */
+  /** deposito's own files and folders. They are skipped, unless the walk starts inside one of them. */
   readonly appPaths?: AppPaths | undefined;
-  /** Called with the path of each such place. */
+  /** Called with each path that is skipped because of `appPaths`. */
   readonly onAppPath?: ((path: string) => void) | undefined;
 }
 
-/** A folder on the way down. */
+/** A folder on the current path of the walk. */
 interface WalkedFolder {
   readonly path: string;
-  /** What the places of its files begin with. */
+  /** The prefix of its files' relative paths. */
   readonly relativePath: string;
   /** The path with all links resolved. */
   readonly real: string;
@@ -57,19 +62,19 @@ interface WalkedFolder {
 }
 
 /**
- * All regular files below a folder, in the order of their names. Links are followed as by `cp -L`, except into a folder
- * that contains them. Sockets, pipes and devices are skipped.
+ * Yields all regular files below a folder in name order. Follows symbolic links like `cp -L`, except links to one of
+ * their own ancestors. Skips sockets, pipes and devices.
  */
 export async function* walkFolder(folder: string, options: WalkOptions): AsyncGenerator<TreeFile> {
   const root: WalkedFolder = { path: folder, relativePath: "", real: await realpath(folder), above: undefined };
-  // Who names such a folder means it.
+  // A user who explicitly names one of deposito's own folders wants its files.
   const isExplicit =
     options.appPaths?.has(root.real) === true ||
     AppPaths.isClusterFolder(folder, await readdir(folder).catch(() => []));
   yield* filesIn(root, root, isExplicit ? { ...options, appPaths: undefined } : options);
 }
 
-/** After so many entries of a folder a Ctrl-C is heard. */
+/** Yield to the event loop after this many entries, so that Ctrl-C is handled. */
 const entriesPerYield = 1000;
 
 async function* filesIn(current: WalkedFolder, root: WalkedFolder, options: WalkOptions): AsyncGenerator<TreeFile> {
@@ -100,7 +105,7 @@ async function* filesIn(current: WalkedFolder, root: WalkedFolder, options: Walk
   }
 }
 
-/** For a pattern of folders, a link counts as one unless it leads to a file. */
+/** For patterns that match only folders, a symbolic link counts as a folder unless it points to a file. */
 async function isSkipped(entry: Dirent<Buffer>, current: WalkedFolder, isExcluded: IsExcluded): Promise<boolean> {
   const name = entry.name.toString();
   const relativePath = current.relativePath + name;
@@ -111,7 +116,7 @@ async function isSkipped(entry: Dirent<Buffer>, current: WalkedFolder, isExclude
   );
 }
 
-/** Reports an entry that cannot be taken, and continues with the others. */
+/** Returns an error handler that reports a skipped entry and lets the walk continue. */
 export function skipOnError({
   signal,
   onSkipped,
@@ -123,17 +128,20 @@ export function skipOnError({
   };
 }
 
-/** The facts of a path. @throws {CommandError} `notFound`, also for a broken link */
+/** Returns the stats of a path. @throws {CommandError} `notFound` for a broken link; ENOENT for a missing path */
 export async function requireStat(path: string): Promise<Stats> {
   try {
-    return statSync(path); // to wait for a thread takes ten times as long
+    return statSync(path); // the thread pool would take ten times as long
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT" || !(await lstat(path)).isSymbolicLink()) throw error;
     throw new CommandError("notFound", `${path} is a link to ${await readlink(path)}, which does not exist`);
   }
 }
 
-/** The file or folder of an entry, or undefined to skip it. @throws {CommandError} if it should be taken and cannot be */
+/**
+ * Returns the file or folder for an entry, or undefined for a special file.
+ * @throws {CommandError} if the entry should be included but cannot be
+ */
 async function inspectEntry(
   entry: Dirent<Buffer>,
   above: WalkedFolder,
@@ -147,14 +155,14 @@ async function inspectEntry(
   const stats = await requireStat(path);
   const real = entry.isSymbolicLink() ? await realpath(path) : join(above.real, name);
   if (!copyLinks && !isWithin(root.real, real))
-    throw new CommandError("failed", `${path} leads out of ${root.path}`, "--copy-links takes what such links lead to");
+    throw new CommandError("failed", `${path} points outside ${root.path}`, "use --copy-links to follow such links");
   const relativePath = above.relativePath + name;
   if (stats.isFile())
     return { path, relativePath, real, sizeBytes: stats.size, changedMs: stats.ctimeMs, ...attributesFromStats(stats) };
   if (!stats.isDirectory()) return undefined;
   for (let current: WalkedFolder | undefined = above; current !== undefined; current = current.above)
     if (current.real === real)
-      throw new CommandError("failed", `${path} leads back to ${current.path}, which it lies in`);
+      throw new CommandError("failed", `${path} is a link loop: it points to its ancestor ${current.path}`);
   return { path, relativePath: `${relativePath}/`, real, above };
 }
 
@@ -162,7 +170,7 @@ async function inspectEntry(
 export function notUtf8Error(path: string): CommandError {
   return new CommandError(
     "failed",
-    `the name of ${path} is not UTF-8, as names in the cluster are`,
+    `the name of ${path} is not valid UTF-8, which the cluster requires`,
     "rename it, or deposit it alone: deposito put - --name NAME < FILE",
   );
 }

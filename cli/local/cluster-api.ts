@@ -1,3 +1,5 @@
+/** The API calls needed to start a local cluster: readiness check, cluster status and client registration. */
+
 import { basic as basicField } from "../../client/base/headers.ts";
 import { type ClientOptions, type ClusterStatusJson, DepositoClient, OperatorClient } from "../../client/index.ts";
 import type { Secrets } from "./cluster-file.ts";
@@ -6,25 +8,25 @@ import type { Secrets } from "./cluster-file.ts";
 export type Credentials = Pick<ClientOptions, "clientId" | "secret">;
 
 const defaultTimeoutMs = 5000;
-/** No retries, because the caller waits for the node itself. */
+/** No retries, because the caller polls. */
 const noRetry = { limitMs: 0 };
 
 export function basicAuth({ clientId, secret }: Credentials): string {
   return basicField(clientId, secret);
 }
 
-/** Whether a node is ready, and if not, its reasons. */
+/** Returns whether a node is ready and, if not, its reasons. */
 export async function readiness(api: string): Promise<{ readonly ready: boolean; readonly reasons: string }> {
   try {
     const response = await fetch(`${api}/readyz`, { signal: AbortSignal.timeout(defaultTimeoutMs) });
     const text = await response.text();
     return { ready: response.ok, reasons: response.ok ? "" : text };
   } catch {
-    return { ready: false, reasons: "no answer" };
+    return { ready: false, reasons: "no response" };
   }
 }
 
-/** The cluster as one node sees it; undefined while it cannot say. */
+/** Returns the cluster status as one node sees it, or undefined if the request fails. */
 export async function clusterStatus(
   api: string,
   { DEPOSITO_ADMIN_TOKEN: adminToken }: Secrets,
@@ -38,7 +40,7 @@ export async function clusterStatus(
   }
 }
 
-/** A new client; `secrets` where registration is for operators only. */
+/** Registers a new client. `secrets` is needed if only operators may register clients. */
 export async function registerClient(
   api: string,
   { label, secrets }: { readonly label?: string | undefined; readonly secrets?: Secrets | undefined } = {},

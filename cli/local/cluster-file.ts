@@ -1,3 +1,8 @@
+/**
+ * Creates and reads the configuration file and the secrets of a local cluster (`npm start`, `deposito dev`), and checks
+ * that its ports are free.
+ */
+
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { createServer } from "node:net";
@@ -9,7 +14,7 @@ import { listenAddress } from "../../node/config/port-settings.ts";
 import { readEnvironmentFile, readJsonFile } from "../../node/config/settings-file.ts";
 import { writePrivateFile } from "../profile/private-file.ts";
 
-/** A node as the configuration file names it. */
+/** A node's entry in the configuration file. */
 export type ClusterNode = Omit<NodeConfig, "id"> & { readonly id: string };
 
 /** The part of the configuration file that is needed to start the nodes. */
@@ -27,26 +32,29 @@ export interface Secrets {
   readonly DEPOSITO_ADMIN_TOKEN: string;
 }
 
-/** What the nodes would refuse is refused here, before anything of it is used. @throws {DepositoError} `config-invalid` */
+/**
+ * Reads the file and validates it as the nodes would, so that errors appear before anything starts.
+ * @throws {DepositoError} `config-invalid`
+ */
 export function readClusterFile(path: string): ClusterFile {
-  const { tls } = loadConfig(path, { ...newSecrets() }); // the nodes get theirs from `keepSecrets`
+  const { tls } = loadConfig(path, { ...newSecrets() }); // placeholders: the nodes get theirs from `loadOrCreateSecrets`
   if (tls !== undefined)
     throw new DepositoError(
       "config-invalid",
-      `${path} has tls, and a cluster for trying things out speaks HTTP without it: run its nodes with deposito serve`,
+      `${path} configures tls, but a local cluster supports only plain HTTP; run its nodes with deposito serve`,
     );
   return readJsonFile(path) as ClusterFile;
 }
 
-/** What new clusters begin with, so that nothing is gone by mistake. */
+/** The version retention of new clusters, which protects against accidental deletion. */
 export const keepVersionsDays = 7;
 
-/** Nodes n1 … nN on this machine; an odd number of them vote, at most seven, so that no vote is tied. */
+/** Returns the local nodes n1 … nN. The number of voters is odd, to avoid ties, and at most seven. */
 export function localNodes(options: {
   readonly count: number;
   readonly apiPort: (index: number) => number;
   readonly peerPort: (index: number) => number;
-  /** Left out: the nodes do not speak S3. */
+  /** If omitted, the nodes do not serve S3. */
   readonly s3Port?: (index: number) => number;
   readonly dataDir: (id: string) => string;
 }): ClusterNode[] {
@@ -72,7 +80,10 @@ export function newSecrets(): Secrets {
   };
 }
 
-/** The secrets kept in `file`, made on the first call; readable by its owner only, for `deposito serve --secrets`. */
+/**
+ * Returns the secrets in `file`, creating it on the first call. Only its owner can read the file;
+ * `deposito serve --secrets` accepts it.
+ */
 export function loadOrCreateSecrets(file: string): Secrets {
   if (!existsSync(file)) {
     const lines = Object.entries(newSecrets()).map(([name, value]) => `${name}=${value}\n`);
@@ -82,19 +93,19 @@ export function loadOrCreateSecrets(file: string): Secrets {
   const { DEPOSITO_SECRET, DEPOSITO_ADMIN_TOKEN } = values;
   if (DEPOSITO_SECRET && DEPOSITO_ADMIN_TOKEN) return { DEPOSITO_SECRET, DEPOSITO_ADMIN_TOKEN };
   const missing = DEPOSITO_SECRET ? "DEPOSITO_ADMIN_TOKEN" : "DEPOSITO_SECRET";
-  throw new Error(`${file} has no ${missing}; it was made by the first start of this cluster.`);
+  throw new Error(`${file} is missing ${missing}, which was generated when this cluster first started.`);
 }
 
-/** What `npm start` was asked for. */
+/** The options of `npm start`. */
 export interface StartOptions {
   readonly nodes: number | undefined;
   readonly data: string | undefined;
   readonly basePort: number | undefined;
-  /** Whose pages may use the cluster; those of an earlier start if left out. */
+  /** The origins whose web pages may call the cluster. Default: those of the previous start. */
   readonly corsOrigins?: readonly string[] | undefined;
 }
 
-/** A cluster to start: its file, and the folder for logs, secrets and the remembered client. */
+/** A cluster to start: its configuration file, and the folder for logs, secrets and the saved client. */
 export interface ClusterPlan {
   readonly configFile: string;
   readonly dataDir: string;
@@ -102,8 +113,10 @@ export interface ClusterPlan {
 }
 
 /**
- * The file for the options: the one that comes with the project, the one an earlier start left in the data folder, or a new one.
- * @throws when the folder holds a cluster of another shape: its nodes know each other by number and address.
+ * Chooses the configuration file: the one shipped with the project, the one that an earlier start left in the data
+ * folder, or a new one.
+ * @throws if the folder holds a cluster with another node count or base port, because its nodes know each other by id
+ * and address
  */
 export function planCluster(root: string, options: StartOptions): ClusterPlan {
   const { nodes, data, basePort, corsOrigins } = options;
@@ -144,12 +157,12 @@ function requireSameLayout(dataDir: string, file: ClusterFile, { nodes, basePort
   const firstPort = file.nodes[0]?.api.port;
   if ((nodes ?? file.nodes.length) === file.nodes.length && (basePort ?? firstPort) === firstPort) return;
   throw new Error(
-    `${dataDir} holds a cluster of ${file.nodes.length} nodes from port ${firstPort}.\n` +
+    `${dataDir} holds a cluster of ${file.nodes.length} nodes with base port ${firstPort}.\n` +
       "Start it without --nodes and --base-port, or choose another folder with --data.",
   );
 }
 
-/** The addresses of `nodes` that another program uses already, as text. */
+/** Returns a description of each port of `nodes` that is already in use. */
 export async function portsInUse(nodes: readonly ClusterNode[]): Promise<string[]> {
   const addresses = nodes.flatMap(({ id, api, peer, s3 }) =>
     Object.entries({ API: api, peers: peer, S3: s3 }).flatMap(([name, settings]) => {
@@ -162,7 +175,7 @@ export async function portsInUse(nodes: readonly ClusterNode[]): Promise<string[
   return addresses.filter((_, index) => free[index] === false).map(({ what }) => what);
 }
 
-/** Whether a process may listen there now. */
+/** Whether a server can listen on this address. */
 export function isPortFree(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();

@@ -1,9 +1,11 @@
+/** Runs one node of a local cluster as a child process (`deposito serve`), and starts, signals and stops it. */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** How a process ended: by itself with a code, or by a signal. */
+/** How a process exited: with an exit code, or by a signal. */
 export interface Exit {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -12,13 +14,13 @@ export interface Exit {
 export interface NodeProcessOptions {
   readonly id: string;
   readonly configFile: string;
-  /** Where its JSON log lines go; they are appended. */
+  /** The file that the node's JSON log lines are appended to. */
   readonly logFile: string;
   /** Added to the environment of this process. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Modules to load before the node's own code, besides the leash. */
+  /** Modules to load before the node's own code, in addition to `NodeCode.leash`. */
   readonly preload: readonly string[];
-  /** The program's files; this source if left out. */
+  /** The program to run. Default: this build. */
   readonly code?: NodeCode;
 }
 
@@ -26,7 +28,7 @@ export interface NodeProcessOptions {
 export interface NodeCode {
   /** The `deposito` command. */
   readonly main: string;
-  /** Ends it when the process that started it is gone. */
+  /** The module that stops the node when its parent process exits. */
   readonly leash: string;
 }
 
@@ -37,7 +39,7 @@ export const mainFile = fileURLToPath(new URL(`../../node/main.${suffix}`, impor
 const defaultCode: NodeCode = { main: mainFile, leash: fileURLToPath(new URL(`leash.${suffix}`, import.meta.url)) };
 const maxStderrLength = 8192;
 
-/** One `deposito serve` as a child process that can be started, signalled and started again; it ends when this process does. */
+/** A `deposito serve` child process that can be started, signalled and restarted. It stops when this process exits. */
 export class NodeProcess {
   readonly id: string;
   readonly #options: NodeProcessOptions;
@@ -50,15 +52,15 @@ export class NodeProcess {
     this.#options = options;
   }
 
-  /** @throws when it is running. */
+  /** @throws if the node is already running */
   start(): void {
-    if (this.isRunning) throw new Error(`${this.id} is running already, as process ${this.pid}`);
+    if (this.isRunning) throw new Error(`${this.id} is already running as process ${this.pid}`);
     const { configFile, logFile, environment, preload, code = defaultCode } = this.#options;
     mkdirSync(dirname(logFile), { recursive: true });
     const log = openSync(logFile, "a", 0o600);
     const imports = [code.leash, ...preload].flatMap((file) => ["--import", file]);
     const child = spawn(process.execPath, [...imports, code.main, "serve", "--config", configFile, "--node", this.id], {
-      // Its own process group: Ctrl-C in the terminal reaches only the parent, which ends the nodes in order.
+      // A separate process group, so that Ctrl-C reaches only the parent, which then stops the nodes gracefully.
       detached: true,
       stdio: ["pipe", log, "pipe"],
       env: { ...process.env, ...environment },
@@ -69,7 +71,7 @@ export class NodeProcess {
     child.stderr?.setEncoding("utf8").on("data", (text: string) => {
       this.#stderr = (this.#stderr + text).slice(-maxStderrLength);
     });
-    // Nothing is written to this pipe; it only breaks when the node ends.
+    // Nothing is written to this pipe. It breaks when the node exits, which is not an error.
     child.stdin?.on("error", () => undefined);
     this.#exit = new Promise((resolve) => {
       child.on("error", (error) => {
@@ -89,26 +91,26 @@ export class NodeProcess {
     return child?.pid !== undefined && child.exitCode === null && child.signalCode === null;
   }
 
-  /** How the last start ended, once it has. */
+  /** Resolves when the most recently started process exits. */
   get exited(): Promise<Exit> {
     return this.#exit;
   }
 
-  /** The last lines it wrote to its standard error, where it says why it could not start. */
+  /** The tail of the node's standard error, which explains a failed start. */
   get stderr(): string {
     return this.#stderr.trim();
   }
 
-  /** Sends a signal if it is running. */
+  /** Sends a signal if the node is running. */
   signal(signal: NodeJS.Signals): void {
     if (this.isRunning) this.#child?.kill(signal);
   }
 
-  /** Ends it gracefully; after `timeoutMs` by force, and then `forced` is true. */
+  /** Stops the node gracefully. After `timeoutMs` it kills the node and returns `forced: true`. */
   async stop(timeoutMs: number): Promise<Exit & { readonly forced: boolean }> {
     if (!this.isRunning) return { ...(await this.#exit), forced: false };
     this.signal("SIGTERM");
-    this.signal("SIGCONT"); // a paused process would not see it
+    this.signal("SIGCONT"); // a paused process would not handle SIGTERM
     let forced = false;
     const timer = setTimeout(() => {
       forced = true;
@@ -120,7 +122,7 @@ export class NodeProcess {
   }
 }
 
-/** How a process ended, in words. */
+/** Describes an exit by its code or signal. */
 export function exitText({ code, signal }: Exit): string {
   return signal === null ? `exit code ${code}` : signal;
 }

@@ -1,3 +1,9 @@
+/**
+ * Runs a local cluster in the foreground, for `npm start` and `deposito dev`:
+ *
+ *   start the nodes → wait until they are ready → get a client → print usage → wait for a signal → stop the nodes
+ */
+
 import { createInterface } from "node:readline";
 import { DepositoError } from "../../node/base/errors.ts";
 import { onExitSignal } from "../process/exit-signals.ts";
@@ -7,28 +13,24 @@ import { exitText, type NodeProcess } from "./cluster-process.ts";
 import { RunningCluster, StartError } from "./running-cluster.ts";
 import { nodeExitedText, nodesText, nonMemberText, type StartedCluster, serveCommand } from "./startup-text.ts";
 
-// A cluster on this machine, in the foreground: what `npm start` and `deposito dev` do.
-//
-//   start the nodes → wait for all and a leader → a client → say how to use it → watch, until Ctrl-C or SIGTERM → end them in order
-
-/** A terminal and npm may both deliver one Ctrl-C; only a later one is a second. */
+/** The terminal and npm may both deliver the same Ctrl-C. Only a signal after this delay counts as a second one. */
 const secondSignalMs = 500;
 
 export interface ForegroundOptions {
   readonly plan: ClusterPlan;
-  /** Labels the client that is registered on the first start. */
+  /** The label of the client that is registered on the first start. */
   readonly label: string;
-  /** A client that was used here before; its secret may have changed. */
+  /** The credentials of a previously used client. The secret may be out of date. */
   readonly savedCredentials?: Credentials | undefined;
-  /** The command that starts another cluster beside this one. */
+  /** The command to suggest for starting a second cluster on other ports. */
   readonly alternativeCommand: string;
-  /** How a person calls the Node that runs this. */
+  /** The command that the user types to run this Node.js. */
   readonly node: string;
-  /** What to print once the cluster is up. */
+  /** Returns the text to print once the cluster is up. */
   readonly firstSteps: (up: StartedCluster) => string;
 }
 
-/** Runs the cluster until it is told to end, or every node has ended by itself; answers the exit code. @throws {StartError} */
+/** Runs the cluster until a signal arrives or every node has exited. Returns the exit code. @throws {StartError} */
 export async function runInForeground(options: ForegroundOptions): Promise<number> {
   const { plan, label, savedCredentials, alternativeCommand, firstSteps } = options;
   const cluster = new RunningCluster(plan);
@@ -55,11 +57,11 @@ export async function runInForeground(options: ForegroundOptions): Promise<numbe
     clearProgress();
     process.stdin.pause(); // waiting for an `r` would keep this process alive
     const forced = await cluster.stop();
-    if (forced.length > 0) print(`${forced.join(", ")} did not end in time and was killed.\n`);
+    if (forced.length > 0) print(`${forced.join(", ")} did not stop in time and was killed.\n`);
   }
 }
 
-/** Whether an error is an expected one, to be printed without a stack. */
+/** Whether an error is expected, and so is printed without a stack trace. */
 export function isExpectedError(error: unknown): error is Error {
   return (
     error instanceof Error &&
@@ -74,7 +76,7 @@ function print(text: string): void {
 
 let shownProgress = "";
 
-/** One line that rewrites itself on a terminal; elsewhere a line each time it changes. */
+/** On a terminal, rewrites one line in place. Otherwise prints a new line whenever the text changes. */
 function showProgress(text: string): void {
   if (text === shownProgress) return;
   if (process.stdout.isTTY) process.stdout.write(`\r\x1b[K${text}`);
@@ -87,7 +89,9 @@ function clearProgress(): void {
   shownProgress = "";
 }
 
-/** Ends the cluster on the first signal, in order; on a second one at once. Resolves when one came. */
+/**
+ * Resolves on the first exit signal, so that the caller stops the cluster gracefully. A second signal kills the nodes.
+ */
 function waitForSignal(cluster: RunningCluster): Promise<void> {
   return new Promise((resolve) => {
     let firstAt: number | undefined;
@@ -105,7 +109,10 @@ function waitForSignal(cluster: RunningCluster): Promise<void> {
   });
 }
 
-/** Prints when a node ends on its own. Resolves once none is left, unless a person at the terminal can start them again. */
+/**
+ * Reports each node that exits unexpectedly. Resolves when all have exited, unless a user at the terminal can restart
+ * them.
+ */
 function waitForAllExited(cluster: RunningCluster, options: ForegroundOptions): Promise<"all-ended"> {
   const { plan, node } = options;
   const canPrompt = process.stdin.isTTY === true;
@@ -123,7 +130,7 @@ function waitForAllExited(cluster: RunningCluster, options: ForegroundOptions): 
   });
 }
 
-/** Starts nodes that ended again when `r` is typed. */
+/** Restarts the exited nodes when the user types `r`. */
 function restartOnRequest(cluster: RunningCluster, watch: (process: NodeProcess) => void): void {
   createInterface({ input: process.stdin }).on("line", (line) => {
     if (line.trim() !== "r" || cluster.isStopping) return;

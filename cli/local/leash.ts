@@ -1,5 +1,9 @@
-// Loaded into a node before its own code (`node --import`). The node's standard input is a pipe from the process that started
-// it: when that process is gone, even by `kill -9`, the pipe ends, and the node stops gracefully.
+/**
+ * Stops a node of a local cluster when its parent process exits. The module is preloaded with `node --import`. The
+ * node's standard input is a pipe from the parent: when the parent exits, even by `kill -9`, the pipe closes and the
+ * node stops gracefully.
+ */
+
 function stop(): void {
   process.kill(process.pid, "SIGTERM");
 }

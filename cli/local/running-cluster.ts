@@ -1,3 +1,8 @@
+/**
+ * Manages the node processes of a local cluster: starts them, waits until they are ready, provides a client and stops
+ * them. Used by `foreground.ts`.
+ */
+
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -10,15 +15,15 @@ import { type Credentials, clusterStatus, readiness, registerClient } from "./cl
 import { type ClusterNode, type ClusterPlan, loadOrCreateSecrets, portsInUse, type Secrets } from "./cluster-file.ts";
 import { NodeProcess } from "./cluster-process.ts";
 
-/** Without any sign that the start comes on. */
+/** How long the start may go without any sign of progress. */
 const startTimeoutMs = 60_000;
 const stopTimeoutMs = 12_000;
 const pollMs = 100;
 
-/** A reason to stop that needs no stack. */
+/** An expected startup failure, printed without a stack trace. */
 export class StartError extends Error {}
 
-/** The nodes of one plan as children of this process: all started, all awaited, all ended together. */
+/** The nodes of one plan, running as children of this process. They are started and stopped together. */
 export class RunningCluster {
   readonly plan: ClusterPlan;
   readonly secrets: Secrets;
@@ -48,26 +53,32 @@ export class RunningCluster {
     return this.#isStopping;
   }
 
-  /** The nodes of the plan that are in the group. Others were removed, or have an empty folder, and wait to be added. */
+  /**
+   * The planned nodes that are cluster members. The others were removed, or have an empty data directory and wait to be
+   * added.
+   */
   get members(): readonly ClusterNode[] {
     return this.#members;
   }
 
-  /** @throws {StartError} when another program, likely this cluster itself, has the ports; `alternativeCommand` starts one on others. */
+  /**
+   * @throws {StartError} if the ports are in use, probably by this same cluster; the message suggests
+   * `alternativeCommand`
+   */
   async startAll(alternativeCommand: string): Promise<void> {
     const taken = await portsInUse(this.plan.file.nodes);
     if (taken.length > 0) {
       throw new StartError(
-        `In use already: ${taken.join(", ")}.\nIf this cluster is running in another terminal, end it there with Ctrl-C; ` +
-          `or start another one beside it:\n  ${alternativeCommand}`,
+        `Already in use: ${taken.join(", ")}.\nIf this cluster is running in another terminal, stop it there with Ctrl-C; ` +
+          `or start a second cluster:\n  ${alternativeCommand}`,
       );
     }
     for (const process of this.processes) process.start();
   }
 
   /**
-   * Resolves with the leader's id once every member is ready; `onWaiting` hears what is awaited.
-   * @throws {StartError} with the reason when that does not happen.
+   * Resolves with the leader's id once every member is ready. Calls `onWaiting` with a progress text.
+   * @throws {StartError} if a node exits or the start stalls
    */
   async waitUntilUp(onWaiting: (text: string) => void = () => undefined): Promise<string> {
     const { nodes } = this.plan.file;
@@ -75,7 +86,8 @@ export class RunningCluster {
     const seen = new Set<string>();
     for (;;) {
       const states = await Promise.all(nodes.map((node) => readiness(apiUrl(node))));
-      // The data of an older release may get a new format for minutes, and would do so from the beginning at the next start.
+      // Any progress extends the deadline: migrating an older release's data can take minutes, and an aborted migration
+      // starts over.
       const state = JSON.stringify(states);
       if (!seen.has(state)) deadlineMs = performance.now() + startTimeoutMs;
       seen.add(state);
@@ -92,13 +104,15 @@ export class RunningCluster {
     }
   }
 
-  /** Fails if a node has ended, except for one that was removed from the group, which ends at every start. */
+  /**
+   * Throws if a node has exited. A node that was removed from the cluster is ignored, because it exits on every start.
+   */
   #throwIfExited(): void {
     const wasRemoved = ({ id, stderr }: NodeProcess) =>
       stderr.includes(removedError(id, this.plan.file.cluster).message);
     const exited = this.processes.find((process) => !process.isRunning && !wasRemoved(process));
     if (exited === undefined) return;
-    const reason = exited.stderr || `It said nothing; see ${join(this.plan.dataDir, `${exited.id}.log`)}`;
+    const reason = exited.stderr || `It printed no error; see ${join(this.plan.dataDir, `${exited.id}.log`)}`;
     throw new StartError(`${exited.id} did not start:\n  ${reason.split("\n").slice(-8).join("\n  ")}`);
   }
 
@@ -110,14 +124,18 @@ export class RunningCluster {
     return `The cluster is not up, and nothing has changed for ${startTimeoutMs / 1000} s.\n${lines.join("\n")}\nTheir logs are in ${this.plan.dataDir}.`;
   }
 
-  /** The client of an earlier start, `saved` or remembered here, if the cluster still knows it; else a new one. */
+  /**
+   * Returns the client of an earlier start (`saved`, or the one in the data folder) if it is still registered.
+   * Otherwise registers a new client.
+   */
   async client(
     label: string,
     saved?: Credentials,
   ): Promise<{ readonly credentials: Credentials; readonly isNew: boolean }> {
     const file = join(this.plan.dataDir, "client.json");
     const [first] = this.#members;
-    if (first === undefined) throw new StartError(`${this.plan.configFile} names no nodes of the group.`);
+    if (first === undefined)
+      throw new StartError(`${this.plan.configFile} lists no node that is a member of the cluster.`);
     const remembered = existsSync(file) ? (readJsonFile(file) as Credentials) : undefined;
     const save = (credentials: Credentials) => writePrivateFile(file, `${JSON.stringify(credentials, null, 2)}\n`);
     for (const credentials of [saved, remembered]) {
@@ -131,7 +149,10 @@ export class RunningCluster {
     return { credentials, isNew: true };
   }
 
-  /** False only when the cluster says so: a new client would take the place of this one, whose files would be out of reach. */
+  /**
+   * Returns false only if the cluster rejects the credentials. Replacing the client after any other error would make
+   * its files inaccessible.
+   */
   async #isRegistered(api: string, credentials: Credentials): Promise<boolean> {
     try {
       await new DepositoClient({ endpoints: [api], ...credentials, retry: { limitMs: startTimeoutMs } }).account();
@@ -139,11 +160,13 @@ export class RunningCluster {
     } catch (error) {
       if (error instanceof DepositoProblem && error.slug === "unauthenticated") return false;
       const reason = error instanceof Error ? error.message : String(error);
-      throw new StartError(`${api} does not say whether it still knows client ${credentials.clientId}: ${reason}`);
+      throw new StartError(
+        `Cannot check at ${api} whether client ${credentials.clientId} is still registered: ${reason}`,
+      );
     }
   }
 
-  /** Ends every node in order. Answers those that had to be killed. */
+  /** Stops every node gracefully. Returns the ids of those that had to be killed. */
   async stop(): Promise<readonly string[]> {
     this.#isStopping = true;
     const exits = await Promise.all(this.processes.map((process) => process.stop(stopTimeoutMs)));

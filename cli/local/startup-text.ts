@@ -1,3 +1,8 @@
+/**
+ * The texts that `npm start` and `deposito dev` print about a local cluster: the node table, example commands and
+ * notices about exited nodes. Colours and bold appear only on a terminal.
+ */
+
 import { relative } from "node:path";
 import { styleText } from "node:util";
 import { baseUrlOf, formatAddress } from "../../node/base/addresses.ts";
@@ -9,8 +14,6 @@ import type { Credentials } from "./cluster-api.ts";
 import type { ClusterNode } from "./cluster-file.ts";
 import { mainFile } from "./cluster-process.ts";
 
-// The texts about a cluster on this machine. Colours and bold appear on a terminal only.
-
 const bold = (text: string) => styleText("bold", text, { stream: process.stdout });
 const dim = (text: string) => styleText("dim", text, { stream: process.stdout });
 const green = (text: string) => styleText("green", text, { stream: process.stdout });
@@ -20,7 +23,7 @@ export interface RunningNode {
   readonly pid: number | undefined;
 }
 
-/** What the first steps that are printed after the start refer to. */
+/** The facts about a started cluster that the example commands need. */
 export interface StartedCluster {
   readonly credentials: Credentials;
   readonly isNewClient: boolean;
@@ -29,7 +32,7 @@ export interface StartedCluster {
   readonly adminToken: string;
 }
 
-/** A table of the nodes, the leader marked, and where to look at them. */
+/** Returns a table of the nodes with the leader highlighted, followed by the console's URL. */
 export async function nodesText(cluster: string, nodes: readonly RunningNode[], leader: string): Promise<string> {
   const rows = nodes.map(({ node, pid }) => [
     node.id,
@@ -41,16 +44,19 @@ export async function nodesText(cluster: string, nodes: readonly RunningNode[], 
   const [head = "", ...body] = await tableLines(["node", "role", "API", "peer port", "process"], rows);
   const marked = body.map((line, index) => (nodes[index]?.node.id === leader ? green(line) : line));
   const lines = [dim(head), ...marked].map((line) => `  ${line}`);
-  const pages = nodes.slice(0, 1).map(({ node }) => `\n  Look at it: ${bold(`${apiUrl(node)}/console`)}\n`);
+  const pages = nodes.slice(0, 1).map(({ node }) => `\n  Console: ${bold(`${apiUrl(node)}/console`)}\n`);
   return `\n${bold(`The cluster ${escapeControls(cluster, process.stdout)} is up.`)}\n\n${lines.join("\n")}\n${pages.join("")}`;
 }
 
-/** A node that runs and is in no group. */
+/** The notice for a node that is running but is not a cluster member. */
 export function nonMemberText(id: string, peer: ClusterNode["peer"]): string {
-  return `\n${id} is not in the group. Add it in the console, or with: deposito node add ${id} ${formatAddress(peer)}\n`;
+  return `\n${id} is not a member of the cluster. Add it in the console, or with: deposito node add ${id} ${formatAddress(peer)}\n`;
 }
 
-/** The client, and lines to paste: deposit, retrieve elsewhere, change the count, list, look, kill, retrieve again. */
+/**
+ * Returns the credentials and example commands: deposit a file, retrieve it from another node, change its replica
+ * count, list files, show the cluster, kill the leader and retrieve the file again.
+ */
 export function firstStepsText({ credentials, nodes, leader, isNewClient, adminToken }: StartedCluster): string {
   const urls = nodes.map(({ node }) => apiUrl(node));
   const [firstUrl = ""] = urls;
@@ -63,7 +69,7 @@ export function firstStepsText({ credentials, nodes, leader, isNewClient, adminT
   const steps: [string, ...string[]][] = [
     ["Keep the client's id and secret in a variable", `C=${credentials.clientId}:${credentials.secret}`],
     [
-      `Deposit a file with ${count} ${count === 1 ? "replica" : "replicas"}; any node takes it`,
+      `Deposit a file with ${count} ${count === 1 ? "replica" : "replicas"}; any node accepts it`,
       `curl -u $C -T README.md -H 'Deposito-Replicas: ${count}' ${firstUrl}/v1/files/README.md`,
     ],
     ["Retrieve it from another node", retrieve(secondUrl)],
@@ -75,8 +81,8 @@ export function firstStepsText({ credentials, nodes, leader, isNewClient, adminT
     ]);
   }
   steps.push(["List what you deposited", `curl -u $C '${firstUrl}/v1/records'`]);
-  steps.push(["See the cluster", `curl -u $C ${firstUrl}/v1/cluster`]);
-  // Two nodes are no majority without one of them, and a leader that was not started here has no process to name.
+  steps.push(["Show the cluster status", `curl -u $C ${firstUrl}/v1/cluster`]);
+  // Two nodes lose their majority if one is killed, and a leader that was not started here has no known process id.
   if (survivor !== undefined && leaderPid !== undefined && count > 2) {
     steps.push([
       `Kill the leader, ${leader}, and get the file again`,
@@ -89,7 +95,7 @@ export function firstStepsText({ credentials, nodes, leader, isNewClient, adminT
     const keys = `AWS_ACCESS_KEY_ID=${credentials.clientId} AWS_SECRET_ACCESS_KEY=${credentials.secret}`;
     const url = baseUrlOf(s3, { isSecure: false });
     steps.push([
-      "The same files by S3",
+      "Access the same files through S3",
       `export ${keys} AWS_DEFAULT_REGION=us-east-1`,
       `aws --endpoint-url ${url} s3 ls s3://all-files`,
       `rclone ls ":s3,provider=Other,env_auth,endpoint='${url}':all-files"`, // rclone needs the inner quotes
@@ -103,7 +109,9 @@ export function firstStepsText({ credentials, nodes, leader, isNewClient, adminT
   return `\n${client}\n${credentialLines}\n${texts.join("\n")}`;
 }
 
-/** How to start one node by hand from this folder; `node` is what a person types for the Node that runs this. */
+/**
+ * Returns the command that starts one node manually from the current folder. `node` is the command for this Node.js.
+ */
 export function serveCommand(node: string, configFile: string, secretsFile: string, id: string): string {
   const shortPath = (path: string) => {
     const relativePath = relative(process.cwd(), path);
@@ -112,7 +120,7 @@ export function serveCommand(node: string, configFile: string, secretsFile: stri
   return `${node} ${shortPath(mainFile)} serve --config ${shortPath(configFile)} --node ${id} --secrets ${shortPath(secretsFile)}`;
 }
 
-/** What is said when a node ended while the cluster was running. */
+/** The notice for a node that exited while the cluster was running. */
 export function nodeExitedText(
   id: string,
   exitStatus: string,
@@ -124,5 +132,5 @@ export function nodeExitedText(
   const restartHint = canPrompt
     ? `Press r and Enter to start it again, or run:\n  ${command}`
     : `Start it again with:\n  ${command}`;
-  return `\n${bold(`${id} ended (${exitStatus}).`)} The others go on as long as a majority of voters lives.${reason}\n${restartHint}\n`;
+  return `\n${bold(`${id} exited (${exitStatus}).`)} The cluster keeps serving while a majority of voters is running.${reason}\n${restartHint}\n`;
 }

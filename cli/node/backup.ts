@@ -1,6 +1,6 @@
 /**
- * `deposito backup`: saves the metadata of a group to a file, from a running node through its API, or from the
- * directory of a stopped one. The file is read back from disk before it gets its name.
+ * `deposito backup`: saves the cluster's metadata to a file, either through the API of a running node or from the data
+ * directory of a stopped one. The file is read back and verified before it is renamed into place.
  */
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -25,26 +25,26 @@ import { apiUrl } from "../profile/api-url.ts";
 export interface BackupOptions {
   readonly self: NodeConfig;
   readonly adminToken: string;
-  /** The file with the certificate by which the node is known, if it speaks TLS. */
+  /** The path of the node's certificate, if the node uses TLS. */
   readonly certificate?: string | undefined;
-  /** Certificates in PEM that are trusted instead of `certificate`, which other nodes need not share. */
+  /** PEM certificates to trust instead of `certificate`, which may differ from node to node. */
   readonly ca?: string | undefined;
   /** The path of the backup; an existing file is replaced once the new one is complete. */
   readonly out: string;
-  /** From the directory of the node, which does not run, instead of from the running node. */
+  /** Read the data directory of the stopped node instead of calling its API. */
   readonly offline: boolean;
   readonly logger: Logger;
-  /** Ends it where it is, as a failure would. */
+  /** Aborts the backup, with the same cleanup as a failure. */
   readonly stop?: AbortSignal;
 }
 
-/** A backup that is durable under its name, and was read back. */
+/** A backup that is durable at its final path and has been verified. */
 export interface SavedBackup {
   readonly header: BackupHeader;
   readonly sizeBytes: number;
 }
 
-/** @throws {DepositoError} saying what to do; the file then has not changed. */
+/** @throws {DepositoError} with advice for the operator; the output file is then unchanged */
 export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
   await mkdir(dirname(options.out), { recursive: true });
   const { checked: header, sizeBytes } = await replaceFile(
@@ -57,7 +57,7 @@ export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
 
 async function* fromNode({ self, adminToken, certificate, ca, stop }: BackupOptions): AsyncGenerator<Uint8Array> {
   const url = `${apiUrl(self, certificate !== undefined)}/v1/cluster/backup`;
-  // Whoever issued the certificate need not be known here.
+  // Trust the node's certificate directly, because this machine may not know its issuer.
   const connect = certificate && { ca: ca ?? readPemFile(certificate), allowPartialTrustChain: true };
   const dispatcher = new Agent(connect ? { connect } : {});
   const headers = { authorization: `Bearer ${adminToken}` };
@@ -68,8 +68,8 @@ async function* fromNode({ self, adminToken, certificate, ca, stop }: BackupOpti
   } catch (error) {
     if (error instanceof DepositoError) throw error;
     const advice = isTlsError(networkError(error))
-      ? "--ca names a file with the certificate of its authority"
-      : "ask a node that runs, or stop this one and use --offline on its machine";
+      ? "use --ca to name a file with the certificate of its authority"
+      : "back up from a running node, or stop this one and use --offline on its machine";
     throw new DepositoError(
       "peer-unreachable",
       `node ${self.id} at ${self.api.host}:${self.api.port} ${describeError(error)}: ${advice}`,
@@ -85,15 +85,17 @@ function refusalError({ id }: NodeConfig, status: number, body: string): Deposit
   try {
     detail = `: ${(JSON.parse(body) as { readonly detail: string }).detail}`;
   } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error; // not a problem document: another program answers there
+    if (!(error instanceof SyntaxError)) throw error; // not a problem document, so another program listens on that port
   }
   const advice = status === 503 ? "; without a majority, stop the node and use --offline" : "";
-  return new DepositoError("peer-refused", `node ${id} answered ${status}${detail}${advice}`);
+  return new DepositoError("peer-refused", `node ${id} responded with ${status}${detail}${advice}`);
 }
 
 function describeError(error: unknown): string {
   const isRefused = error instanceof Error && "code" in error && error.code === "ECONNREFUSED";
-  return isRefused ? "does not run" : `broke off (${error instanceof Error ? error.message : String(error)})`;
+  return isRefused
+    ? "is not running"
+    : `did not complete the request (${error instanceof Error ? error.message : String(error)})`;
 }
 
 async function fromDirectory(
@@ -113,17 +115,17 @@ async function fromDirectory(
     if (directory.identity?.clusterId === undefined)
       throw new DepositoError(
         "data-directory-foreign",
-        `${self.dataDir} holds no metadata: node ${self.id} is in no group`,
+        `${self.dataDir} holds no metadata: node ${self.id} is not a member of any cluster`,
       );
     const stores = await directory.open();
     const { catalog, log } = stores;
     if (catalog === undefined)
       throw new DepositoError(
         "no-catalog",
-        `the catalog in ${self.dataDir} is damaged or gone: try the directory of another node`,
+        `the catalog in ${self.dataDir} is damaged or missing; try the data directory of another node`,
       );
     const throwIfAborted = () => stop?.throwIfAborted();
-    // The release that the directory is of must still open it.
+    // Migrate a copy, because the release that wrote this directory must still be able to open it.
     const installCatalog = () => stores.installCatalog({ isCopy: true, isRewrite: true });
     const upgraded = await migrateCatalogFormat({ catalog, installCatalog, logger, onProgress: throwIfAborted });
     throwIfAborted();

@@ -1,3 +1,8 @@
+/**
+ * `deposito check-config`: validates a configuration file without starting a node, and reports what the nodes would do,
+ * with warnings about likely mistakes.
+ */
+
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { formatAddress } from "../../node/base/addresses.ts";
@@ -19,16 +24,16 @@ import { shellQuote } from "../output/shell-quote.ts";
 
 export interface CheckOptions {
   readonly config: string;
-  /** Left out: every node is described. */
+  /** The node to describe. Default: all nodes. */
   readonly node?: string;
   readonly secrets?: string;
 }
 
-/** What a start with the configuration would come to. */
+/** The result of checking a configuration. */
 export interface ConfigReport {
-  /** What the nodes would do; empty where they would refuse to start. */
+  /** What the nodes would do. Empty if they would refuse to start. */
   readonly plan: readonly string[];
-  /** What is allowed, and seldom meant. */
+  /** Settings that are valid but probably unintended. */
   readonly warnings: readonly string[];
   /** Why the nodes would not start. */
   readonly problems: readonly string[];
@@ -54,7 +59,7 @@ export function checkConfig(options: CheckOptions, environment: NodeJS.ProcessEn
   if (read === undefined || "problems" in read) return { plan: [], warnings: [], problems };
   const { config } = read;
   const nodes = config.nodes.filter(({ id }) => node === undefined || id === node);
-  if (nodes.length === 0) problems.push(`there is no node ${node}; its nodes are ${idsOf(config.nodes)}`);
+  if (nodes.length === 0) problems.push(`node ${node} does not exist; the configured nodes are ${idsOf(config.nodes)}`);
   const certificate = attempt(() => describeCertificate(config.tls)) ?? [];
   if (problems.length > 0) return { plan: [], warnings: [], problems };
   const files = new Set<string>();
@@ -85,13 +90,13 @@ function describeCluster({
   const voters = nodes.filter(({ role }) => role === "voter");
   const majority = Math.floor(voters.length / 2) + 1;
   return [
-    `cluster ${cluster}: serves while ${majority} of ${idsOf(voters)} run`,
+    `cluster ${cluster}: serves while ${majority} of ${idsOf(voters)} are running`,
     `new files: ${defaultReplicas} replicas, up to ${sizeText(limits.maxFileBytes, "en")}`,
-    `new clients: ${keepVersionsDays === 0 ? "what they replace or delete is gone at once" : `can have back for ${keepVersionsDays} days what they replace or delete`}`,
+    `new clients: ${keepVersionsDays === 0 ? "replaced and deleted files are not kept" : `can restore replaced and deleted files for ${keepVersionsDays} days`}`,
     `registration: ${registration === "open" ? "anyone who reaches a node" : "operators only"}`,
-    `a full disk: takes nothing more below ${sizeText(limits.minFreeBytes, "en")} of free room`,
-    `a silent node: its replicas are made on others after ${durationText(repair.graceMs / 1000)}`,
-    `changes and refusals: ${auditLog === undefined ? "not noted" : `noted in ${auditLog}`}`,
+    `a full disk: accepts no new data below ${sizeText(limits.minFreeBytes, "en")} of free space`,
+    `an unreachable node: its replicas are rebuilt on other nodes after ${durationText(repair.graceMs / 1000)}`,
+    `audit log: ${auditLog === undefined ? "off" : `written to ${auditLog}`}`,
   ];
 }
 
@@ -102,21 +107,21 @@ function describeNode({ id, role, zone, api, s3, peer, dataDir }: NodeConfig): r
     ...Object.entries(addresses).map(
       ([who, address]) => `  ${who}: ${address === undefined ? "none" : describePort(address)}`,
     ),
-    `  data: ${dataDir}${existsSync(dataDir) ? "" : ", which the first start makes"}`,
+    `  data: ${dataDir}${existsSync(dataDir) ? "" : ", created on the first start"}`,
   ];
 }
 
 function describePort(port: PortSettings): string {
   const advertised = formatAddress(advertisedAddress(port));
   const listening = formatAddress(listenAddress(port));
-  return advertised === listening ? listening : `${advertised}, where it listens at ${listening}`;
+  return advertised === listening ? listening : `${advertised}, listening on ${listening}`;
 }
 
-/** Of this machine's files: on others they may differ. */
+/** Describes the certificate on this machine. Other machines may have different files. */
 function describeCertificate(files: CertificateFiles | undefined): readonly string[] {
-  if (files === undefined) return ["clients: speak HTTP without TLS"];
+  if (files === undefined) return ["clients: HTTP without TLS"];
   const { expiresAt } = readCertificate(files);
-  return [`clients: speak TLS; the certificate in ${files.certificate} ends at ${expiresAt.toISOString()}`];
+  return [`clients: TLS; the certificate in ${files.certificate} expires at ${expiresAt.toISOString()}`];
 }
 
 function findWarnings(config: Config): readonly string[] {
@@ -125,24 +130,26 @@ function findWarnings(config: Config): readonly string[] {
   const voters = nodes.filter(({ role }) => role === "voter").length;
   if (voters % 2 === 0)
     warnings.push(
-      `nodes: ${voters} voters survive no more failures than ${voters - 1}; add one, or make one "storage"`,
+      `nodes: ${voters} voters tolerate no more failures than ${voters - 1}; add one, or make one "storage"`,
     );
   if (defaultReplicas > nodes.length)
-    warnings.push(`defaultReplicas: ${defaultReplicas} replicas need as many nodes, and there are ${nodes.length}`);
+    warnings.push(
+      `defaultReplicas: ${defaultReplicas} replicas need as many nodes, but the cluster has ${nodes.length}`,
+    );
   if (auditLog !== undefined && !existsSync(dirname(auditLog)))
-    warnings.push(`auditLog: there is no folder ${dirname(auditLog)} here, and lines that cannot be written are lost`);
+    warnings.push(`auditLog: the folder ${dirname(auditLog)} does not exist on this machine; audit lines will be lost`);
   for (const node of nodes)
     warnings.push(...startupWarnings(config, node).map((advice) => `nodes: ${node.id}: ${advice}`));
   const local = nodes.filter(({ peer }) => isLoopback(peer.host));
   if (local.length > 0 && local.length < nodes.length)
-    warnings.push(`nodes: other machines cannot reach ${idsOf(local)} at a loopback address; name one that they can`);
+    warnings.push(`nodes: other machines cannot reach ${idsOf(local)} at a loopback address; use a reachable address`);
   return warnings;
 }
 
-/** Whether other accounts of this machine can read a file with secrets. */
+/** Returns a warning if other accounts on this machine can read a file that contains secrets. */
 function warnIfReadableByOthers(path: string): readonly string[] {
   if ((statSync(path).mode & 0o044) === 0) return [];
-  return [`${path}: other accounts of this machine can read its secrets; chmod 600 ${shellQuote(path)}`];
+  return [`${path}: other accounts on this machine can read its secrets; run chmod 600 ${shellQuote(path)}`];
 }
 
 function idsOf(nodes: readonly NodeConfig[]): string {

@@ -1,3 +1,8 @@
+/**
+ * Implements the commands that run on a node's machine: `deposito serve`, `backup`, `restore` and `check-config`.
+ * `program.ts` defines their names and options.
+ */
+
 import { existsSync } from "node:fs";
 import { flushCompileCache } from "node:module";
 import type { BackupHeader } from "../../node/backup/format.ts";
@@ -23,16 +28,14 @@ import { type CheckOptions, checkConfig } from "./check-config.ts";
 import { exitWithError } from "./exit-with-error.ts";
 import { restoreNode } from "./restore.ts";
 
-// The commands of a node; `program.ts` has their names and options.
-
-/** A second signal counts as one from here on. */
+/** A signal counts as a second one only this long after the first. */
 const secondSignalMs = 1000;
 
-/** Which node of which configuration a command is about. */
+/** Selects a configuration file and one of its nodes. */
 export interface NodeSelection {
   readonly config: string;
   readonly node: string;
-  /** A file with variables that the environment lacks. */
+  /** A file with environment variables. The real environment takes precedence. */
   readonly secrets?: string;
 }
 
@@ -47,7 +50,10 @@ export interface RestoreOptions extends NodeSelection {
   readonly replace: boolean;
 }
 
-/** The node that a command acts as, from then on also in what it writes. @throws {DepositoError} `config-invalid` */
+/**
+ * Loads the selected node's configuration, and sets the umask so that files written afterwards are private.
+ * @throws {DepositoError} `config-invalid`
+ */
 function loadNodeConfig({ config: path, node, secrets }: NodeSelection): {
   readonly config: Config;
   readonly self: NodeConfig;
@@ -68,14 +74,17 @@ export async function backup(options: BackupOptions): Promise<void> {
   const logger = createLogger({ node: self.id }, "warn", process.stderr.fd);
   const { adminToken, tls } = config;
   if (tls === undefined && options.ca !== undefined)
-    throw new DepositoError("config-invalid", `--ca is for nodes with TLS, and ${options.config} has no tls`);
+    throw new DepositoError("config-invalid", `--ca requires TLS, but ${options.config} does not configure tls`);
   const ca = tls === undefined || offline ? undefined : trustedCertificates(tls.certificate, options.ca);
   const request = { self, adminToken, certificate: tls?.certificate, ca, out, offline, logger };
   const { header, sizeBytes } = await runUntilSignal((stop) => saveBackup({ ...request, stop }));
-  print(`${out}: ${describeBackup(header)}; ${sizeBytes} bytes, read back and whole`);
+  print(`${out}: ${describeBackup(header)}; ${sizeBytes} bytes, read back and verified`);
 }
 
-/** `--ca` alone. `DEPOSITO_CA` may be meant for a proxy or another cluster, so this machine's certificate stays trusted beside it. */
+/**
+ * With `--ca`, trusts only that file. `DEPOSITO_CA` may be meant for a proxy or another cluster, so the node's own
+ * certificate is trusted in addition to it.
+ */
 function trustedCertificates(certificate: string, option: string | undefined): string | undefined {
   const texts = textsFor(process.env);
   const named = loadCaCertificates(option, process.env, texts);
@@ -90,7 +99,7 @@ export async function restore(options: RestoreOptions): Promise<void> {
   const logger = createLogger({ node: self.id }, "warn", process.stderr.fd);
   const header = await runUntilSignal((stop) => restoreNode({ self, from, replace, logger, stop }));
   const others = config.nodes.filter(({ id }) => id !== self.id).map(({ id }) => id);
-  const rest = `; restore ${others.join(", ")} from the same file, unless their group runs again already`;
+  const rest = `; restore ${others.join(", ")} from the same file, unless the restored cluster is already running`;
   const next = others.length === 0 ? "" : rest;
   print(`${self.dataDir}: ${describeBackup(header)}${next}, then start every node`);
 }
@@ -100,14 +109,17 @@ export async function check(options: CheckOptions): Promise<void> {
   const { plan, warnings, problems } = checkConfig(options, process.env);
   if (problems.length > 0) {
     const { config } = options;
-    const lines = [`deposito: ${config} cannot be used yet:`, ...problems.map((problem) => `  ${problem}`)];
+    const lines = [`deposito: ${config} is not valid:`, ...problems.map((problem) => `  ${problem}`)];
     process.stderr.write(`${sanitize(lines, process.stderr)}\n`);
     process.exit(exitCodes.failed.code);
   }
   process.stdout.write(`${sanitize([...plan, ...warnings.map((warning) => `note: ${warning}`)], process.stdout)}\n`);
 }
 
-/** What works on a data directory or a backup is not left in the middle: told to end, it leaves both as after a failure. */
+/**
+ * Runs work on a data directory or a backup. An exit signal aborts the work, which cleans up as after a failure before
+ * the process exits.
+ */
 async function runUntilSignal<T>(work: (stop: AbortSignal) => Promise<T>): Promise<T> {
   const stop = new AbortController();
   const { code } = exitCodes.interrupted;
@@ -120,14 +132,14 @@ async function runUntilSignal<T>(work: (stop: AbortSignal) => Promise<T>): Promi
   }
 }
 
-/** Calls `stop` for each signal that asks this process to end; a second one ends it at once. */
+/** Calls `stop` for each exit signal. A second signal exits the process immediately. */
 function onStopSignal(exitCode: number, stop: (signal: NodeJS.Signals) => void): void {
   let firstMs: number | undefined;
   onExitSignal((signal) => {
     const nowMs = systemClock.monotonicMs();
     firstMs ??= nowMs;
     stop(signal);
-    // One right after the first is the same Ctrl-C, from the terminal and the parent.
+    // A signal right after the first is the same Ctrl-C, delivered by both the terminal and the parent process.
     if (nowMs - firstMs >= secondSignalMs) forceExit(exitCode);
   });
 }
@@ -137,16 +149,19 @@ function print(text: string): void {
 }
 
 /**
- * Names term and entry first: of two backups the one of the later term has more acknowledged changes, even with a
- * shorter log (Raft §5.4.1).
+ * Prints the Raft term and log index first: of two backups, the one with the later term has more acknowledged changes,
+ * even if its log is shorter (Raft §5.4.1).
  */
 function describeBackup({ clusterName, applied, totals, madeAt }: BackupHeader): string {
   return `cluster ${clusterName} up to term ${applied.term}, entry ${applied.index}; ${totals.files} files, made ${madeAt}`;
 }
 
-/** Runs one node until it is told to stop; starts it anew when its catalog must come from its peers. */
+/**
+ * `deposito serve`: runs one node until an exit signal arrives. Restarts the node if it must fetch its catalog from its
+ * peers.
+ */
 export async function serve(options: NodeSelection): Promise<void> {
-  // The runtime saves compiled code only when it ends, and a node may be killed.
+  // Node.js saves the compile cache only on exit, and a node may be killed.
   flushCompileCache();
   const { config, self } = loadNodeConfig(options);
   countBuffersInHeapLimit();
@@ -160,8 +175,8 @@ export async function serve(options: NodeSelection): Promise<void> {
     stop.abort(new DepositoError("no-quorum", "this node is stopping"));
   });
   const die = (error: unknown) => {
-    logger.fatal({ err: error }, "ending at once, so that nothing more is promised");
-    exitWithError(error); // also there, because the log may lie on the disk that has failed
+    logger.fatal({ err: error }, "exiting immediately, so that no further write is acknowledged");
+    exitWithError(error); // also prints to standard error, because the log may be on the failed disk
   };
   process.on("uncaughtException", die);
   await runUntilStopped({ config, nodeId, logger, environment: systemEnvironment, stop: stop.signal, die });
@@ -169,14 +184,17 @@ export async function serve(options: NodeSelection): Promise<void> {
   forceExit(exitCodes.done.code);
 }
 
-/** Makes the data directory private; if another account owns it, or the file system has no modes, only logs that. */
+/**
+ * Makes the data directory private. Only logs a warning if another account owns it or the file system has no
+ * permissions.
+ */
 async function restrictDataDirectory(dataDir: string, logger: Logger): Promise<void> {
   try {
-    // Another folder, given by mistake, stays as it is: the node refuses it when it opens it.
+    // Do not change the permissions of a folder that was configured by mistake. The node refuses to open it later.
     await refuseForeignDirectory({ path: dataDir, disk: systemDisk });
     await makePrivate(dataDir);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT" || hasCode(error, "data-directory-foreign")) return;
-    logger.warn({ err: error }, "the data directory may be open to other accounts of this machine");
+    logger.warn({ err: error }, "the data directory may be accessible to other accounts on this machine");
   }
 }

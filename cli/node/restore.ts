@@ -1,3 +1,8 @@
+/**
+ * `deposito restore`: prepares one node's data directory for disaster recovery from a metadata backup. A new cluster
+ * forms once every configured node has been restored from the same backup and started.
+ */
+
 import { type BackupHeader, backupId } from "../../node/backup/format.ts";
 import { readBackup } from "../../node/backup/read.ts";
 import { DepositoError } from "../../node/base/errors.ts";
@@ -12,24 +17,23 @@ import { systemDisk } from "../../node/storage/system/system-disk.ts";
 
 export interface RestoreCommandOptions {
   readonly self: NodeConfig;
-  /** The backup. */
+  /** The path of the backup file. */
   readonly from: string;
-  /** The metadata of another group that lies in the node's directory may go. */
+  /** Allow overwriting the metadata of another cluster in the data directory. */
   readonly replace: boolean;
   readonly logger: Logger;
-  /** Ends it as a failure would, as long as nothing has changed. */
+  /** Aborts the restore like a failure, provided that the directory has not been changed yet. */
   readonly stop?: AbortSignal;
 }
 
 /**
- * `deposito restore`: prepares the directory of one node for a new group that begins with the backup. The group is founded
- * once every node of the configuration was prepared with the same backup and started.
- * @throws {DepositoError} saying what to do; the directory then has not changed.
+ * Restores one node and returns the header of the backup.
+ * @throws {DepositoError} with advice for the operator; the directory is then unchanged
  */
 export async function restoreNode(options: RestoreCommandOptions): Promise<BackupHeader> {
   const { self, from, replace, logger, stop } = options;
   const throwIfAborted = () => stop?.throwIfAborted();
-  // Before anything is touched; and again while it is written, in case the disk is what is damaged.
+  // Verify the backup before changing anything. It is verified again during the restore, in case the disk is faulty.
   const header = await readBackup(streamFile(from), async () => throwIfAborted());
   const firstCreated = await firstMissingAncestor(self.dataDir);
   await restoreDirectory({
@@ -48,11 +52,11 @@ export async function restoreNode(options: RestoreCommandOptions): Promise<Backu
         await write(rows);
       });
       throwIfAborted();
-      // By this id the nodes of the new group know that they begin with the same catalog.
+      // The nodes of the new cluster use this id to check that they all start from the same catalog.
       if (backupId(written) !== backupId(header))
         throw new DepositoError(
           "backup-damaged",
-          `${from} changed while it was read: restore again, every node from one file`,
+          `${from} changed while it was being read; restore again, using the same file for every node`,
         );
     },
   });

@@ -1,10 +1,14 @@
+/**
+ * Formats the output of `deposito status`: leader, quorum, replica health, certificate expiry and a table of the nodes.
+ */
+
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import type { ClusterNodeJson, ClusterStatusJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
 import { sizeText } from "./format.ts";
 import type { Output } from "./output.ts";
 
-/** The state of a cluster in lines: what matters most first, then one for each node. */
+/** Returns the lines of the status: the most important facts first, then one row for each node. */
 export async function describeCluster(status: ClusterStatusJson, output: Output): Promise<readonly string[]> {
   const { texts } = output;
   const { cluster, leader, term, nodes } = status;
@@ -50,7 +54,7 @@ function replicasText({ replicas, files, formerVersions }: ClusterStatusJson, ou
   if (unreachable > 0) parts.push(output.styled("red", cluster.unreadable(unreachable)));
   if (files.lost > 0) parts.push(output.styled("red", cluster.lost(files.lost)));
   if (!files.isExact) parts.push(output.styled("yellow", cluster.counting));
-  // The replicas include theirs.
+  // The replica counts include the replicas of noncurrent versions.
   if (formerVersions !== undefined && formerVersions.count > 0)
     parts.push(cluster.noncurrentVersions(formerVersions.count, sizeText(formerVersions.bytes, locale)));
   return parts.join(", ");
@@ -58,7 +62,7 @@ function replicasText({ replicas, files, formerVersions }: ClusterStatusJson, ou
 
 const expiryWarningMs = 14 * 86_400_000;
 
-/** When the first certificate of the nodes ends. */
+/** Describes the node certificate that expires first. */
 function certificateText(nodes: readonly ClusterNodeJson[], output: Output): string | undefined {
   const expiries = nodes.flatMap(({ id, certificateEnds }) => (certificateEnds ? [{ id, ends: certificateEnds }] : []));
   const [first] = expiries.sort((one, other) => Date.parse(one.ends) - Date.parse(other.ends));

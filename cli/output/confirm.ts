@@ -1,6 +1,8 @@
+/** Yes/no prompts with which CLI commands ask the user for confirmation. */
+
 import type { Session } from "../session.ts";
 
-/** Whether a person can answer a question. */
+/** Whether the command is interactive, so that it can prompt the user. */
 export function canPrompt({ output }: Session): boolean {
   return process.stdin.isTTY && !output.isJson;
 }

@@ -1,6 +1,8 @@
+/** Formats sizes, durations, times and long names for CLI output, and parses sizes that the user types. */
+
 const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"] as const;
 
-/** A number of bytes as `47.1 KiB`. */
+/** Formats a byte count, such as `47.1 KiB`. */
 export function sizeText(bytes: number, locale: string): string {
   const power = bytes < 1024 ? 0 : Math.min(units.length - 1, Math.floor(Math.log2(bytes) / 10));
   const value = bytes / 1024 ** power;
@@ -8,7 +10,7 @@ export function sizeText(bytes: number, locale: string): string {
   return `${numberFormat(locale, digits).format(value)} ${units[power]}`;
 }
 
-/** Kept, because making one takes as long as sending a small file. */
+/** Cached, because creating a formatter takes as long as sending a small file. */
 const formats = new Map<string, Intl.NumberFormat>();
 
 function numberFormat(locale: string, digits: number): Intl.NumberFormat {
@@ -20,7 +22,7 @@ function numberFormat(locale: string, digits: number): Intl.NumberFormat {
   return format;
 }
 
-/** `…/2026/cat.jpg`: as much of the end of a long name as fits into a line. */
+/** Shortens a name to `maxLength` by cutting off its start: `…/2026/cat.jpg`. */
 export function truncateStart(name: string, maxLength: number): string {
   const characters = Array.from(name);
   return characters.length <= maxLength ? name : `…${characters.slice(1 - Math.max(2, maxLength)).join("")}`;
@@ -35,7 +37,7 @@ export function durationText(seconds: number): string {
   return `${Math.floor(rounded / 3600)}:${padded(Math.floor((rounded % 3600) / 60))} h`;
 }
 
-/** `7 d`, `36 h`, `6 min`: in the largest unit that needs no rounding. */
+/** Formats an age in the largest unit that needs no rounding: `7 d`, `36 h`, `6 min`. */
 export function ageText(seconds: number): string {
   const rounded = Math.round(seconds);
   const units = [
@@ -47,7 +49,7 @@ export function ageText(seconds: number): string {
   return `${rounded / length} ${unit}`;
 }
 
-/** `2026-03-01 12:00`, where this program runs. */
+/** `2026-03-01 12:00`, in the local time zone. */
 export function timeText(iso: string): string {
   const time = new Date(iso);
   const part = (value: number) => String(value).padStart(2, "0");
@@ -55,12 +57,12 @@ export function timeText(iso: string): string {
   return `${day} ${part(time.getHours())}:${part(time.getMinutes())}`;
 }
 
-/** `2026-03-01 12:00:07`, where this program runs. */
+/** `2026-03-01 12:00:07`, in the local time zone. */
 export function timeWithSeconds(iso: string): string {
   return `${timeText(iso)}:${String(new Date(iso).getSeconds()).padStart(2, "0")}`;
 }
 
-/** Bytes from `4096`, `4K`, `4KiB` or `1.5 MiB`; undefined for anything else. */
+/** Parses `4096`, `4K`, `4KiB` or `1.5 MiB` into bytes. Returns undefined for invalid input. */
 export function parseSize(text: string): number | undefined {
   const [, number, letter = ""] = /^(\d+(?:\.\d+)?) ?(?:([KMGT])(?:i?B)?|B)?$/i.exec(text.trim()) ?? [];
   if (number === undefined) return undefined;

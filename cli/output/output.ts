@@ -1,3 +1,8 @@
+/**
+ * Prints all output of a client command. Results go to standard output, as text or, with `--json`, as one JSON object
+ * per line. Notes, errors and progress go to standard error.
+ */
+
 import { fstatSync, writeFileSync } from "node:fs";
 import type { styleText } from "node:util";
 import { exitCodes } from "../errors/exit-codes.ts";
@@ -9,27 +14,27 @@ import { sanitize, styled } from "./terminal-text.ts";
 
 type Style = Parameters<typeof styleText>[0];
 type ColumnName = keyof Texts["columns"];
-/** A line of a table; a dash stands for what is not there. */
+/** The cells of a table row, by column. A missing value is printed as a dash. */
 export type Cells = { readonly [Name in ColumnName]?: string | number | null | undefined };
 
-/**
- * The output of a command: results on standard output, for people or, with `--json`, one object a line; everything else
- * on standard error. Colours appear on a terminal only, and never where `NO_COLOR` is set.
- */
+/** The output of one command. Colours appear only on a terminal, and never if `NO_COLOR` is set. */
 export class Output {
   readonly texts: Texts;
   readonly isJson: boolean;
   readonly isQuiet: boolean;
   #progress: ProgressDisplay | undefined;
   #isStdoutClosed = false;
-  /** Results of this turn, while progress is shown: thousands come in a second, and each alone would have it drawn anew. */
+  /**
+   * Results buffered until the next tick while progress is shown. Thousands arrive each second, and each write redraws
+   * the bar.
+   */
   #pendingResults: string[] = [];
 
   constructor(options: { readonly texts: Texts; readonly isJson: boolean; readonly isQuiet: boolean }) {
     this.texts = options.texts;
     this.isJson = options.isJson;
     this.isQuiet = options.isQuiet;
-    // The reader may stop reading (`deposito put photos | head`); the command goes on all the same.
+    // The reader may close the pipe (`deposito put photos | head`); the command continues anyway.
     process.stdout.on("error", (error: NodeJS.ErrnoException) => {
       this.#isStdoutClosed = true;
       if (error.code === "EPIPE" || error.code === "EIO") return; // EIO: the terminal is closed
@@ -39,12 +44,12 @@ export class Output {
     process.stderr.on("error", () => undefined); // there is nowhere left to report it
   }
 
-  /** Standard output is closed: a command that only prints can end. */
+  /** Whether standard output is closed, in which case a command that only prints can stop. */
   get isStdoutClosed(): boolean {
     return this.#isStdoutClosed;
   }
 
-  /** One result: as `json` for programs, or in words, one line or several. */
+  /** Prints one result: `json` with `--json`, otherwise `text`. */
   result(json: unknown, text: string | readonly string[]): void {
     const lines = this.isJson ? JSON.stringify(json) : text;
     if (this.#progress === undefined) return this.#print(process.stdout, lines);
@@ -52,13 +57,13 @@ export class Output {
     this.#pendingResults.push(sanitize(lines, process.stdout));
   }
 
-  /** A remark for people, left out of the output for programs. */
+  /** Prints a note to standard error, except with `--json` or `--quiet`. */
   note(text: string): void {
     if (this.isJson || this.isQuiet) return;
     this.#print(process.stderr, this.styled("dim", text, process.stderr));
   }
 
-  /** `error:` what failed, `hint:` what to do, `request-id:` what to look for in the nodes' logs. */
+  /** Prints `error:` (what failed), `hint:` (what to do) and `request-id:` (what to search for in the nodes' logs). */
   failure({ message, hint, requestId, ...fields }: Failure): void {
     if (this.isJson) {
       const { exitReason: error, slug, status, endpoint } = fields;
@@ -73,7 +78,10 @@ export class Output {
     this.#print(process.stderr, lines);
   }
 
-  /** Shows how the transfers of so many files go: a bar on a terminal, a line now and then elsewhere, nothing for programs. */
+  /**
+   * Starts showing transfer progress: a bar on a terminal, periodic lines otherwise, and nothing with `--json` or
+   * `--quiet`.
+   */
   async openProgress(files: number, totalBytes: number | undefined): Promise<ProgressDisplay> {
     const options = { files, totalBytes, texts: this.texts };
     if (this.isJson || this.isQuiet) this.#progress = silentProgress;
@@ -82,7 +90,7 @@ export class Output {
     return this.#progress;
   }
 
-  /** Progress is over; what comes now is written as usual. */
+  /** Stops showing progress. Later output is written directly. */
   closeProgress(): void {
     this.#flushResults();
     this.#progress?.close();
@@ -93,7 +101,7 @@ export class Output {
     return styled(style, text, stream);
   }
 
-  /** Results of one kind: each as `json` for programs, or a line in a table whose cells are named by their column. */
+  /** Prints items as a table, or as one JSON object each with `--json`. */
   async list<Item>(items: readonly Item[], cellsOf: (item: Item) => Cells): Promise<void> {
     if (this.isJson) for (const item of items) this.result(item, "");
     if (this.isJson || items.length === 0) return;
@@ -104,14 +112,14 @@ export class Output {
     this.result(items, await this.table(head, cells));
   }
 
-  /** The lines of a table with a dim head. */
+  /** Returns the lines of a table with a dimmed header. */
   table(head: readonly string[], rows: readonly TableRow[]): Promise<readonly string[]> {
     const titles = head.map((text) => this.styled("dim", text));
     return tableLines(titles, rows);
   }
 
   #print(stream: NodeJS.WriteStream, lines: string | readonly string[]): void {
-    this.#flushResults(); // they came before
+    this.#flushResults(); // preserve the order of the output
     this.#write(stream, sanitize(lines, stream));
   }
 
@@ -127,7 +135,7 @@ export class Output {
   }
 }
 
-/** Of a text for which a disk has only half the room, `process.stdout` loses the rest without a word. */
+/** Avoids `process.stdout` for files: when the disk fills up in the middle of a write, it silently drops the rest. */
 function writeFully(stream: NodeJS.WriteStream, text: string): void {
   const { stdout } = process;
   if (stream !== stdout || !fstatSync(stdout.fd).isFile()) return void stream.write(text);

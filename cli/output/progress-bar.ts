@@ -1,3 +1,7 @@
+/**
+ * Draws the progress bar for uploads and downloads on a terminal. `Output` loads this module only when it needs a bar.
+ */
+
 import { MultiBar, Presets, type SingleBar } from "cli-progress";
 import { truncateStart } from "./format.ts";
 import { type ProgressDisplay, type ProgressOptions, ProgressTracker, type TransferProgress } from "./progress.ts";
@@ -5,10 +9,10 @@ import { sanitize } from "./terminal-text.ts";
 
 const maxBarWidth = 20;
 const minBarWidth = 5;
-/** So much of a name is shown before the bar gets longer. */
+/** The title gets this many columns before the bar gets any. */
 const minTitleWidth = 12;
 
-/** What one line shows. */
+/** The contents of the progress line. */
 export interface BarLine {
   readonly title: string;
   /** From 0 to 1. */
@@ -16,7 +20,10 @@ export interface BarLine {
   readonly details: string;
 }
 
-/** A line for so many columns: rate and time left are never pushed off the screen, so a long name and the bar give way. */
+/**
+ * Lays out the line for a terminal of `columns` width. The title and the bar shrink so that the rate and the remaining
+ * time stay visible.
+ */
 export function barLine(
   { title, share: fraction, details }: BarLine,
   columns: number,
@@ -32,13 +39,13 @@ export function barLine(
   return `${truncateStart(title, availableWidth - 2 - barWidth)}  ${bar}  ${percentage}  ${details}`;
 }
 
-/** One line on a terminal that is drawn anew ten times a second, below whatever else is written. */
+/** A progress line below all other output, redrawn ten times a second. */
 export class ProgressBar implements ProgressDisplay {
   readonly #progress: ProgressTracker;
   readonly #bars: MultiBar;
   readonly #bar: SingleBar;
   #detailsWidth = 0;
-  /** A second Ctrl-C ends this program at once, and the terminal must have its cursor and its long lines back. */
+  /** Restores the cursor and line wrapping. Also runs on exit, because a second Ctrl-C exits immediately. */
   readonly #restore = () => this.#bars.stop();
 
   constructor(options: ProgressOptions) {
@@ -51,8 +58,8 @@ export class ProgressBar implements ProgressDisplay {
         linewrap: false,
         hideCursor: true,
         clearOnComplete: true,
-        forceRedraw: true, // other lines may have taken its place
-        gracefulExit: false, // an interrupted command closes it by itself
+        forceRedraw: true, // other output may have overwritten the bar
+        gracefulExit: false, // an interrupted command closes the bar itself
       },
       Presets.shades_classic,
     );
@@ -82,7 +89,8 @@ export class ProgressBar implements ProgressDisplay {
   }
 
   #line(line: BarLine): string {
-    this.#detailsWidth = Math.max(this.#detailsWidth, line.details.length); // so that the bar does not tremble
+    // The width never shrinks, so that the bar does not jitter.
+    this.#detailsWidth = Math.max(this.#detailsWidth, line.details.length);
     return barLine(line, process.stderr.columns || 80, this.#detailsWidth);
   }
 }

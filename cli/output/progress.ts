@@ -1,13 +1,18 @@
+/**
+ * Tracks the progress of a command's uploads and downloads, and logs it periodically when standard error is not a
+ * terminal. `progress-bar.ts` draws the same data on a terminal.
+ */
+
 import type { Texts } from "../texts/texts.ts";
 import { durationText, sizeText } from "./format.ts";
 import { sanitize } from "./terminal-text.ts";
 import { TransferMeter } from "./transfer-meter.ts";
 
-/** Shows how one file is going. */
+/** Receives the progress of one file. */
 export interface TransferProgress {
-  /** So many bytes of it are through; one that is repeated begins at 0 again. */
+  /** Sets the number of bytes transferred so far. A retry starts at 0 again. */
   update(bytes: number, total?: number): void;
-  /** What happens with it once its bytes are through, such as `replicating 2/3`. */
+  /** Shows a phase in which no bytes are transferred, such as `replicating 2/3`. */
   phase(text: string): void;
   end(): void;
 }
@@ -15,27 +20,27 @@ export interface TransferProgress {
 /** Shows all transfers of a command. */
 export interface ProgressDisplay {
   start(name: string): TransferProgress;
-  /** Writes lines that shall not end up in the middle of the progress. */
+  /** Runs `write` so that its output does not mix with the progress display. */
   interject(write: () => void): void;
   close(): void;
 }
 
 export interface ProgressOptions {
   readonly files: number;
-  /** Undefined while it is not known. */
+  /** Undefined if the total is unknown. */
   readonly totalBytes: number | undefined;
   readonly texts: Texts;
 }
 
 const silentTransfer: TransferProgress = { update: () => undefined, phase: () => undefined, end: () => undefined };
-/** For programs. */
+/** Shows nothing; used with `--json` and `--quiet`. */
 export const silentProgress: ProgressDisplay = {
   start: () => silentTransfer,
   interject: (write) => write(),
   close: () => undefined,
 };
 
-/** What there is to show, however it is shown: one line for all files. */
+/** Aggregates all transfers into the data for one progress line. The bar and the log both use it. */
 export class ProgressTracker {
   readonly #options: ProgressOptions;
   readonly #meter = new TransferMeter();
@@ -69,21 +74,21 @@ export class ProgressTracker {
     return transfer;
   }
 
-  /** From 0 to 1: of the bytes, or of the files where those are not known. */
+  /** The completed fraction, from 0 to 1: of the bytes, or of the files if the total size is unknown. */
   get fraction(): number {
     const total = this.#totalBytes;
     if (total === undefined) return this.#completed / this.#options.files;
     return total === 0 ? 1 : Math.min(1, this.#meter.read(total).bytes / total);
   }
 
-  /** The file, or how many there are of them. */
+  /** The name of the only file, or the count of completed files. */
   get title(): string {
     const { files, texts } = this.#options;
     const [first] = this.#active.values();
     return files === 1 ? (first?.name ?? "") : texts.progress.files(this.#completed, files);
   }
 
-  /** Rate and remaining time; once the bytes of everything under way are through, what happens with it then. */
+  /** The bytes, rate and remaining time; or the phase, if every active transfer is in one. */
   get details(): string {
     const { texts } = this.#options;
     const phases = Array.from(this.#active.values(), ({ phase }) => phase);
@@ -99,10 +104,10 @@ export class ProgressTracker {
   }
 }
 
-/** Where lines are kept, and not looked at: as seldom as this. */
+/** Long, because this output usually goes to a log file. */
 const logIntervalMs = 10_000;
 
-/** A line now and then, where something has changed; for where standard error is no terminal. */
+/** Prints a progress line periodically, if it has changed. Used when standard error is not a terminal. */
 export class ProgressLog implements ProgressDisplay {
   readonly #progress: ProgressTracker;
   readonly #timer: NodeJS.Timeout;

@@ -1,3 +1,5 @@
+/** Lays out borderless text tables for CLI output, with numeric columns aligned to the right. */
+
 import { escapeControls } from "./terminal-text.ts";
 
 export type TableRow = readonly (string | number)[];
@@ -5,7 +7,7 @@ export type TableRow = readonly (string | number)[];
 const borders =
   "top top-mid top-left top-right bottom bottom-mid bottom-left bottom-right left left-mid mid mid-mid right right-mid";
 
-/** The lines of a table without borders; the last column may have any width. */
+/** Returns the lines of the table. The last column may have any width. */
 export async function tableLines(head: readonly string[], rows: readonly TableRow[]): Promise<readonly string[]> {
   const { default: Table } = await import("cli-table3");
   const none = Object.fromEntries(borders.split(" ").map((border) => [border, ""]));
@@ -16,11 +18,11 @@ export async function tableLines(head: readonly string[], rows: readonly TableRo
     colAligns: head.map((_, column) => (rows.every((row) => isNumeric(row[column])) ? "right" : "left")),
   });
   for (const row of rows) table.push(row.map((cell) => escapeControls(String(cell), process.stdout)));
-  // Removes the library's own colour codes, which `printed` would show as text.
+  // Remove the library's own colour codes, which `sanitize` would show as text.
   return table.toString().replaceAll("\u001b[39m", "").replaceAll(/ +$/gm, "").split("\n");
 }
 
-/** A number, with its unit or without one, or a dash in the place of one. */
+/** Whether a cell is a number, a size with its unit, or a dash for a missing value. */
 function isNumeric(cell: string | number | undefined): boolean {
   return typeof cell === "number" || /^(-|[\d.,]+( ([KMGTP]i)?B)?)$/.test(cell ?? "");
 }

@@ -1,16 +1,21 @@
-/** How far all transfers of a command are together. */
+/**
+ * Measures the combined transfer rate of a command over a sliding window, and estimates the remaining time for the
+ * progress display.
+ */
+
+/** The combined progress of all transfers of a command. */
 export interface MeterReading {
   readonly bytes: number;
   readonly bytesPerSecond: number;
-  /** Undefined where the total is not known, or nothing moves. */
+  /** Undefined if the total is unknown or the rate is zero. */
   readonly remainingSeconds: number | undefined;
 }
 
-/** The rate is that of the last seconds: a transfer that stands still says so. */
+/** The rate covers only the last few seconds, so that a stalled transfer shows as stalled. */
 const windowMs = 4000;
 const sampleMs = 200;
 
-/** Adds up the bytes of transfers, and says how fast they move. */
+/** Sums the transferred bytes and computes the rate. */
 export class TransferMeter {
   readonly #now: () => number;
   readonly #samples: { readonly atMs: number; readonly bytes: number }[] = [];
@@ -20,7 +25,7 @@ export class TransferMeter {
     this.#now = now;
   }
 
-  /** So many more bytes are through; less than 0 where a transfer began anew. */
+  /** Adds transferred bytes. The count is negative when a transfer restarts. */
   add(bytes: number): void {
     this.#bytes += bytes;
     this.#sample();

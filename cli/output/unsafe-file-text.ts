@@ -1,9 +1,14 @@
+/** Formats a file that is lost or lacks replicas, as listed by `deposito status --files`. */
+
 import type { UnsafeFileJson } from "../../client/index.ts";
 import { presentReplicas } from "../remote/replica-status.ts";
 import { sizeText } from "./format.ts";
 import type { Output } from "./output.ts";
 
-/** One line for a file that is not safe: how it is, its replicas, its size, and its name, or whose it is and what the nodes call its bytes. */
+/**
+ * Returns one line with the file's health, replica count, size and name. If the name is not available, the client and
+ * blob ids replace it.
+ */
 export function unsafeFileText(file: UnsafeFileJson, output: Output): string {
   const { texts } = output;
   const { state, size, replicas, client, blob, unfinished } = file;

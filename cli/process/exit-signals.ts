@@ -1,8 +1,10 @@
+/** Subscribes to the signals that ask the process to exit: SIGINT, SIGTERM and SIGHUP. */
+
 import { isatty } from "node:tty";
 
 /**
- * Calls `handler` for each signal that asks this program to end, until the answered function is called. A terminal that
- * closes sends SIGHUP, which `nohup` has programs ignore; Node undoes that, so it is ignored here where no terminal is used.
+ * Calls `handler` for each exit signal, and returns a function that unsubscribes. SIGHUP is ignored if no terminal is
+ * attached: `nohup` tells programs to ignore it, but Node.js resets that.
  */
 export function onExitSignal(handler: (signal: NodeJS.Signals) => void): () => void {
   const onHangUp = [0, 1, 2].some(isatty) ? handler : () => undefined;

@@ -1,16 +1,19 @@
 /**
- * Ends the process with this code, even while a file operation hangs, on a disk that is gone or a pipe without a reader:
- * `process.exit` alone waits for it, perhaps for ever.
+ * Exits the process even while a file operation hangs, for example on a failed disk or a pipe without a reader.
+ * `process.exit` alone would wait for the operation, possibly forever.
  */
+
+/** Exits with `code` by replacing the process with one that exits immediately. */
 export function forceExit(code: number): never {
-  // Some systems find the libraries of Node by the environment; what is meant for this process alone is left out.
+  // Keep the environment, which some systems need to find Node's libraries. Drop `NODE_*`, which is meant for this
+  // process only.
   const environment = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("NODE_")));
-  // Comes after every other listener. What the system puts in the place of a process does not inherit its threads.
+  // This listener runs after all others. `execve` discards the threads of the process, including blocked ones.
   process.once("exit", () => {
     try {
       process.execve?.(process.execPath, [process.execPath, "-e", `process.exit(${code})`], environment);
     } catch {
-      // It cannot be replaced here, and ends as usual.
+      // `execve` is not possible here, so the process exits normally.
     }
   });
   process.exit(code);

@@ -1,6 +1,7 @@
+/** Builds the base URL of a node's HTTP API from its configured host and port. */
+
 import { baseUrlOf } from "../../node/base/addresses.ts";
 
-/** The URL of a node's API, by its configuration. */
 export function apiUrl(
   { api }: { readonly api: { readonly host: string; readonly port: number } },
   isSecure = false,

@@ -1,9 +1,17 @@
+/**
+ * Loads the certificates of a private certificate authority (`--ca` or `DEPOSITO_CA`), and makes the CLI trust them for
+ * TLS.
+ */
+
 import { X509Certificate } from "node:crypto";
 import { readPemFile } from "../../node/config/settings-file.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { Texts } from "../texts/texts.ts";
 
-/** The certificates of an own authority, from the file that the command line or else the environment names. @throws {CommandError} `usage` */
+/**
+ * Returns the PEM certificates from the file named by the option, or else by the environment.
+ * @throws {CommandError} `usage`
+ */
 export function loadCaCertificates(
   option: string | undefined,
   environment: NodeJS.ProcessEnv,
@@ -20,7 +28,7 @@ export function loadCaCertificates(
   throw new CommandError("usage", texts.invalidCaFile(path, texts.noCertificate));
 }
 
-/** From now on, this process believes only nodes whose certificates come from this authority, or from one in `NODE_EXTRA_CA_CERTS`. */
+/** Makes this process trust only the given authority and those in `NODE_EXTRA_CA_CERTS`. */
 export function trustCaCertificates(ca: string | undefined): void {
   if (ca === undefined) return;
   // Loaded here, because few commands need it.
@@ -28,7 +36,7 @@ export function trustCaCertificates(ca: string | undefined): void {
   tls.setDefaultCACertificates([...tls.getCACertificates("extra"), ...parseCertificates(ca)]);
 }
 
-/** @throws for a damaged one */
+/** @throws if a certificate is malformed */
 function parseCertificates(pem: string): readonly string[] {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? [];
   return blocks.map((block) => new X509Certificate(block).toString());

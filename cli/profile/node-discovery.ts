@@ -1,3 +1,8 @@
+/**
+ * Keeps the endpoints of a profile in step with the cluster's membership: discovers reachable nodes for failover, adds
+ * nodes that joined, and drops nodes that were removed.
+ */
+
 import { hasNodeHeaders } from "../../client/connection/response-checks.ts";
 import { type ClusterNodeJson, DepositoClient } from "../../client/index.ts";
 import { apiUrl } from "./api-url.ts";
@@ -11,17 +16,23 @@ interface KnownClient {
 }
 
 const probeTimeoutMs = 2000;
-/** For an address that was just typed, and is probably wrong if nothing answers. */
+/** A short retry policy for an address that the user just typed, which is probably wrong if it does not respond. */
 export const shortRetry = { limitMs: 2000 };
 
 /** Where a cluster can be reached. */
 export interface KnownNodes {
   readonly endpoints: readonly string[];
-  /** Those that the cluster itself named, and not a person: they are forgotten when their nodes are removed. */
+  /**
+   * The endpoints that the cluster advertised, as opposed to those the user typed. They are dropped when their nodes
+   * are removed.
+   */
   readonly members: readonly string[];
 }
 
-/** The endpoints that are known but for removed nodes, and those of the cluster's other nodes that answer here: they take over when one dies. */
+/**
+ * Returns the known endpoints without those of removed nodes, plus the cluster's other nodes that are reachable from
+ * this machine.
+ */
 export async function discoverNodes(
   known: KnownClient & KnownNodes,
   signal: AbortSignal,
@@ -40,12 +51,15 @@ export async function discoverNodes(
   return { endpoints: kept, members: kept.filter((endpoint) => advertised.includes(endpoint)) };
 }
 
-/** The members of a profile; those of a former release do not say which they are, but that a person named the first. */
+/**
+ * Returns a profile's advertised endpoints. Profiles from older releases do not list them; there, all but the first
+ * endpoint count as advertised.
+ */
 export function membersOf({ endpoints, members = endpoints.slice(1) }: Profile): readonly string[] {
   return members;
 }
 
-/** Brings a profile up to date after one of its nodes did not answer, if that one was removed from the cluster. */
+/** Drops removed nodes from a profile. Called after one of its nodes did not respond. */
 export async function pruneRemovedNodes(
   profiles: Profiles,
   name: string,
@@ -58,14 +72,14 @@ export async function pruneRemovedNodes(
   const members = membersOf(profile);
   const { nodes } = await client.cluster({ signal });
   const advertised = advertisedUrls(nodes, endpoints);
-  // While a node is down, an address that does not answer may be that node's, by a name that the cluster does not use.
+  // While a node is down, an unresponsive endpoint may be that node under a name that the cluster does not advertise.
   if (members.every((member) => advertised.includes(member)) || nodes.some(({ state }) => state === "down")) return;
   profiles.updateNodes(name, profile, await discoverNodes({ endpoints, members, clientId, secret }, signal, client));
 }
 
 /**
- * Adds the nodes that joined the cluster to a profile that already reaches nodes at the addresses which the cluster reports. A profile
- * made with `--only`, or through a proxy or a forwarded port, does not, and stays as it is.
+ * Adds newly joined nodes to a profile, provided that the profile already uses advertised addresses. A profile created
+ * with `--only`, or through a proxy or a forwarded port, is left unchanged.
  */
 export async function addJoinedNodes(
   profiles: Profiles,
@@ -88,7 +102,7 @@ export async function addJoinedNodes(
     (url) => !endpoints.includes(url) && !unreachableNodes.has(url),
   );
   const reachable = await Promise.all(unknown.map((url) => isReachable({ endpoints, clientId, secret }, url, signal)));
-  // So that a node behind a firewall does not delay every command.
+  // Remember failed probes, so that a node behind a firewall does not delay every command.
   for (const url of unknown.filter((_, index) => !reachable[index])) unreachableNodes.add(url);
   const added = unknown.filter((_, index) => reachable[index]);
   if (added.length > 0)
@@ -96,8 +110,9 @@ export async function addJoinedNodes(
 }
 
 /**
- * The addresses of the nodes by the cluster. Credentials that were given to a node by TLS are not sent to others in the clear, and a
- * loopback address of a remote cluster would lead to a program on this machine.
+ * Returns the advertised node URLs that are safe to use. Plain HTTP is dropped if the profile uses TLS, so that
+ * credentials are never downgraded. Loopback addresses of a remote cluster are dropped, because they would reach a
+ * program on this machine.
  */
 function advertisedUrls(nodes: readonly ClusterNodeJson[], endpoints: readonly string[]): readonly string[] {
   const isSecure = endpoints.some((endpoint) => endpoint.startsWith("https:"));
@@ -118,7 +133,7 @@ async function isReachable(known: KnownClient, endpoint: string, signal: AbortSi
   const client = new DepositoClient({ ...known, endpoints: [endpoint], retry: { limitMs: 0 } });
   try {
     const limited = withProbeTimeout(signal);
-    // Without a certificate to prove it, the address may be that of another program here, which must not get the secret.
+    // Without TLS, the address may belong to another program. Check that it is a node before sending the secret.
     if (endpoint.startsWith("http:") && !known.endpoints.includes(endpoint)) {
       const response = await fetch(`${endpoint}/livez`, { signal: limited, redirect: "error" });
       await response.body?.cancel();

@@ -1,8 +1,12 @@
+/** Atomically writes files that only their owner can read, such as profiles and cluster secrets. */
+
 import { mkdirSync, readlinkSync, realpathSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { isSystemError } from "../errors/describe-error.ts";
 
-/** Writes a file that only its owner can read. On a full disk the former one stays: it may have a secret that is nowhere else. */
+/**
+ * Replaces `file` atomically. If the disk is full, the previous file is kept: it may hold the only copy of a secret.
+ */
 export function writePrivateFile(file: string, text: string): void {
   const targetPath = resolveSymlink(file);
   mkdirSync(dirname(resolve(targetPath)), { recursive: true });
@@ -11,13 +15,14 @@ export function writePrivateFile(file: string, text: string): void {
     writeFileSync(temporary, text, { mode: 0o600, flush: true });
     renameSync(temporary, targetPath);
   } catch (error) {
-    rmSync(temporary, { force: true }); // it has secrets
-    if (isSystemError(error) && error.path === undefined) error.message += ` '${file}'`; // which disk is full
+    rmSync(temporary, { force: true }); // it contains secrets
+    // Add the path, so that the user knows which disk is full.
+    if (isSystemError(error) && error.path === undefined) error.message += ` '${file}'`;
     throw error;
   }
 }
 
-/** Where a link leads, which stays one; what it leads to may still have to be made. */
+/** Returns the final target of a symbolic link, so that a write preserves the link. The target need not exist. */
 export function resolveSymlink(file: string): string {
   try {
     return realpathSync(file);
@@ -32,6 +37,6 @@ function readLinkIfAny(file: string): string | undefined {
   try {
     return readlinkSync(file);
   } catch {
-    return undefined; // nothing is there
+    return undefined; // the path does not exist
   }
 }

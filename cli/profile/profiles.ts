@@ -1,3 +1,8 @@
+/**
+ * Reads and updates `profiles.json`, where the CLI saves the endpoints and credentials of each cluster that the user
+ * has logged in to.
+ */
+
 import { existsSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { readJsonFile } from "../../node/config/settings-file.ts";
@@ -7,36 +12,36 @@ import { configFolder } from "./app-folders.ts";
 import { parseEndpoints } from "./parse-endpoints.ts";
 import { resolveSymlink, writePrivateFile } from "./private-file.ts";
 
-/** A cluster that is known here, and who we are there. */
+/** The endpoints of a cluster, and the user's credentials for it. */
 export interface Profile {
   /** The URLs of its nodes. */
   readonly endpoints: readonly string[];
-  /** Those of them that the cluster named; see `KnownNodes`. */
+  /** The endpoints that the cluster advertised; see `KnownNodes`. */
   readonly members?: readonly string[] | undefined;
   readonly clientId?: string | undefined;
   readonly secret?: string | undefined;
-  /** The certificates of the authority that alone is believed, in PEM; left out: those that everyone knows. */
+  /** The PEM certificates of the only authority to trust. Default: the public authorities. */
   readonly ca?: string | undefined;
   /** For operators. */
   readonly adminToken?: string | undefined;
-  /** Of a secret that was asked for, and may have taken the place of this one without an answer. */
+  /** The idempotency key of an unconfirmed secret rotation, which may already have replaced `secret`. */
   readonly rotationKey?: string | undefined;
 }
 
 interface ProfilesFile {
-  /** The one that is used when none is named. */
+  /** The name of the default profile. */
   readonly current: string | undefined;
   readonly profiles: Readonly<Record<string, Profile>>;
 }
 
 const lockPollMs = 10;
-/** A change takes milliseconds: what has lasted so long was killed in the middle. */
+/** An update takes milliseconds, so a lock this old belongs to a process that was killed. */
 const staleLockMs = 2000;
 
-/** The profiles of one person: a file that only its owner can read, replaced as a whole. */
+/** One user's profiles. Only its owner can read the file, and each update replaces it atomically. */
 export class Profiles {
   readonly file: string;
-  /** The one that the environment names. */
+  /** The profile named by `DEPOSITO_PROFILE`. */
   readonly environmentProfile: string | undefined;
 
   constructor(environment: NodeJS.ProcessEnv) {
@@ -44,7 +49,7 @@ export class Profiles {
     this.file = environment["DEPOSITO_PROFILES"] || join(configFolder(environment), "profiles.json");
   }
 
-  /** The one in use: by the environment, or else by the last command that chose one. */
+  /** The name of the profile in use: from the environment, or else the saved default. */
   get current(): string | undefined {
     return this.environmentProfile ?? this.#read().current;
   }
@@ -58,22 +63,23 @@ export class Profiles {
     return Object.hasOwn(profiles, name) ? profiles[name] : undefined;
   }
 
-  /** @throws {CommandError} `usage` where there is no such profile */
+  /** @throws {CommandError} `usage` if the profile does not exist */
   get(name: string, texts: Texts): Profile {
     const profile = this.find(name);
     if (profile !== undefined) return profile;
     throw new CommandError("usage", texts.noProfile(name), texts.noProfileHint(this.names));
   }
 
-  /** The secrets that profiles have of a client, whatever they are called. */
+  /** Returns the secrets that any profile holds for a client. */
   secretsOf(clientId: string): readonly string[] {
     const matching = Object.values(this.#read().profiles).filter((profile) => profile.clientId === clientId);
     return [...new Set(matching.flatMap(({ secret }) => secret ?? []))];
   }
 
   /**
-   * Adds or replaces a profile; the first one is used from then on when none is named. Another client's profile of that name gets a new
-   * name, which is answered: its secret may be nowhere else, and its files would be out of reach.
+   * Adds or replaces a profile. The first profile saved becomes the default. If a profile of that name belongs to
+   * another client, it is renamed instead of overwritten, because it may hold the only copy of that client's secret.
+   * Returns the new name in that case.
    */
   save(name: string, profile: Profile, use: boolean): { readonly clientId: string; readonly name: string } | undefined {
     let renamed: { readonly clientId: string; readonly name: string } | undefined;
@@ -85,19 +91,22 @@ export class Profiles {
         renamed = { clientId, name: freeName(saved, clientId, previous) };
         saved[renamed.name] = { ...saved[renamed.name], ...previous };
       }
-      // What is in use stays in use, under its new name, too.
+      // The default profile stays the default, even if it was renamed.
       const kept = current === name ? (renamed?.name ?? name) : (current ?? name);
       return { current: use ? name : kept, profiles: saved };
     });
     return renamed;
   }
 
-  /** From now on, `name` is used when none is named. */
+  /** Makes `name` the default profile. */
   use(name: string): void {
     this.#update((stored) => ({ ...stored, current: name }));
   }
 
-  /** Keeps where the nodes are now, and all else as it is; unless a login has replaced `seen`, the profile as it was read. */
+  /**
+   * Updates only the endpoints of a profile. Does nothing if a login has changed them since the caller read the profile
+   * as `seen`.
+   */
   updateNodes(name: string, seen: Profile, nodes: Pick<Profile, "endpoints" | "members">): void {
     this.#update((stored) => {
       const profile = stored.profiles[name];
@@ -119,11 +128,14 @@ export class Profiles {
     try {
       return parseProfilesFile(readJsonFile(this.file), this.file);
     } catch (error) {
-      throw new CommandError("usage", (error as Error).message, `mend or remove ${this.file}`);
+      throw new CommandError("usage", (error as Error).message, `repair or remove ${this.file}`);
     }
   }
 
-  /** One command after the other: what two had read at once, only one of them would have written, and the other's secret would be lost. */
+  /**
+   * Updates the file under a lock. Otherwise one of two concurrent commands could overwrite the secret that the other
+   * saved.
+   */
   #update(change: (stored: ProfilesFile) => ProfilesFile): void {
     const file = resolveSymlink(this.file);
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
@@ -141,7 +153,10 @@ export class Profiles {
   }
 }
 
-/** A name under which a client's profile replaces no other secret, not even one of the same client: either may be the newer. */
+/**
+ * Returns a profile name that overwrites no other secret, not even one of the same client, because either may be the
+ * newer.
+ */
 function freeName(profiles: ProfilesFile["profiles"], clientId: string, { secret }: Profile): string {
   const baseName = `client-${clientId.slice(0, 8)}`;
   let name = baseName;
@@ -150,7 +165,7 @@ function freeName(profiles: ProfilesFile["profiles"], clientId: string, { secret
   return name;
 }
 
-/** False when another has made it. */
+/** Creates the lock folder. Returns false if another process holds the lock. */
 function tryLock(folder: string): boolean {
   try {
     mkdirSync(folder);
@@ -161,7 +176,10 @@ function tryLock(folder: string): boolean {
   }
 }
 
-/** A person may have edited it. What were taken for no profiles would be gone with the next login, secrets included. */
+/**
+ * Validates the file, which the user may have edited. If a malformed file were treated as empty, the next login would
+ * erase its secrets.
+ */
 function parseProfilesFile(parsed: unknown, file: string): ProfilesFile {
   const { current, profiles } = (parsed ?? {}) as { readonly current?: string; readonly profiles?: unknown };
   if (typeof profiles !== "object" || profiles === null || Array.isArray(profiles))

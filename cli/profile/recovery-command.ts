@@ -1,7 +1,9 @@
+/** Builds the `deposito login` command with which a user regains access to a client on another machine. */
+
 import { shellQuote } from "../output/shell-quote.ts";
 import type { Profile } from "./profiles.ts";
 
-/** The command that makes a client known on another machine. Who has it has the client's files. */
+/** The command contains the secret, so anyone who has it can access the client's files. */
 export function recoveryCommand({
   endpoints,
   clientId,

@@ -1,9 +1,13 @@
+/**
+ * Decides which cluster and credentials a command uses, by merging its options, the environment and the saved profiles.
+ */
+
 import type { Texts } from "../texts/texts.ts";
 import { loadCaCertificates } from "./certificate-authority.ts";
 import { parseEndpoints } from "./parse-endpoints.ts";
 import type { Profile, Profiles } from "./profiles.ts";
 
-/** The options that name a cluster and a client. */
+/** The options that select a cluster and a client. */
 export interface ProfileSelection {
   readonly profile?: string;
   readonly endpoint?: string;
@@ -11,9 +15,9 @@ export interface ProfileSelection {
 }
 
 /**
- * The cluster and the credentials to use, each taken from the first that has it: the command line, a profile named there
- * included; the environment; the profile in use.
- * @throws {CommandError} `usage` for a profile that does not exist, and for what is no address
+ * Each setting comes from the first source that has it: the command line (including a profile named there), the
+ * environment, then the profile in use.
+ * @throws {CommandError} `usage` if the profile does not exist or an address is invalid
  */
 export function resolveProfile(
   options: ProfileSelection,
@@ -21,7 +25,8 @@ export function resolveProfile(
   profiles: Profiles,
   texts: Texts,
 ): Profile {
-  const fromEnvironment = (name: string): string | undefined => environment[name]?.trim() || undefined; // a header field has no blanks at its ends, nor a line break of Windows
+  // Trimmed, because a header value cannot have surrounding spaces or a Windows line break.
+  const fromEnvironment = (name: string): string | undefined => environment[name]?.trim() || undefined;
   const ca = loadCaCertificates(options.ca, environment, texts);
   const explicitEndpoints = options.endpoint === undefined ? undefined : parseEndpoints(options.endpoint);
   if (options.profile !== undefined) {
@@ -33,7 +38,7 @@ export function resolveProfile(
   const endpoints = fromEnvironment("DEPOSITO_ENDPOINTS");
   const clientId = fromEnvironment("DEPOSITO_CLIENT_ID") ?? profile.clientId;
   const secret = fromEnvironment("DEPOSITO_CLIENT_SECRET");
-  // The profile's secret is that of its own client.
+  // Use the profile's secret only for the profile's own client.
   const saved = secret === undefined && clientId === profile.clientId ? profile : undefined;
   return {
     endpoints: explicitEndpoints ?? (endpoints === undefined ? profile.endpoints : parseEndpoints(endpoints)),

@@ -1,7 +1,12 @@
+/** Finds a working secret for a client among the saved profiles, so that the user need not type it again. */
+
 import { type ConnectionOptions, DepositoClient, DepositoProblem } from "../../client/index.ts";
 import type { Session } from "../session.ts";
 
-/** The secret of a client that a profile has; undefined where the cluster refuses it, as after a new one was made on another machine. */
+/**
+ * Returns the first saved secret that the cluster accepts. Undefined if there is none, for example after a rotation on
+ * another machine.
+ */
 export async function findSavedSecret(
   { profiles, signal }: Pick<Session, "profiles" | "signal">,
   connection: ConnectionOptions,

@@ -1,21 +1,26 @@
+/**
+ * Remembers across CLI commands which nodes did not respond, so that only one command waits for a dead machine to time
+ * out.
+ */
+
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-/** So long a node that did not answer is asked last. */
+/** How long an unresponsive node is tried last. */
 const ttlMs = 10 * 60_000;
 
-/** Remembers across commands which nodes did not answer: a machine that is gone is waited for once, and not by each command. */
+/** The recently unresponsive endpoints, stored in a file next to the profiles. */
 export class UnreachableNodes {
   readonly #file: string;
   readonly #now: () => number;
 
-  /** `folder` is where the profiles are. */
+  /** `folder` is the folder of the profiles file. */
   constructor(folder: string, now: () => number = Date.now) {
     this.#file = join(folder, "silent-nodes.json");
     this.#now = now;
   }
 
-  /** The same nodes, those that did not answer lately last. */
+  /** Reorders endpoints so that the recently unresponsive ones come last. */
   reachableFirst(endpoints: readonly string[]): readonly string[] {
     const unreachable = this.#read();
     return [
@@ -33,11 +38,11 @@ export class UnreachableNodes {
       mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 });
       writeFileSync(this.#file, JSON.stringify({ ...this.#read(), [endpoint]: this.#now() }));
     } catch {
-      // Nothing depends on it but time.
+      // The file is only an optimization.
     }
   }
 
-  /** When each of them was silent last, as far as that still counts. */
+  /** Returns the time of each endpoint's last failure, without expired entries. */
   #read(): Readonly<Record<string, number>> {
     try {
       const times = JSON.parse(readFileSync(this.#file, "utf8")) as Readonly<Record<string, number>>;

@@ -1,9 +1,11 @@
+/** Turns the failed precondition of a command run with `--new` into a clear "already exists" error. */
+
 import { DepositoProblem } from "../../client/index.ts";
 import { isPreconditionFailure } from "./resolve-name.ts";
 
 /**
- * Rewords a node's refusal of a request that `--new` made conditional, because the node knows only the header.
- * The slug, the status and the request id stay, for scripts. Any other error is returned as it is.
+ * The node knows only the header, so its message cannot mention `--new`. The slug, status and request id are kept for
+ * scripts. Any other error is returned unchanged.
  */
 export function toAlreadyExistsError(error: unknown, name: string): unknown {
   if (!(error instanceof DepositoProblem) || !isPreconditionFailure(error)) return error;

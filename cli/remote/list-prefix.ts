@@ -1,21 +1,26 @@
+/** Lists and counts the remote files under a prefix, for CLI commands that act on a whole folder. */
+
 import type { FileRecordJson } from "../../client/index.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { Session } from "../session.ts";
 
-/** Files that were gone through once, so that none of them needs to be kept in memory. */
+/** The totals of one pass over a listing, so that the records need not be kept in memory. */
 export interface PrefixSummary {
   readonly files: number;
   readonly bytes: number;
-  /** The highest version among them: what changes later has a higher one, whatever the clocks of the nodes say. */
+  /** The highest version seen. Any later change has a higher version, regardless of the nodes' clocks. */
   readonly newest: number;
 }
 
-/** All files whose names begin with `prefix`, in order, a page at a time. */
+/** Yields all files whose names start with `prefix`, in name order, fetching one page at a time. */
 export function listPrefix(session: Session, prefix: string): AsyncIterable<FileRecordJson> {
   return session.client().list({ prefix, signal: session.signal });
 }
 
-/** Goes through the same. @throws {CommandError} `notFound` when there are none */
+/**
+ * Calls `visit` for each file under `prefix` and returns the totals.
+ * @throws {CommandError} `notFound` if there are no files
+ */
 export async function scanPrefix(
   session: Session,
   prefix: string,
@@ -38,7 +43,7 @@ export function emptyPrefixError({ output }: Session, prefix: string): CommandEr
   return new CommandError("notFound", texts.noFilesUnder(prefix), texts.noFilesUnderHint);
 }
 
-/** Reads no more than the first item. */
+/** Whether there is at least one item. Reads only the first. */
 export async function hasAny(items: AsyncIterable<unknown>): Promise<boolean> {
   for await (const _item of items) return true;
   return false;

@@ -1,3 +1,5 @@
+/** Describes a file's replica health for CLI output, and implements `--wait` by polling until all replicas exist. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { FileRecordJson } from "../../client/index.ts";
 import { CommandError } from "../errors/command-error.ts";
@@ -8,19 +10,22 @@ import type { Texts } from "../texts/texts.ts";
 
 const pollMs = 250;
 
-/** How many replicas of a file can be read now. */
+/** Returns the number of a file's replicas that are currently readable. */
 export function presentReplicas({ placement }: Pick<FileRecordJson, "placement">): number {
   return placement.filter(({ state }) => state === "present").length;
 }
 
 export type Remedy = NonNullable<FileRecordJson["remedy"]>;
 
-/** In one word how safe a file is, and what makes it safer. */
+/** Returns the file's health, followed by the remedy if there is one. */
 export function stateText({ state, remedy }: Pick<FileRecordJson, "state" | "remedy">, texts: Texts): string {
   return remedy === undefined ? texts.fileStates[state] : `${texts.fileStates[state]}: ${texts.remedies[remedy]}`;
 }
 
-/** Ends a command that found files that are not safe, and says what helps. Who only has to wait may ask again. */
+/**
+ * Prints a hint for each remedy and sets the exit reason: `unsafe` if the user must act, otherwise `unavailable`,
+ * because a later retry may succeed.
+ */
 export function reportRemedies(session: Session, remedies: ReadonlySet<Remedy>): void {
   const { labels, remedies: words } = session.output.texts;
   for (const remedy of remedies) session.output.note(`${labels.hint} ${words[remedy]}`);
@@ -28,13 +33,13 @@ export function reportRemedies(session: Session, remedies: ReadonlySet<Remedy>):
   else if (remedies.size > 0) session.setExitReason("unavailable");
 }
 
-/** `3 replicas`, or how many of them there are yet. */
+/** Returns `3 replicas`, or the present and wanted counts if some are missing. */
 export function replicasText(record: FileRecordJson, texts: Texts): string {
   const present = presentReplicas(record);
   return present < record.replicas ? texts.partialReplicas(present, record.replicas) : texts.replicas(record.replicas);
 }
 
-/** Shows how the replicas of a file come, and resolves when they are all there, or after `timeoutMs`; with the record as it is then. */
+/** Polls and shows progress until all replicas of a file exist or `timeoutMs` has passed. Returns the latest record. */
 export async function waitForReplicas<T extends FileRecordJson>(
   session: Session,
   record: T,
@@ -47,19 +52,19 @@ export async function waitForReplicas<T extends FileRecordJson>(
   while (presentReplicas(current) < current.replicas && performance.now() < deadlineMs) {
     transfer.phase(session.output.texts.progress.replicating(presentReplicas(current), current.replicas));
     await delay(pollMs, undefined, { signal: session.signal });
-    // A safe file has no remedy, and must not keep the former one.
+    // The record of a safe file has no `remedy` field, so clear the previous value.
     current = { ...current, remedy: undefined, ...(await client.stat(record.name, { signal: session.signal })) };
   }
   return current;
 }
 
-/** What was waited for in vain. */
+/** The error for a `--wait` that timed out. */
 export function waitTimeoutError({ output }: Session, subject: string, { waitLimit }: WaitOptions): CommandError {
   const { waitTimedOut, waitTimedOutHint } = output.texts;
   return new CommandError("unavailable", waitTimedOut(subject, waitLimit), waitTimedOutHint);
 }
 
-/** @throws {CommandError} `unavailable` where `--wait` ended before every replica was there */
+/** @throws {CommandError} `unavailable` if `--wait` timed out before all replicas existed */
 export function requireAllReplicas(session: Session, record: FileRecordJson, options: WaitOptions): void {
   if (options.wait === true && presentReplicas(record) < record.replicas)
     throw waitTimeoutError(session, record.name, options);

@@ -1,12 +1,17 @@
+/**
+ * Resolves a file name that the user typed to a name in the cluster, allowing for Unicode normalization and for folder
+ * names. Also classifies common error responses.
+ */
+
 import { DepositoProblem } from "../../client/index.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { Session } from "../session.ts";
 
 /**
- * Calls `action` with the name that was typed or, where no file has it, with one that looks the same: macOS writes `é` as two
- * characters, other systems as one. `folderHint` makes the hint for a name that is a folder's; with it the empty file that
- * marks a folder counts as a folder too.
- * @throws {CommandError} `notFound` with that hint
+ * Calls `action` with the typed name. If no such file exists, retries with the other Unicode normalization: macOS
+ * writes `é` as two code points, other systems as one. `folderHint` builds the hint for a name that is a folder; if it
+ * is given, an empty folder marker also counts as a folder.
+ * @throws {CommandError} `notFound`, with that hint, if the name is a folder
  */
 export async function withResolvedName<T>(
   session: Session,
@@ -15,7 +20,7 @@ export async function withResolvedName<T>(
   folderHint?: (folder: string) => string,
 ): Promise<T> {
   const refuse = (folder: string) => {
-    const hint = folderHint?.(folder) ?? `${folder} stands for what is in it`;
+    const hint = folderHint?.(folder) ?? `use ${folder} to select the files in it`;
     return new CommandError("notFound", `${name} is a folder`, hint);
   };
   try {
@@ -30,7 +35,7 @@ export async function withResolvedName<T>(
   }
 }
 
-/** S3 programs make a folder as an empty file, whose name ends with `/`. */
+/** S3 tools represent a folder as an empty file whose name ends with `/`. */
 async function isFolderMarker(session: Session, name: string): Promise<boolean> {
   return name.endsWith("/") && (await session.client().stat(name, { signal: session.signal })).size === 0;
 }
@@ -39,7 +44,7 @@ export function isNotFound(error: unknown): boolean {
   return error instanceof DepositoProblem && error.slug === "file-not-found";
 }
 
-/** What was asked for, or undefined where there is no such file. */
+/** Returns the result of the request, or undefined if the file does not exist. */
 export async function unlessNotFound<T>(request: Promise<T>): Promise<T | undefined> {
   return await request.catch((error: unknown) => {
     if (!isNotFound(error)) throw error;
@@ -47,17 +52,20 @@ export async function unlessNotFound<T>(request: Promise<T>): Promise<T | undefi
   });
 }
 
-/** The file is not as an entity tag or `--new` said. */
+/** Whether the condition from an entity tag or `--new` failed. */
 export function isPreconditionFailure(error: unknown): boolean {
   return error instanceof DepositoProblem && error.slug === "precondition-failed";
 }
 
-/** The credentials are right, and may not do this. */
+/** Whether the credentials are valid but lack the permission. */
 export function isForbidden(error: unknown): boolean {
   return error instanceof DepositoProblem && error.slug === "forbidden";
 }
 
-/** What a missing name may have meant: a file whose name looks the same, or a folder, with `/` at its end. */
+/**
+ * Returns what the user may have meant by a missing name: a file in another Unicode normalization, or a folder (ending
+ * with `/`).
+ */
 export async function findSimilarName(session: Session, name: string): Promise<string | undefined> {
   const client = session.client();
   const { signal } = session;

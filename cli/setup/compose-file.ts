@@ -1,14 +1,16 @@
+/** The template of the Docker Compose file that `deposito init` generates. */
+
 /**
- * The same file for every machine. The container has the machine's own network, because the nodes listen on the addresses that
- * `cluster.json` names.
+ * Every machine uses the same file. The container uses the host network, because the nodes listen on the addresses in
+ * `cluster.json`.
  */
 export function composeFile(version: string): string {
-  return `# On each machine, with its own node: DEPOSITO_NODE=n1 docker compose up -d
+  return `# Run on each machine, with the id of its node: DEPOSITO_NODE=n1 docker compose up -d
 name: deposito
 services:
   node:
     image: deposito:${version}
-    command: ["serve", "--config", "/etc/deposito/cluster.json", "--node", "\${DEPOSITO_NODE:?which node runs here, such as n1}"]
+    command: ["serve", "--config", "/etc/deposito/cluster.json", "--node", "\${DEPOSITO_NODE:?set it to the id of this node, such as n1}"]
     env_file: secrets.env
     network_mode: host
     restart: unless-stopped

@@ -1,15 +1,20 @@
+/**
+ * Generates the files that `deposito init` writes for a cluster on several machines: the configuration, the secrets,
+ * and a systemd unit or a Compose file.
+ */
+
 import { version } from "../../node/base/version.ts";
 import { type ClusterFile, keepVersionsDays, newSecrets } from "../local/cluster-file.ts";
 import { composeFile } from "./compose-file.ts";
 import type { ServiceManager } from "./service-managers.ts";
 import { systemdUnit, unitName } from "./systemd-unit.ts";
 
-/** The ports of every node: for clients, for S3 programs, and for the other nodes. */
+/** The ports of every node: for the HTTP API, for S3 and for its peers. */
 export const ports = { api: 4001, s3: 4201, peer: 4101 } as const;
 
 export interface Setup {
   readonly cluster: string;
-  /** The addresses of the machines; each runs one node, `n1` on the first. */
+  /** The addresses of the machines. Each runs one node, starting with `n1`. */
   readonly hosts: readonly string[];
   readonly serviceManager: ServiceManager;
 }
@@ -20,14 +25,14 @@ export interface GeneratedFile {
   readonly mode: number;
 }
 
-/** The files that every machine gets; only one of them has secrets. */
+/** Returns the files to copy to every machine. Only `secrets.env` contains secrets. */
 export function machineFiles({ cluster, hosts, serviceManager }: Setup): readonly GeneratedFile[] {
   const dataDir = serviceManager === "compose" ? "/data" : "/var/lib/deposito";
   const file: Pick<ClusterFile, "cluster" | "registration" | "keepVersionsDays"> & {
     readonly nodes: readonly unknown[];
   } = {
     cluster,
-    // Other machines reach these nodes, and a client has no quota until an operator sets one.
+    // Restrict registration: these nodes are reachable over the network, and a new client has no quota.
     registration: "admin",
     keepVersionsDays,
     nodes: hosts.map((host, index) => ({
@@ -51,7 +56,7 @@ export function nodeId(index: number): string {
   return `n${index + 1}`;
 }
 
-/** Each address in one line. */
+/** Formats JSON with each address on one line. */
 function jsonText(value: unknown): string {
   const text = JSON.stringify(value, null, 2);
   return `${text.replaceAll(/\{\s+("host": .+,)\s+("port": \d+)\s+\}/g, "{ $1 $2 }")}\n`;

@@ -1,3 +1,8 @@
+/**
+ * Builds the instructions that `deposito init` prints after writing its files: how to install them, start the nodes and
+ * log in.
+ */
+
 import { version } from "../../node/base/version.ts";
 import { apiUrl } from "../profile/api-url.ts";
 import type { Texts } from "../texts/texts.ts";
@@ -5,7 +10,7 @@ import { type GeneratedFile, nodeId, ports, type Setup } from "./machine-files.t
 import type { ServiceManager } from "./service-managers.ts";
 import { unitName } from "./systemd-unit.ts";
 
-/** How the nodes are started with each. */
+/** The commands that install and start a node, for each service manager. */
 const startCommands: Readonly<
   Record<ServiceManager, { readonly before: readonly string[]; readonly start: (node: string) => string }>
 > = {
@@ -28,7 +33,7 @@ const startCommands: Readonly<
   },
 };
 
-/** What is left to do once the files are written. */
+/** Returns the lines of the instructions. */
 export function nextSteps(
   { hosts, serviceManager }: Setup,
   folder: string,

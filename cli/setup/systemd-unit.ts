@@ -1,9 +1,11 @@
-/** The units of all nodes: `deposito@n1` runs the node n1. */
+/** The systemd unit that `deposito init` generates to run a node as a sandboxed service. */
+
+/** A template unit for all nodes: `deposito@n1` runs node n1. */
 export const unitName = "deposito@.service";
 
 /**
- * JavaScript needs memory that is both writable and executable, so `MemoryDenyWriteExecute` is not among the restrictions. The account exists
- * already, and not only while the node runs, because it owns the data.
+ * `MemoryDenyWriteExecute` is not set, because the JavaScript JIT needs memory that is both writable and executable.
+ * The account is permanent rather than a `DynamicUser`, because it owns the data.
  */
 export const systemdUnit = `[Unit]
 Description=deposito, node %i
@@ -16,7 +18,7 @@ EnvironmentFile=/etc/deposito/secrets.env
 ExecStart=deposito serve --config /etc/deposito/cluster.json --node %i
 Restart=always
 RestartSec=5
-# The node was removed from its cluster.
+# Exit code 9: the node was removed from its cluster.
 RestartPreventExitStatus=9
 LimitNOFILE=65536
 

@@ -1,8 +1,13 @@
+/**
+ * Finds the downloads that `deposito sync` must postpone until it has deleted local files, because a file occupies the
+ * path of a needed folder or the reverse.
+ */
+
 import type { SyncPair } from "./list-files.ts";
 
 /**
- * Of the files that are to come here, those that can only once others are removed: these lie where a folder is needed, or in a folder
- * where a file is. One that is in the way of another wanted file can never come.
+ * Returns the `incoming` files whose paths conflict with a file in `removed`. A file that also conflicts with one in
+ * `wanted` is not returned, because no removal can unblock it.
  */
 export function blockedUntilRemoval(
   incoming: readonly SyncPair[],
@@ -13,7 +18,10 @@ export function blockedUntilRemoval(
   return new Set(incoming.filter((pair) => isBlocked(pair) && !isImpossible(pair)));
 }
 
-/** Whether a file cannot lie beside all of these. */
+/**
+ * Returns a predicate: whether a file's path is a folder of one of `others`, or one of its folders is a file in
+ * `others`.
+ */
 function conflictsWith(others: readonly SyncPair[]): (pair: SyncPair) => boolean {
   const files = new Set(others.map(({ relativePath }) => relativePath));
   const folders = new Set(others.flatMap(({ relativePath }) => parentFolders(relativePath)));

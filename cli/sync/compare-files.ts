@@ -1,13 +1,18 @@
+/**
+ * Decides for `deposito sync` whether a local and a remote file are the same: by modification time, allowing for disks
+ * with coarse timestamps, or by digest.
+ */
+
 import { hashFile } from "../fs/local-files.ts";
 import type { TreeFile } from "../fs/walk-folder.ts";
 import type { SyncPair } from "./list-files.ts";
 
-/** FAT, many network shares, exFAT. */
+/** The timestamp precisions of FAT, many network shares, and exFAT. */
 const coarsePrecisionsMs = [2000, 1000, 10];
 
 /**
- * The precision of a disk's times, judged by its files: one finer time proves it finer. A probe file would measure it, but a dry run
- * and a read-only source cannot write one.
+ * Infers a disk's timestamp precision from its files: a single finer timestamp rules out a coarser precision. A probe
+ * file would measure it, but a dry run or a read-only source cannot write one.
  */
 export function detectTimePrecision(files: readonly Pick<TreeFile, "modifiedMs">[]): number {
   return (
@@ -15,7 +20,10 @@ export function detectTimePrecision(files: readonly Pick<TreeFile, "modifiedMs">
   );
 }
 
-/** Whether a local file has the time that a download would give it. `storedMs`: when the cluster's file last changed. */
+/**
+ * Whether a local file has the modification time that a download would set. `storedMs` is when the remote file last
+ * changed.
+ */
 export function isCopyOf(
   local: Pick<TreeFile, "modifiedMs" | "changedMs">,
   remote: { readonly modifiedMs: number | undefined; readonly storedMs: number },
@@ -23,12 +31,16 @@ export function isCopyOf(
 ): boolean {
   if (local.modifiedMs === undefined || remote.modifiedMs === undefined) return false;
   if (local.modifiedMs === remote.modifiedMs) return true;
-  // Files from an archive have whole seconds on any disk. Its precise ctime then shows whether the cluster's file is the later one.
+  // Files unpacked from an archive have whole-second times on any disk. A precise ctime then shows whether the remote
+  // file is newer.
   if (local.changedMs % precisionMs !== 0 && local.changedMs < remote.storedMs) return false;
   return Math.abs(local.modifiedMs - remote.modifiedMs) < precisionMs; // Linux rounds down, Windows up
 }
 
-/** Whether a local file has the time that the cluster recorded, rounded down. A later time may be that of an edit. */
+/**
+ * Whether a local file has the modification time that the cluster recorded, rounded down. A later time may mean an
+ * edit.
+ */
 export function isSourceOf(
   { modifiedMs }: Pick<TreeFile, "modifiedMs">,
   recordedMs: number | undefined,
@@ -37,7 +49,7 @@ export function isSourceOf(
   return recordedMs !== undefined && modifiedMs === Math.floor(recordedMs / precisionMs) * precisionMs;
 }
 
-/** Reads the local file, unless the sizes differ. */
+/** Compares the digests. Reads the local file only if the sizes match. */
 export async function hasSameBytes({ local, remote }: SyncPair, signal: AbortSignal): Promise<boolean> {
   if (local === undefined || local.sizeBytes !== remote?.size) return false;
   return (await hashFile(local.path, signal, local.sizeBytes)) === remote.sha256;

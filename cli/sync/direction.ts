@@ -1,30 +1,41 @@
+/**
+ * The interface between `SyncRun` and the two directions of `deposito sync`. `upload.ts` and `download.ts` implement
+ * it.
+ */
+
 import type { TransferProgress } from "../output/progress.ts";
 import type { SyncPair } from "./list-files.ts";
 
-/** What a sync did to a file. `same`: its bytes and its replica count, though its time or permissions may have been updated. */
+/**
+ * What a sync did to a file. `recounted`: only its replica count changed. `same`: its bytes and replica count are
+ * unchanged, though its time or permissions may have been updated.
+ */
 export type SyncOutcome = "copied" | "recounted" | "same";
 
 export type Removal = "removed" | "kept";
 
-/** What a file needs, judged by the two listings: nothing, an `update` that reads no bytes, or a comparison of its `bytes`. */
+/**
+ * The work that a file needs, judging by the two listings: `nothing`, a metadata `update`, or a comparison of its
+ * `bytes`.
+ */
 export type RequiredWork = "nothing" | "update" | "bytes";
 
-/** What differs between both ways of a sync. */
+/** The operations that differ between an upload and a download. */
 export interface Direction {
-  /** Whether the side that is copied has the file. */
+  /** Whether the file exists on the source side. */
   isSource(pair: SyncPair): boolean;
-  /** What the file is called where it goes. */
+  /** The file's name or path at the destination. */
   nameOf(pair: SyncPair): string;
-  /** The size of the file as it is to be. */
+  /** The file's size at the source. */
   sizeOf(pair: SyncPair): number;
-  /** `precisionMs` is the precision of the local disk's times. */
+  /** `precisionMs` is the timestamp precision of the local disk. */
   requiredWork(pair: SyncPair, precisionMs: number): RequiredWork;
-  /** Makes the other side the same; only bytes that differ are sent. */
+  /** Makes the destination match the source. Transfers the file only if its bytes differ. */
   apply(pair: SyncPair, work: RequiredWork, transfer: TransferProgress): Promise<SyncOutcome>;
-  /** What `apply` would return or refuse. Changes nothing. */
+  /** Returns or throws what `apply` would, without changing anything. */
   predict(pair: SyncPair, work: RequiredWork): Promise<SyncOutcome>;
-  /** Whether a file that the side that is copied does not have may go. */
+  /** Whether a file that is missing from the source may be deleted at the destination. */
   isRemovable(pair: SyncPair): boolean;
-  /** Removes a file that the side that is copied does not have. `kept`: it turned out to hold a file that is wanted. */
+  /** Deletes a file that is missing from the source. Returns `kept` if its path turns out to hold a wanted file. */
   remove(pair: SyncPair): Promise<Removal>;
 }

@@ -1,3 +1,5 @@
+/** The download direction of `deposito sync`: makes a local folder match the files under a prefix in the cluster. */
+
 import { rm, rmdir } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
 import { checkName } from "../../client/base/names.ts";
@@ -14,7 +16,6 @@ import type { FileSelection, RemoteFile, SyncPair } from "./list-files.ts";
 import { crossesSymlink } from "./symlinks.ts";
 import type { SyncRoots } from "./sync-roots.ts";
 
-/** From the cluster into a folder here. */
 export function downloadDirection(
   session: Session,
   { folder }: SyncRoots,
@@ -39,7 +40,7 @@ export function downloadDirection(
       const { modifiedMs, mode = local.mode } = remoteAttributes(remote);
       if (!isCopyOf(local, { modifiedMs, storedMs: Date.parse(remote.updatedAt) }, precisionMs)) return "bytes";
       writer.markWritten(local.path);
-      // Disks without permissions differ in them for ever, which is no reason to read the file.
+      // On a disk without permissions the modes always differ, which is no reason to read the file.
       return mode === local.mode ? "nothing" : "update";
     },
     apply: async (pair, work, transfer) => {
@@ -51,7 +52,7 @@ export function downloadDirection(
         await applyFsAttributes(path, { ...attributes, modifiedMs: undefined });
         return "same";
       }
-      // An empty folder is no file, and may be in the way of one.
+      // An empty folder may occupy the file's path.
       if (local === undefined) await rmdir(path).catch(() => undefined);
       const destination = { name: remote.name, path, target, attributesOf: () => attributes, listed: remote };
       const { size, sha256, isNew } = await retrieveFile(session, destination, undefined, transfer, writer);
@@ -64,11 +65,11 @@ export function downloadDirection(
       if (pair.remote !== undefined) writablePath(pair, pair.remote);
       return work === "update" || (await hasSameBytes(pair, session.signal)) ? "same" : "copied";
     },
-    // What a link to a folder leads to is also elsewhere.
+    // A file behind a link to a folder also exists under another path, so it must not be deleted.
     isRemovable: ({ relativePath }) => !crossesSymlink(folder, dirname(relativePath)),
     remove: async (pair) => {
       const path = pathOf(pair);
-      // Where a disk takes `A` for `a`, this is a file that has just been retrieved.
+      // On a case-insensitive disk, this path may be a file that was just retrieved.
       if (writer.has(path)) return "kept";
       await rm(path);
       output.result({ path, outcome: "removed" }, `${texts.outcomes.removed}  ${path}`);
@@ -78,12 +79,12 @@ export function downloadDirection(
   };
 }
 
-/** Removes the folder at `relativePath` and those above it, as far as they are empty. */
+/** Removes the folder at `relativePath` and its parents, stopping at the first that is not empty. */
 async function removeEmptyFolders(folder: string, relativePath: string): Promise<void> {
   try {
     for (let parent = relativePath; parent !== "."; parent = dirname(parent)) await rmdir(join(folder, parent));
   } catch {
-    // It holds something else, and so do those above it.
+    // The folder is not empty, so neither are its parents.
   }
 }
 
@@ -91,7 +92,10 @@ function remoteAttributes(file: RemoteFile): FsAttributes {
   return fromSourceMetadata({ ...file, sourceModifiedAt: file.sourceModifiedAt ?? file.modifiedAt ?? file.updatedAt });
 }
 
-/** @throws {CommandError} for a name that no file here can have, or that would be another one's in the next round */
+/**
+ * @throws {CommandError} if the name is not a valid local path, or the next sync would list the file under a different
+ * name
+ */
 function requireLocalName(name: string, relativePath: string): void {
   checkName(name);
   localPath(name, relativePath);

@@ -1,3 +1,5 @@
+/** Compiles the glob patterns of `deposito sync --exclude` into a predicate on relative paths. */
+
 import { existsSync } from "node:fs";
 import { basename, dirname, join, posix, resolve } from "node:path";
 import { realPathOf } from "../download/download-target.ts";
@@ -6,17 +8,17 @@ import type { IsExcluded } from "../fs/walk-folder.ts";
 import { homeFolder } from "../profile/app-folders.ts";
 import type { SyncRoots } from "./sync-roots.ts";
 
-/** The folder that is synced, as far as patterns depend on it. */
+/** What the patterns need to know about the synced folder. */
 export interface PatternRoot {
-  /** For messages. */
+  /** The folder's name, for error messages. */
   readonly name: string;
-  /** Whether `path`, the beginning of a pattern up to a `/`, stands for the folder itself. */
+  /** Whether `path`, a leading part of a pattern that ends with `/`, refers to the synced folder itself. */
   isNamedBy(path: string): boolean;
 }
 
 const maxGlobs = 1000;
 
-/** Only what a shell has by default: `!`, `#` and parentheses are text, and `*` also matches a leading dot. */
+/** Only a shell's default glob syntax: `!`, `#` and parentheses are literal. `*` also matches a leading dot. */
 const globOptions = {
   dot: true,
   nobrace: true,
@@ -28,9 +30,9 @@ const globOptions = {
 } as const;
 
 /**
- * Compiles the patterns of `--exclude`. One without `/` matches a name at any depth, any other a path from the top; `/` at the end
- * restricts it to folders. A pattern that can be read in several ways excludes what any of them matches.
- * @throws {CommandError} `usage` for a pattern that can match nothing
+ * A pattern without `/` matches a name at any depth; any other pattern matches a path from the top of the folder. A
+ * trailing `/` matches only folders. An ambiguous pattern excludes the matches of all its interpretations.
+ * @throws {CommandError} `usage` for a pattern that cannot match anything
  */
 export async function compileExcludes(patterns: readonly string[], root: PatternRoot): Promise<IsExcluded> {
   if (patterns.length === 0) return () => false;
@@ -52,7 +54,7 @@ export async function compileExcludes(patterns: readonly string[], root: Pattern
       if (expanded.add(glob).size > maxGlobs)
         throw new CommandError(
           "usage",
-          `--exclude ${typed} stands for more than ${maxGlobs} patterns`,
+          `--exclude ${typed} expands to more than ${maxGlobs} patterns`,
           "use * or [0-9]",
         );
     for (const glob of expanded) for (const variant of withContents(glob)) globs.add(variant);
@@ -61,7 +63,10 @@ export async function compileExcludes(patterns: readonly string[], root: Pattern
   return (relativePath) => matchers.some((matcher) => matcher.match(relativePath));
 }
 
-/** The pattern as paths from the top of the folder: as it is written, and without the folder's own path if it begins with that. */
+/**
+ * Returns the pattern's interpretations relative to the folder: as written, and without the folder's own path if it
+ * starts with that.
+ */
 function pathsIn(root: PatternRoot, pattern: string): readonly string[] {
   const isAnywhere = !pattern.replace(/\/$/, "").includes("/");
   const paths = [pattern];
@@ -73,41 +78,41 @@ function pathsIn(root: PatternRoot, pattern: string): readonly string[] {
     .map((path) => (isAnywhere ? `**/${path}` : path));
 }
 
-/** As in rsync, `**` crosses folders also inside a name (`build/**.o`), where minimatch takes it for `*`. */
+/** As in rsync, `**` crosses folders even inside a name (`build/**.o`), where minimatch would treat it as `*`. */
 function* expandGlobstar(glob: string): Generator<string> {
   const inName = /(?<=[^/*])\*{2,}|\*{2,}(?=[^/*])|\*{3,}/;
   if (!inName.test(glob)) return yield glob;
   for (const part of ["*", "*/**/*"]) yield* expandGlobstar(glob.replace(inName, part));
 }
 
-/** A folder is excluded with all that is in it. */
+/** Extends a glob so that excluding a folder also excludes its contents. */
 function withContents(glob: string): readonly string[] {
   if (!glob.endsWith("/")) return [glob, `${glob}/**`];
-  // A last `**` may stand for no folder at all, which would match files too.
+  // A final `**` can match zero folders, and would then match files too.
   return [`${glob.replace(/(?<=^|\/)\*\*\/$/, "**/*/")}**`];
 }
 
 function matchesNothingError(pattern: string, { name }: PatternRoot): CommandError {
   const hint = "name something inside the folder, such as cache/, ./notes or '*.tmp'";
-  return new CommandError("usage", `--exclude ${pattern} can match nothing in ${name}`, hint);
+  return new CommandError("usage", `--exclude ${pattern} cannot match anything in ${name}`, hint);
 }
 
 /**
- * Recognizes the synced folder at the beginning of a pattern: by its prefix in the cluster, or by any path that leads to it here.
- * What the folder holds plays no part, so that a pattern means the same in every run and in both directions.
+ * Recognizes the synced folder at the start of a pattern, by its prefix in the cluster or by any local path to it. The
+ * folder's contents are ignored, so that a pattern means the same in every run and in both directions.
  */
 export function patternRoot({ folder, prefix }: SyncRoots): PatternRoot {
   return {
     name: folder,
     isNamedBy: (path) => {
-      // A shell leaves `~` alone in quotes and after `--exclude=`.
+      // A shell does not expand `~` in quotes or after `--exclude=`.
       const local = path.startsWith("~/") ? join(homeFolder(), path.slice(2)) : path;
       return path === prefix || path === `/${prefix}` || canonical(local) === canonical(folder);
     },
   };
 }
 
-/** The path with its links resolved as far as it exists: a target may still have to be created. */
+/** Resolves the symbolic links in the part of the path that exists. A download target may not exist yet. */
 function canonical(path: string): string {
   const real = existsSync(path) ? realPathOf(path) : undefined;
   if (real !== undefined) return real;

@@ -1,3 +1,7 @@
+/**
+ * Lists both sides of a `deposito sync`: the files in the local folder, and the files under the prefix in the cluster.
+ */
+
 import { stat } from "node:fs/promises";
 import type { FileRecordJson } from "../../client/index.ts";
 import type { ReportedLinks } from "../download/download-target.ts";
@@ -9,9 +13,12 @@ import type { Session } from "../session.ts";
 import type { Pair } from "./pairs.ts";
 import type { SyncRoots } from "./sync-roots.ts";
 
-/** A file of the cluster; where its replicas are does not matter, and would take most of the memory. */
+/**
+ * The record of a remote file without its placement, which a sync does not need and which would take most of the
+ * memory.
+ */
 export interface RemoteFile extends Omit<FileRecordJson, "placement"> {
-  /** Its name behind the prefix. */
+  /** The name without the prefix. */
   readonly relativePath: string;
 }
 
@@ -25,8 +32,8 @@ export interface FileSelection {
 }
 
 /**
- * What lies in the folder here; what cannot be read is reported. A folder that is written to need not be there yet.
- * @throws {CommandError} `usage`: it is a file
+ * Lists the local folder and reports unreadable entries. A download target need not exist yet.
+ * @throws {CommandError} `usage` if the path is a file
  */
 export async function listLocalFiles(
   session: Session,
@@ -37,7 +44,7 @@ export async function listLocalFiles(
   const exists = isUpload || (await stat(folder).catch(() => undefined)) !== undefined;
   if (!exists) return [];
   if (!(await requireStat(folder)).isDirectory())
-    throw new CommandError("usage", `${folder} is a file`, "deposito put and deposito get are for single files");
+    throw new CommandError("usage", `${folder} is a file`, "use deposito put or deposito get for single files");
   const search = { ...searchOptionsFor(session, selection), ...selection, signal: session.signal };
   return await Array.fromAsync(
     walkFolder(folder, {
@@ -48,7 +55,7 @@ export async function listLocalFiles(
   );
 }
 
-/** What begins with the prefix in the cluster, but for the empty files with which S3 programs mark folders. */
+/** Lists the files under the prefix, except excluded files and the empty folder markers of S3 tools. */
 export async function listRemoteFiles(
   session: Session,
   { prefix }: SyncRoots,

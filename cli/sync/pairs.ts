@@ -1,4 +1,6 @@
-/** What is under one name here and in the cluster; one of both may be missing. */
+/** Matches local files with remote files by relative path, for `deposito sync`. */
+
+/** The local and the remote file with one relative path. Either may be missing. */
 export interface Pair<Local, Remote> {
   readonly relativePath: string;
   readonly local: Local | undefined;
@@ -6,13 +8,13 @@ export interface Pair<Local, Remote> {
 }
 
 interface HasRelativePath {
-  /** The path below the folder, with `/` as separator. */
+  /** The path relative to the folder, with `/` as separator. */
   readonly relativePath: string;
 }
 
 /**
- * Brings together what has the same name on both sides. Where one side has a name that only looks the same, as `é` from macOS and from
- * Linux, and no other file for it, that is the same file.
+ * Pairs files with equal paths first. The remaining files are paired if their paths differ only in Unicode
+ * normalization, such as `é` from macOS and from Linux.
  */
 export function pairFiles<Local extends HasRelativePath, Remote extends HasRelativePath>(
   locals: readonly Local[],

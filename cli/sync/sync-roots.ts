@@ -1,23 +1,25 @@
+/** Parses the two arguments of `deposito sync` into a local folder, a prefix in the cluster and a direction. */
+
 import { isAbsolute } from "node:path";
 import { CommandError } from "../errors/command-error.ts";
 
-/** The two ends of a sync: a folder here, and what begins with a prefix in the cluster. */
+/** The two sides of a sync: a local folder and a prefix in the cluster. */
 export interface SyncRoots {
   readonly folder: string;
-  /** Empty: all files. */
+  /** An empty prefix selects all files. */
   readonly prefix: string;
-  /** From here into the cluster. */
+  /** True if the local folder is the source. */
   readonly isUpload: boolean;
 }
 
-/** @throws {CommandError} `usage` unless one of both is here */
+/** @throws {CommandError} `usage` unless exactly one argument is a local path */
 export function parseSyncRoots(from: string, to: string): SyncRoots {
   const isUpload = isLocalPath(from);
   if (isUpload === isLocalPath(to))
     throw new CommandError(
       "usage",
-      `of ${from} and ${to} one must be a folder here, written with ./ or / before it, and the other one in the cluster`,
-      "deposito sync ./photos photos/ brings a folder into the cluster, deposito sync photos/ ./photos back",
+      `exactly one of ${from} and ${to} must be a local folder, starting with ./ or /; the other names a folder in the cluster`,
+      "deposito sync ./photos photos/ uploads a folder; deposito sync photos/ ./photos downloads it",
     );
   const [folder, name] = isUpload ? [from, to] : [to, from];
   return { folder, prefix: name === "" || name.endsWith("/") ? name : `${name}/`, isUpload };

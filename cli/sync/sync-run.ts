@@ -1,3 +1,8 @@
+/**
+ * Executes the transfers and deletions of one `deposito sync`, or predicts them in a dry run, and counts the outcomes
+ * for the summary.
+ */
+
 import type { ReportedLinks } from "../download/download-target.ts";
 import type { Session } from "../session.ts";
 import { AdaptiveConcurrency, concurrencyFor } from "../transfer/adaptive-concurrency.ts";
@@ -11,7 +16,7 @@ interface RunOptions {
   readonly links: ReportedLinks;
 }
 
-/** Carries out the steps of one sync, or predicts them. Each file is counted once, by its outcome: no count is derived from others. */
+/** One run of a sync. Each file is counted once, under its outcome; no count is derived from the others. */
 export class SyncRun {
   readonly #session: Session;
   readonly #direction: Direction;
@@ -24,7 +29,7 @@ export class SyncRun {
     this.#options = options;
   }
 
-  /** Counts files that need nothing. */
+  /** Counts files that are already up to date. */
   skip(count: number): void {
     this.#counts.same += count;
   }
@@ -42,12 +47,15 @@ export class SyncRun {
       await this.#count(pair, () => (dryRun ? this.#predict(pair, work) : direction.apply(pair, work, transfer)));
       transfer.end();
     };
-    // One at a time, a dry run lists the same files in the same order.
+    // A dry run is sequential, so that its output has a stable order.
     await inParallel(pairs, parallel ?? (dryRun ? 1 : concurrencyFor(pairs.length, totalBytes)), syncFile, bytesOf);
     output.closeProgress();
   }
 
-  /** After any failure nothing is removed. A dry run lists the files all the same: the failure may be gone by the real run. */
+  /**
+   * Deletes nothing after a failure. A dry run lists the files anyway, because the failure may not recur in the real
+   * run.
+   */
   async remove(pairs: readonly SyncPair[]): Promise<void> {
     if (pairs.length === 0) return;
     const { output, exitCode } = this.#session;

@@ -1,3 +1,5 @@
+/** The upload direction of `deposito sync`: makes the files under a prefix in the cluster match a local folder. */
+
 import { fromSourceMetadata } from "../fs/fs-attributes.ts";
 import { sizeText } from "../output/format.ts";
 import { replicasText } from "../remote/replica-status.ts";
@@ -11,7 +13,6 @@ import type { FileSelection, RemoteFile } from "./list-files.ts";
 import { crossesSymlink } from "./symlinks.ts";
 import type { SyncRoots } from "./sync-roots.ts";
 
-/** From a folder here into the cluster. */
 export function uploadDirection(
   session: Session,
   { folder, prefix }: SyncRoots,
@@ -30,7 +31,8 @@ export function uploadDirection(
         isSourceOf(local, fromSourceMetadata(remote).modifiedMs, precisionMs) &&
         remote.sourceMode === (local.mode ?? remote.sourceMode);
       if (!isSame) return "bytes";
-      // Also where the count is the same: a record does not show whether it was chosen, and rules change one that was not.
+      // Update even if the replica count is equal: the record does not show whether the count is explicit, and folder
+      // rules can change a default count.
       return replicas === undefined ? "nothing" : "update";
     },
     apply: async ({ relativePath, local, remote }, work, transfer) => {
@@ -40,7 +42,7 @@ export function uploadDirection(
       const entry = {
         file: { path, name: remote?.name ?? prefix + relativePath, sizeBytes },
         record,
-        fetchedAtMs: Number.NEGATIVE_INFINITY, // the list may be old by now
+        fetchedAtMs: Number.NEGATIVE_INFINITY, // the listing may be stale by now
       };
       const updated = work === "update" && record ? await depositByDigest(session, record, { replicas }) : undefined;
       const deposited = updated ?? (await depositFile(session, entry, { replicas }, transfer));
@@ -52,12 +54,12 @@ export function uploadDirection(
     },
     predict: async (pair, work) =>
       outcomeOf(pair.remote, work === "update" || (await hasSameBytes(pair, session.signal)), replicas),
-    // What a link stands for here is left out, and not missing.
+    // A file behind a skipped link was not listed, but it is not missing.
     isRemovable: ({ relativePath }) => !skipLinks || !crossesSymlink(folder, relativePath),
     remove: async ({ remote }) => {
       if (remote === undefined) return "kept";
       const { name, etag } = remote;
-      // What another program has deposited since stays.
+      // `ifMatch` protects a version that another program deposited after the listing.
       await session
         .batch()
         .remove(name, { ifMatch: etag })

@@ -1,9 +1,14 @@
+/**
+ * Chooses how many files the CLI transfers concurrently: a fixed high number for small files, which are batched, and
+ * otherwise a limit that adapts to the measured throughput.
+ */
+
 import { smallBytes } from "../../client/batch/upload-archive.ts";
 
-/** Changes that travel together (`Session.together`) cost less the more there are: so many are a page of a list, and a full request. */
+/** Batched changes (`Session.batch()`) get cheaper with batch size. This many fill one listing page and one request. */
 export const batchConcurrency = 1000;
 
-/** For files that go to the cluster or come from it. */
+/** Returns the concurrency for uploading or downloading a set of files. */
 export function concurrencyFor(files: number, totalBytes: number | undefined): number | AdaptiveConcurrency {
   const areSmall = totalBytes !== undefined && totalBytes <= files * smallBytes;
   return areSmall ? batchConcurrency : new AdaptiveConcurrency();
@@ -11,10 +16,10 @@ export function concurrencyFor(files: number, totalBytes: number | undefined): n
 
 const minConcurrency = 4;
 const maxConcurrency = 64;
-/** A change counts from here on. */
+/** The smallest ratio between two throughputs that counts as a change. */
 const significantRatio = 1.1;
 
-/** How many things are done at once, by what comes of it: twice as many as long as that brings noticeably more, and back where it brings less. */
+/** A concurrency limit that doubles while the throughput rises significantly, and halves when it falls. */
 export class AdaptiveConcurrency {
   readonly #now: () => number;
   #limit = minConcurrency;
@@ -31,7 +36,7 @@ export class AdaptiveConcurrency {
     return this.#limit;
   }
 
-  /** One more is done. After several of each that run beside each other it shows how well they go. */
+  /** Records a completed task. Adjusts the limit after every four completions per slot. */
   recordCompletion(): void {
     this.#completed += 1;
     if (this.#completed < 4 * this.#limit) return;

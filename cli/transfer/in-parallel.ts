@@ -1,13 +1,18 @@
+/**
+ * Runs a task for each of many files, with bounded concurrency and bounded memory. Used by the CLI commands that
+ * transfer or change many files.
+ */
+
 import { chunkBytes } from "../fs/local-files.ts";
 import type { AdaptiveConcurrency } from "./adaptive-concurrency.ts";
 
-/** What may be in memory of all that are under way; enough for the next requests of small files to be full. */
+/** The memory budget of all tasks in flight. It is large enough to fill the next batches of small files. */
 const maxBufferedBytes = 64 * chunkBytes;
 
 /**
- * Calls `action` for each item, so many of them at a time, or as many as go well; of files, whose size is `bytesOf`, no more than may be in
- * memory. After a failure none is begun any more; the first is thrown when all that were under way have ended, so that Ctrl-C reaches
- * them, and leaves nothing half-written.
+ * Calls `action` for each item, at most `limit` at a time. `bytesOf` gives an item's size for the memory budget. After
+ * a failure no new task starts. The first error is thrown only when all tasks in flight have finished, so that they can
+ * handle Ctrl-C and leave nothing half-written.
  */
 export async function inParallel<T>(
   items: Iterable<T> | AsyncIterable<T>,
@@ -26,7 +31,7 @@ export async function inParallel<T>(
   const isFull = () =>
     inFlight >= (typeof limit === "number" ? limit : limit.limit) || bufferedBytes >= maxBufferedBytes;
   const start = async (item: T) => {
-    const bytes = Math.min(chunkBytes, bytesOf(item)); // larger ones pass in pieces
+    const bytes = Math.min(chunkBytes, bytesOf(item)); // larger files are streamed in chunks
     bufferedBytes += bytes;
     try {
       await action(item);
@@ -40,7 +45,7 @@ export async function inParallel<T>(
   };
   try {
     for await (const item of items) {
-      if (failures.length > 0) break; // while the item was awaited
+      if (failures.length > 0) break; // a task may have failed while the item was awaited
       inFlight += 1;
       void start(item);
       while (isFull()) await nextSettled();

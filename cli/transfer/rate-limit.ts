@@ -1,3 +1,7 @@
+/**
+ * Implements `--limit-rate`: throttles all uploads and downloads of a command to a combined number of bytes per second.
+ */
+
 import { setTimeout as delay } from "node:timers/promises";
 import { InvalidArgumentError } from "commander";
 import { openSource } from "../../client/base/source.ts";
@@ -5,11 +9,15 @@ import type { Source } from "../../client/index.ts";
 import { parseSize } from "../output/format.ts";
 
 export interface RateOptions {
-  /** Bytes a second. */
+  /** Bytes per second. */
   readonly limitRate?: number;
 }
 
-export const limitRate = ["--limit-rate <size>", "at most so many bytes a second, such as 2MiB", parseRate] as const;
+export const limitRate = [
+  "--limit-rate <size>",
+  "maximum transfer rate in bytes per second, such as 2MiB",
+  parseRate,
+] as const;
 
 function parseRate(text: string): number {
   const bytes = parseSize(text) ?? 0;
@@ -17,15 +25,15 @@ function parseRate(text: string): number {
   throw new InvalidArgumentError("Write it as 500KiB or 2MiB.");
 }
 
-/** So many pieces a second, or fewer that are as large as they come. */
+/** Chunks are split so that at least this many pass each second, which keeps the rate smooth. */
 const chunksPerSecond = 10;
 
-/** Lets no more than so many bytes a second through, of all transfers of a command together. */
+/** A throttle that all transfers of a command share. */
 export class RateLimit {
   readonly #bytesPerSecond: number;
   readonly #now: () => number;
   readonly #pause: (ms: number, signal: AbortSignal) => Promise<unknown>;
-  /** When the next bytes may pass. */
+  /** The earliest time at which the next chunk may pass. */
   #nextSlotMs = 0;
 
   constructor(
@@ -53,7 +61,7 @@ export class RateLimit {
       }
   }
 
-  /** The same source, opened as often, whose bytes come no faster. */
+  /** Returns a throttled version of `source`, which is repeatable if the original is. */
   source(source: Source, signal: AbortSignal): Source {
     if (!this.isSet) return source;
     const opened = openSource(source, undefined);

@@ -1,3 +1,8 @@
+/**
+ * Uploads one local file or stream, for `deposito put` and `sync`. Skips bytes that the cluster already has, resumes an
+ * interrupted upload, and optionally waits for all replicas.
+ */
+
 import { statSync } from "node:fs";
 import type { DepositAnswerJson } from "../../client/index.ts";
 import { CommandError } from "../errors/command-error.ts";
@@ -12,7 +17,8 @@ import { type DepositSettings, depositIfUnchanged, findMatchingDeposit } from ".
 import type { FileWithRecord } from "./remote-records.ts";
 
 /**
- * Deposits one file of this machine, with its time and permissions; one that the cluster has already, byte for byte, is not sent again.
+ * Deposits a local file with its modification time and permissions. If the cluster has identical bytes under that name,
+ * they are not sent again.
  */
 export async function depositFile(
   session: Session,
@@ -22,7 +28,7 @@ export async function depositFile(
 ): Promise<DepositAnswerJson> {
   const { path, name, sizeBytes: listedBytes = 0 } = entry.file;
   if (listedBytes > chunkBytes) transfer.phase(session.output.texts.progress.reading);
-  // As they are now: the file may have been changed since it was found.
+  // Read the attributes again, because the file may have changed since it was listed.
   const existing =
     entry.record &&
     (await depositIfUnchanged(session, entry, {
@@ -48,7 +54,7 @@ export async function depositFile(
   }
 }
 
-/** Deposits bytes from wherever they come. */
+/** Deposits the bytes of any source, such as a file or a stream. */
 export async function depositSource(
   session: Session,
   {
@@ -65,12 +71,12 @@ export async function depositSource(
   transfer: TransferProgress,
 ): Promise<DepositAnswerJson> {
   const { texts } = session.output;
-  // The cluster takes such names for S3's sake, but no file on this machine could have one.
+  // The cluster accepts such names for S3 compatibility, but no local file could have one.
   if (/\/(\/|$)/.test(name))
     throw new CommandError(
       "failed",
-      `${name} cannot be a file's name: it ends with /, or has two in a row`,
-      "--prefix photos/ deposits files under their own names in a folder",
+      `${name} is not a valid file name: it ends with / or contains //`,
+      "use --prefix photos/ to deposit files into a folder under their own names",
     );
   const { pausedUploads } = session;
   const result = await session.batch().put(name, session.rate.source(source, session.signal), {

@@ -1,3 +1,7 @@
+/**
+ * Avoids uploading a file whose bytes the cluster already has: deposits it by digest, which sends only the metadata.
+ */
+
 import { createReadStream } from "node:fs";
 import { type FileMetadata, hasMetadata, pickMetadata } from "../../client/base/file-metadata.ts";
 import { isUnknownRoute } from "../../client/batch/results.ts";
@@ -8,28 +12,28 @@ import { isPreconditionFailure, unlessNotFound } from "../remote/resolve-name.ts
 import type { Session } from "../session.ts";
 import { compareBytes, type FileWithRecord } from "./remote-records.ts";
 
-/** How files shall be deposited. */
+/** The metadata, conditions and wait time of a deposit. */
 export interface DepositSettings extends FileMetadata {
   readonly ifMatch?: string | undefined;
   readonly ifNoneMatch?: string | undefined;
-  /** So long for replicas that are missing, once there are as many as make it safe; not at all if left out. */
+  /** How long to wait for the remaining replicas after the deposit is acknowledged. Default: do not wait. */
   readonly waitMs?: number | undefined;
 }
 
-/** Deposits a file without sending it, where the cluster has its bytes; undefined where they must be sent. */
+/** Deposits a file by digest if the cluster has its bytes. Returns undefined if the bytes must be uploaded. */
 export async function depositIfUnchanged(
   session: Session,
   entry: FileWithRecord,
   { ifMatch, ifNoneMatch, ...settings }: DepositSettings,
 ): Promise<DepositAnswerJson | undefined> {
-  if (ifMatch !== undefined || ifNoneMatch !== undefined) return undefined; // for the cluster to decide
+  if (ifMatch !== undefined || ifNoneMatch !== undefined) return undefined; // only the cluster can evaluate a condition
   if (isUnreadable(entry.record)) return undefined;
   const { signal } = session;
   const { file } = entry;
   const { record, isSame, bytes } = await compareBytes(session, entry);
   if (record === undefined || !isSame || isUnreadable(record)) return undefined;
   const contentType = settings.contentType ?? (await detectContentType(file, record, bytes, signal));
-  // The type is sent only to change it: another program may have chosen one since the record was read.
+  // Send the content type only to change it, because another program may have set one since the record was read.
   const isTypeKept = settings.contentType === undefined && contentType === record.contentType;
   return await depositByDigest(session, record, {
     ...pickMetadata(settings),
@@ -38,8 +42,8 @@ export async function depositIfUnchanged(
 }
 
 /**
- * Deposits the bytes of `record` by their digest; undefined where they must be sent. The cluster has to see the deposit even if
- * nothing differs: it renews the file's age, and turns a default replica count into a chosen one.
+ * Deposits the bytes of `record` by their digest. Returns undefined if the bytes must be uploaded. The request is
+ * needed even if nothing differs: it resets the file's age, and makes a default replica count explicit.
  */
 export async function depositByDigest(
   session: Session,
@@ -52,7 +56,8 @@ export async function depositByDigest(
     const result = await session.batch().putByDigest({ ...metadata, name, sha256, size });
     return result !== undefined && isUnchanged ? { ...result, outcome: "unchanged" } : result;
   } catch (error) {
-    // No condition was sent, so this one is that of an add-only key. Nodes without the route have no rules, and so no ages.
+    // No condition was sent, so a failed precondition means an add-only key. Nodes without this route have no folder
+    // rules, so the file's age does not matter.
     const isAddOnly = isPreconditionFailure(error);
     if (!isAddOnly && !isUnknownRoute(error)) throw error;
     if (!isUnchanged) return undefined;
@@ -69,8 +74,8 @@ function warnNotRenewed(session: Session): void {
 }
 
 /**
- * What stands there after a condition has failed, if it is what was wished: a command that is repeated has nothing left to do
- * (RFC 9110 §13.1.1).
+ * After a failed precondition, returns the existing record if it already matches the requested deposit. This makes a
+ * repeated command idempotent (RFC 9110 §13.1.1).
  */
 export async function findMatchingDeposit(
   session: Session,
@@ -79,25 +84,25 @@ export async function findMatchingDeposit(
 ): Promise<DepositAnswerJson | undefined> {
   const current = await unlessNotFound(session.client().stat(file.name, { signal: session.signal }));
   const { record, isSame } = await compareBytes(session, { file, record: current, fetchedAtMs: performance.now() });
-  // Empty files are deposited as locks: there another program has won.
+  // Empty files are used as locks, so a matching empty file means that another program holds the lock.
   if (record === undefined || !isSame || isUnreadable(record) || record.size === 0) return undefined;
   return hasMetadata(record, withoutSourceMetadata(settings)) ? { ...record, outcome: "unchanged" } : undefined;
 }
 
-/** Without what is said of the file here, which may be touched or copied, and has the same bytes. */
+/** Drops the source time and permissions, which `touch` or a copy changes without changing the bytes. */
 function withoutSourceMetadata(metadata: FileMetadata): FileMetadata {
   return { ...metadata, sourceModifiedAt: undefined, sourceMode: undefined };
 }
 
-/** The record outlives its last replica: only the bytes bring the file back. */
+/** Whether no replica of the file is readable. The record still exists, but only a new upload restores the bytes. */
 export function isUnreadable(record: Pick<FileRecordJson, "state"> | undefined): boolean {
   return record?.state === "lost" || record?.state === "unreachable";
 }
 
-/** Loaded once, when a file needs it: its list of types is long. */
+/** Loaded on first use, because the list of media types is large. */
 let mediaTypes: Promise<typeof MediaTypes> | undefined;
 
-/** The content type of the record; where that is the unknown one, what the name and the bytes say. */
+/** Returns the record's content type. If that is the generic default, detects the type from the name and the bytes. */
 async function detectContentType(
   { path, name }: LocalFile,
   { contentType }: FileRecordJson,

@@ -1,33 +1,37 @@
+/** Saves the state of interrupted uploads on the local disk, so that a later command can resume them. */
+
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, renameSync, rmSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { PausedUpload } from "../../client/index.ts";
 import { writePrivateFile } from "../profile/private-file.ts";
 
-/** As long as nodes keep an upload that pauses, unless they are configured otherwise. */
+/** Matches the default time for which nodes keep a paused upload. */
 const retentionMs = 24 * 60 * 60_000;
 
 interface SavedUpload extends PausedUpload {
-  /** Of the file whose bytes it has. */
+  /** The `StableFile.identity` of the file being uploaded. */
   readonly identity?: string | undefined;
 }
 
-/** Remembers across commands what was interrupted in the middle of being deposited: each in a file of its own, since one Ctrl-C may end many commands. */
+/** One client's paused uploads. Each has its own state file, because one Ctrl-C may interrupt many commands at once. */
 export class PausedUploads {
   readonly #folder: string;
   readonly #clientId: string;
-  /** The files that were there at the first look, and what was kept since: of thousands that are deposited hardly one was ever interrupted. */
+  /**
+   * The cached names of the state files. It saves a file system call for each upload, since few were ever interrupted.
+   */
   #fileNames: Set<string> | undefined;
 
-  /** `folder` is where the profiles are. */
+  /** `folder` is the folder of the profiles file. */
   constructor(folder: string, clientId: string) {
     this.#folder = join(folder, "paused-uploads");
     this.#clientId = clientId;
   }
 
   /**
-   * The upload under a name, for one command: it is forgotten here. One that ended without a word is gone on with only from the file of the
-   * same `identity`.
+   * Removes and returns the paused upload for `name`, so that only one command resumes it. An upload that was killed
+   * before it could pause is returned only if the file's `identity` is unchanged.
    */
   take(name: string, identity?: string): PausedUpload | undefined {
     this.#fileNames ??= new Set(entriesOf(this.#folder));
@@ -36,7 +40,7 @@ export class PausedUploads {
     if (!this.#fileNames.delete(basename(file))) return undefined;
     const taken = `${file}.taken-${process.pid}`;
     try {
-      renameSync(file, taken); // of several commands one gets it
+      renameSync(file, taken); // only one of several concurrent commands succeeds
       const { identity: savedIdentity, ...upload } = JSON.parse(readFileSync(taken, "utf8")) as SavedUpload;
       return upload.begun !== undefined || (savedIdentity !== undefined && savedIdentity === identity)
         ? upload
@@ -56,7 +60,7 @@ export class PausedUploads {
       for (const path of readdirSync(this.#folder).map((entry) => join(this.#folder, entry)))
         if (Date.now() - statSync(path).mtimeMs > retentionMs) rmSync(path, { force: true });
     } catch {
-      // Nothing depends on it but time.
+      // The saved state is only an optimization.
     }
   }
 
@@ -69,6 +73,6 @@ function entriesOf(folder: string): readonly string[] {
   try {
     return readdirSync(folder);
   } catch {
-    return []; // nothing was ever interrupted, or it cannot be read
+    return []; // no upload was ever interrupted, or the folder is unreadable
   }
 }

@@ -1,3 +1,8 @@
+/**
+ * Fetches the cluster's records for a list of local files and compares their digests, so that `deposito put`, `check`
+ * and `sync` can tell which files differ.
+ */
+
 import { hash } from "node:crypto";
 import { statSync } from "node:fs";
 import type { FileRecordJson } from "../../client/index.ts";
@@ -5,7 +10,7 @@ import { hashFile, type LocalFile, readIfSmall } from "../fs/local-files.ts";
 import { unlessNotFound } from "../remote/resolve-name.ts";
 import type { Session } from "../session.ts";
 
-/** A file here, and what the cluster has under its name. */
+/** A local file, and the cluster's record for its name. */
 export interface FileWithRecord {
   readonly file: LocalFile;
   readonly record: FileRecordJson | undefined;
@@ -14,12 +19,12 @@ export interface FileWithRecord {
 }
 
 const maxRecords = 1000;
-/** How long a record is taken as current. */
+/** How long a fetched record counts as current. */
 const recordTtlMs = 10_000;
 
 /**
- * The files in the order of their names, each with its record. The records come from listings, which saves a request
- * for each file; a file that a listing does not reach is requested by itself.
+ * Yields the files in name order, each with its record. The records come from listing pages, which avoids one request
+ * for each file. The first file beyond a page starts the next request.
  */
 export async function* withRecords(session: Session, files: readonly LocalFile[]): AsyncGenerator<FileWithRecord> {
   const { signal } = session;
@@ -33,7 +38,7 @@ export async function* withRecords(session: Session, files: readonly LocalFile[]
     const name = sorted[index]?.file.name ?? "";
     const limit = Math.min(maxRecords, 2 * (sorted.length - index));
     const [first, others] = await Promise.all([
-      // Of all that begin with a name, the name itself comes first.
+      // An exact match sorts first among the names with that prefix.
       client.page({ prefix: name, limit: 1, signal }),
       last === name ? undefined : client.page({ prefix: commonPrefix(name, last), after: name, limit, signal }),
     ]);
@@ -50,9 +55,9 @@ export async function* withRecords(session: Session, files: readonly LocalFile[]
 }
 
 /**
- * The record of a file's name, and whether the cluster has the same bytes. If the record is not current any more, it is
- * requested again, because the file may have been removed meanwhile, or have lost its replicas. With `verify` the nodes
- * read their replicas again. `bytes`: of a small file that is the same.
+ * Returns the file's record and whether the cluster has the same bytes. A stale record is fetched again, because the
+ * file may have been deleted or lost its replicas. With `verify`, the nodes re-read their replicas. `bytes` holds the
+ * contents of a small file that matches.
  */
 export async function compareBytes(
   session: Session,
@@ -61,7 +66,7 @@ export async function compareBytes(
 ): Promise<Pick<FileWithRecord, "record"> & { readonly isSame: boolean; readonly bytes?: Uint8Array | undefined }> {
   if (record === undefined) return { record, isSame: false };
   const { signal } = session;
-  // A stream has no size before its end, and special files report 0.
+  // The size of a stream is unknown until its end, and special files report 0.
   const sizeBytes = file.sizeBytes === undefined ? 0 : statSync(file.path).size;
   if (sizeBytes !== 0 && sizeBytes !== record.size) return { record, isSame: false };
   const bytes = await readIfSmall(file.path, sizeBytes, signal);
@@ -78,5 +83,5 @@ function commonPrefix(one: string, other: string): string {
   let length = 0;
   while (length < one.length && one[length] === other[length]) length += 1;
   const common = one.slice(0, length);
-  return common.isWellFormed() ? common : common.slice(0, -1); // half a character is no prefix
+  return common.isWellFormed() ? common : common.slice(0, -1); // do not split a surrogate pair
 }

@@ -1,4 +1,4 @@
-# Three nodes on three machines. First make secrets.env beside this file:
+# Deploys a deposito cluster of three nodes on three machines. First create secrets.env next to this file:
 #   (umask 077; printf 'DEPOSITO_SECRET=%s\nDEPOSITO_ADMIN_TOKEN=%s\n' "$(openssl rand -hex 32)" "$(openssl rand -hex 32)" > secrets.env)
 #   kubectl apply -k .
 # Registering a client needs DEPOSITO_ADMIN_TOKEN from that file.

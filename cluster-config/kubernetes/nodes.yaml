@@ -1,3 +1,4 @@
+# Runs the three deposito nodes as a StatefulSet, each on its own machine and with its own volume.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -20,7 +21,7 @@ spec:
               labelSelector:
                 matchLabels: { app: deposito }
       automountServiceAccountToken: false
-      # They would add variables that begin with DEPOSITO_.
+      # Service links would add environment variables that start with DEPOSITO_.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 30
       securityContext:
@@ -72,7 +73,7 @@ spec:
         resources:
           requests: { storage: 100Gi }
 ---
-# Machines are emptied one at a time: two nodes of three are a majority.
+# Drain one machine at a time, because a majority needs two of the three nodes.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,4 +1,5 @@
-# Names for each node. They must exist before a node is ready, because the nodes find each other by them.
+# A headless service that gives each deposito node a DNS name. The names must resolve before the nodes are ready,
+# because the nodes use them to find each other.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +13,7 @@ spec:
     - { name: peer, port: 4101 }
     - { name: s3, port: 4201 }
 ---
-# For clients: any node that is ready.
+# The service for clients. It routes to any ready node.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,8 +1,8 @@
-# promtool test rules alerts.test.yaml
+# Tests for the alert rules. Run them with: promtool test rules alerts.test.yaml
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:
-  - name: a group in order raises no alert
+  - name: a healthy cluster raises no alert
     interval: 1m
     input_series:
       - { series: 'deposito_raft_is_leader{job="depot", instance="n1"}', values: "1x200" }
@@ -27,7 +27,7 @@ tests:
       - { eval_time: 3h, alertname: DepositoSlowSyncs, exp_alerts: [] }
       - { eval_time: 3h, alertname: DepositoAuditLinesLost, exp_alerts: [] }
       - { eval_time: 3h, alertname: DepositoCertificateEnds, exp_alerts: [] }
-  - name: a small disk is full long before a twentieth is left of it
+  - name: a small disk stops accepting data long before its free space falls to 5 %
     interval: 1m
     input_series:
       - { series: 'deposito_node_takes_bytes{job="depot", instance="n1", node="n2"}', values: "1 0x60" }
@@ -42,9 +42,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: depot, node: n2 }
             exp_annotations:
-              summary: Node n2 takes no more bytes.
-              description: Its disk has less room than limits.minFreeBytes. Make room, or add a node.
-  - name: no node leads, and then none can be asked
+              summary: Node n2 accepts no new data.
+              description: Its disk has less free space than limits.minFreeBytes. Free some space, or add a node.
+  - name: the cluster has no leader, and then no node can be scraped
     interval: 1m
     input_series:
       - { series: 'deposito_raft_is_leader{job="depot", instance="n1"}', values: "1 1 0x10 stale" }
@@ -56,14 +56,14 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: depot }
             exp_annotations: &leaderless
-              summary: No node leads, so no file can be deposited or retrieved.
-              description: "`deposito status` with the admin token names the voters that are down: start them."
+              summary: The cluster has no leader, so no file can be deposited or retrieved.
+              description: "Run `deposito status` with the admin token to see which voters are down, and start them."
       - eval_time: 30m
         alertname: DepositoNoMajority
         exp_alerts:
           - exp_labels: { severity: critical, job: depot }
             exp_annotations: *leaderless
-  - name: clusters that are all down, or were never up, alert beside one that runs; other jobs do not
+  - name: clusters that are all down, or were never up, alert even while another cluster runs; other jobs do not
     interval: 1m
     input_series:
       - { series: 'deposito_raft_is_leader{job="live", instance="a"}', values: "1x60" }
@@ -84,7 +84,7 @@ tests:
       - eval_time: 5m
         alertname: DepositoNoMajority
         exp_alerts: [{ exp_labels: { severity: critical }, exp_annotations: *leaderless }]
-  - name: steps of the rounding on disks that fill slowly are no trend
+  - name: rounding steps on slowly filling disks do not count as a trend
     interval: 5m
     input_series:
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="data"}', values: "110x700 100x200" }
@@ -94,7 +94,7 @@ tests:
     alert_rule_test:
       - { eval_time: 7h, alertname: DepositoDiskFullInAWeek, exp_alerts: [] }
       - { eval_time: 70h, alertname: DepositoDiskFullInAWeek, exp_alerts: [] }
-  - name: a certificate of 160 hours alerts in its last 40
+  - name: a certificate valid for 160 hours alerts in its last 40 hours
     interval: 1m
     input_series:
       - { series: 'deposito_tls_certificate_ends_seconds{job="depot", instance="n1"}', values: "151200x300" }
@@ -106,8 +106,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: depot, instance: n1 }
             exp_annotations:
-              summary: The certificate of n1 ends in 1d 14h 0m 0s.
-              description: Put a renewed one in its place; the node reads it again by itself.
+              summary: The certificate of n1 expires in 1d 14h 0m 0s.
+              description: Replace the file with a renewed certificate; the node reloads it automatically.
   - name: a node is away, and files have one replica left
     interval: 1m
     input_series:
@@ -122,16 +122,16 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: depot, node: n3 }
             exp_annotations:
-              summary: Node n3 is out of reach.
-              description: Start it, or replace it if it is dead for good.
+              summary: Node n3 is unreachable.
+              description: Start the node, or replace it if it has failed permanently.
       - eval_time: 20m
         alertname: DepositoFilesAtRisk
         exp_alerts:
           - exp_labels: { severity: critical, job: depot, state: at-risk }
             exp_annotations:
               summary: 7 files are at-risk.
-              description: "`deposito status --files` lists them, with what would help."
-  - name: a repair is over after two hours, and another one never ends
+              description: "`deposito status --files` lists the files and a remedy for each."
+  - name: one repair finishes after two hours, and another never finishes
     interval: 5m
     input_series:
       - { series: 'deposito_cluster_files{job="depot", instance="n1", state="short"}', values: "3x24 0 2x100" }
@@ -142,8 +142,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: depot }
             exp_annotations:
-              summary: 2 files have had fewer replicas than they want for hours.
-              description: "`deposito status --files` lists them: a node may lack room, or there are too few."
+              summary: 2 files have been under-replicated for hours.
+              description: "`deposito status --files` lists the files. A node may be out of space, or the cluster may have too few nodes."
   - name: the file system that all folders of a node share raises one alert, and so does the fullest of several
     interval: 1m
     input_series:
@@ -163,13 +163,13 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: depot, instance: n1 }
             exp_annotations:
-              summary: The disk of n1 is full within a week.
-              description: &room Make room, or add a node.
+              summary: The disk of n1 will be full within a week.
+              description: &space Free some space, or add a node.
           - exp_labels: { severity: warning, job: depot, instance: n2 }
             exp_annotations:
-              summary: The disk of n2 is full within a week.
-              description: *room
-  - name: a disk fills by a tenth each day, syncs take a fifth of a second, a certificate has a week, and the audit log has no room
+              summary: The disk of n2 will be full within a week.
+              description: *space
+  - name: a disk fills by 10 % a day, syncs take 200 ms, a certificate expires in a week, and the audit log cannot be written
     interval: 1m
     input_series:
       - { series: 'deposito_disk_free_bytes{job="depot", instance="n1", folder="data"}', values: "600-0.07x1100" }
@@ -184,26 +184,26 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: depot, instance: n1 }
             exp_annotations:
-              summary: The disk of n1 is full within a week.
-              description: Make room, or add a node.
+              summary: The disk of n1 will be full within a week.
+              description: Free some space, or add a node.
       - eval_time: 3h
         alertname: DepositoSlowSyncs
         exp_alerts:
           - exp_labels: { severity: warning, job: depot, instance: n1 }
             exp_annotations:
               summary: n1 takes 200ms for a synced write.
-              description: Every change waits for a majority of such writes. Look for other work on this disk, or replace it.
+              description: Every change waits for a synced write on a majority of voters. Check for other load on this disk, or replace it.
       - eval_time: 3h
         alertname: DepositoAuditLinesLost
         exp_alerts:
           - exp_labels: { severity: warning, job: depot, instance: n1, result: lost }
             exp_annotations:
               summary: n1 cannot write its audit log.
-              description: The node's log says why. What happened meanwhile is missing there.
+              description: The node's log gives the cause. Events from this period are missing from the audit log.
       - eval_time: 3h
         alertname: DepositoCertificateEnds
         exp_alerts:
           - exp_labels: { severity: warning, job: depot, instance: n1 }
             exp_annotations:
-              summary: The certificate of n1 ends in 7d 23h 26m 40s.
-              description: Put a renewed one in its place; the node reads it again by itself.
+              summary: The certificate of n1 expires in 7d 23h 26m 40s.
+              description: Replace the file with a renewed certificate; the node reloads it automatically.

@@ -1,9 +1,9 @@
-# Rules for Prometheus. Each group of nodes is one job of its scrape_configs.
+# Prometheus alert rules for deposito. Each cluster is one job in scrape_configs.
 groups:
   - name: deposito
     rules:
       - alert: DepositoNoMajority
-        # A cluster whose nodes are all down has no metrics. Its job is known by its name, or by the metrics of the last week.
+        # A cluster whose nodes are all down has no metrics. Recognize its job by name, or by its metrics from the last week.
         expr: >
           (
             group by (job) (up{job=~"deposito.*"} or last_over_time(deposito_raft_is_leader[7d]))
@@ -13,38 +13,38 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No node leads, so no file can be deposited or retrieved.
-          description: "`deposito status` with the admin token names the voters that are down: start them."
+          summary: The cluster has no leader, so no file can be deposited or retrieved.
+          description: "Run `deposito status` with the admin token to see which voters are down, and start them."
       - alert: DepositoNodeAway
         expr: max by (job, node) (deposito_node_condition{condition=~"down|away|lost"}) == 1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Node {{ $labels.node }} is out of reach."
-          description: Start it, or replace it if it is dead for good.
+          summary: "Node {{ $labels.node }} is unreachable."
+          description: Start the node, or replace it if it has failed permanently.
       - alert: DepositoFilesAtRisk
         expr: max by (job, state) (deposito_cluster_files{state=~"at-risk|unreadable"}) > 0
         for: 10m
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} files are {{ $labels.state }}."
-          description: "`deposito status --files` lists them, with what would help."
+          description: "`deposito status --files` lists the files and a remedy for each."
       - alert: DepositoFilesShort
         expr: max by (job) (deposito_cluster_files{state="short"}) > 0
         for: 6h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} files have had fewer replicas than they want for hours."
-          description: "`deposito status --files` lists them: a node may lack room, or there are too few."
+          summary: "{{ $value }} files have been under-replicated for hours."
+          description: "`deposito status --files` lists the files. A node may be out of space, or the cluster may have too few nodes."
       - alert: DepositoNodeFull
         expr: min by (job, node) (deposito_node_takes_bytes) == 0
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "Node {{ $labels.node }} takes no more bytes."
-          description: Its disk has less room than limits.minFreeBytes. Make room, or add a node.
+          summary: "Node {{ $labels.node }} accepts no new data."
+          description: Its disk has less free space than limits.minFreeBytes. Free some space, or add a node.
       - alert: DepositoDiskFullInAWeek
-        # Without the admin token, bytes are rounded to two digits. One step of that is less than a tenth, and is no trend.
+        # Without the admin token, byte counts are rounded to two digits. A drop below 10 % may be one rounding step.
         expr: >
           min by (job, instance) (
             predict_linear(deposito_disk_free_bytes[3d], 7 * 86400) / deposito_disk_total_bytes
@@ -54,8 +54,8 @@ groups:
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} is full within a week."
-          description: Make room, or add a node.
+          summary: "The disk of {{ $labels.instance }} will be full within a week."
+          description: Free some space, or add a node.
       - alert: DepositoSlowSyncs
         expr: >
           rate(deposito_log_sync_seconds_sum[5m]) / rate(deposito_log_sync_seconds_count[5m]) > 0.1
@@ -63,20 +63,20 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} for a synced write."
-          description: Every change waits for a majority of such writes. Look for other work on this disk, or replace it.
+          description: Every change waits for a synced write on a majority of voters. Check for other load on this disk, or replace it.
       - alert: DepositoAuditLinesLost
         expr: increase(deposito_audit_lines_total{result="lost"}[15m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot write its audit log."
-          description: The node's log says why. What happened meanwhile is missing there.
+          description: The node's log gives the cause. Events from this period are missing from the audit log.
       - alert: DepositoCertificateEnds
-        # In the last quarter of its lifetime, and at most 14 days before it expires.
+        # Fires in the last quarter of the certificate's lifetime, and at most 14 days before it expires.
         expr: >
           deposito_tls_certificate_ends_seconds - time() < 14 * 86400
           unless deposito_tls_certificate_ends_seconds - time() > deposito_tls_certificate_lifetime_seconds / 4
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
-          description: Put a renewed one in its place; the node reads it again by itself.
+          summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
+          description: Replace the file with a renewed certificate; the node reloads it automatically.
