@@ -75,7 +75,7 @@ test("Where a majority is damaged", async (t) => {
     async () => {
       const back = cluster.members.filter(({ id }) => id !== "n3");
       await loseEntries(cluster, ["n1", "n2"], () => client.deposit("n1", "b", randomBytes(1000), { replicas: 3 }));
-      await allSay(cluster, /no node can be elected: n1, n2 lost entries.*When a majority is damaged/, back);
+      await allSay(cluster, /no node can be elected: n1, n2 lost log entries.*Disaster recovery/, back);
       assert.match((await cluster.status())?.trouble ?? "", /no node can be elected: n1, n2/);
       cluster.node("n3").start();
       await cluster.waitReady();
@@ -91,9 +91,9 @@ test("Where a majority is damaged", async (t) => {
 
   await t.test("and no node has a catalog, none serves anything, and every one says so and what to do", async () => {
     await strike(cluster, ["n1", "n2", "n3"], "catalog");
-    await allSay(cluster, /no node of the group has a usable catalog.*When a majority is damaged/);
+    await allSay(cluster, /no node of the cluster has a usable catalog.*Disaster recovery/);
     const reply = await client.record("n2", "a");
     assert.equal(reply.slug, "no-quorum");
-    assert.match(reply.bytes.toString(), /no node of the group has a usable catalog/);
+    assert.match(reply.bytes.toString(), /no node of the cluster has a usable catalog/);
   });
 });

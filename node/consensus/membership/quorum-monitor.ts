@@ -95,4 +95,4 @@ export class QuorumMonitor {
 
 /** Shared by all messages about a damaged majority, so that they point to the same section of the manual. */
 export const disasterRecoveryHint =
-  'Restore the cluster from a backup, or from the data directory of the most up-to-date node: see "When a majority is damaged" in docs/operations.md';
+  'Restore the cluster from a backup, or from the data directory of the most up-to-date node: see "Disaster recovery" in docs/operations.md';
