@@ -5,13 +5,13 @@
 
 import { dirname } from "node:path";
 import {
+  type BatchingClient,
   type ConnectionOptions,
   DepositoClient,
   DepositoProblem,
   NodesUnreachable,
   OperatorClient,
   type Retry,
-  type Together,
 } from "../client/index.ts";
 import { CommandError } from "./errors/command-error.ts";
 import { type ExitReason, exitCodes } from "./errors/exit-codes.ts";
@@ -54,7 +54,7 @@ export class Session {
   #hasUnreachableNode = false;
   #profile: Profile | undefined;
   #client: DepositoClient | undefined;
-  #batch: Together | undefined;
+  #batch: BatchingClient | undefined;
   #operator: OperatorClient | undefined;
   #pausedUploads: PausedUploads | undefined;
   #exitReason: ExitReason = "done";
@@ -101,8 +101,8 @@ export class Session {
   }
 
   /** The client, with concurrent operations sent in batches. @throws {CommandError} as `client()` does */
-  batch(): Together {
-    this.#batch ??= this.client().together({ signal: this.signal });
+  batch(): BatchingClient {
+    this.#batch ??= this.client().batch({ signal: this.signal });
     return this.#batch;
   }
 
@@ -216,10 +216,10 @@ export class Session {
     const { endpoints } = this.#resolveProfile();
     if (endpoints.length === 0) throw this.notLoggedIn();
     const { retryTimeout } = this.#options;
-    const limitMs = retryTimeout === undefined ? undefined : 1000 * retryTimeout;
+    const timeoutMs = retryTimeout === undefined ? undefined : 1000 * retryTimeout;
     return {
       endpoints: this.#unreachableNodes.reachableFirst(endpoints),
-      retry: { limitMs, onRetry: (retry) => this.#reportRetry(retry) },
+      retry: { timeoutMs, onRetry: (retry) => this.#reportRetry(retry) },
     };
   }
 

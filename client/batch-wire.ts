@@ -23,7 +23,7 @@ export const refusedFile = z
 export type RefusedFile = z.infer<typeof refusedFile>;
 
 /** The query of `POST /v1/archive`. */
-export const archiveInQuery = z.strictObject({
+export const depositArchiveQuery = z.strictObject({
   prefix: z
     .string()
     .default("")
@@ -44,12 +44,9 @@ export const archiveEnd = z
   .meta({ id: "ArchiveEnd" });
 export type ArchiveEnd = z.infer<typeof archiveEnd>;
 
-const ifMatch = z
-  .string()
-  .optional()
-  .meta({
-    description: 'Apply the change only if the file has this entity tag: the `etag` of its record, or `"v<version>"`',
-  });
+const ifMatch = z.string().optional().meta({
+  description: 'Apply the change only if the file has this entity tag: the `etag` of its record, or `"v<version>"`',
+});
 
 const changedFile = {
   name,
@@ -103,7 +100,7 @@ export type ChangesResponse = z.infer<typeof changesResponse>;
 const format = z.enum(["tar", "zip"]).default("tar");
 
 /** The query of `GET /v1/archive`. */
-export const archiveOutQuery = z.strictObject({
+export const retrieveArchiveQuery = z.strictObject({
   prefix: z
     .string()
     .default("")
@@ -125,12 +122,9 @@ export const maxSelectedFiles = 10_000;
 export const selectionRequest = z
   .strictObject({
     names: z.array(name).min(1).max(maxSelectedFiles),
-    folder: z
-      .string()
-      .default("")
-      .meta({
-        description: "A common prefix of the names, which is stripped from the names in the archive",
-        example: "photos/2026/",
-      }),
+    folder: z.string().default("").meta({
+      description: "A common prefix of the names, which is stripped from the names in the archive",
+      example: "photos/2026/",
+    }),
   })
   .meta({ id: "SelectionRequest" });

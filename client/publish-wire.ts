@@ -3,11 +3,9 @@
 import { z } from "zod";
 
 const folder = z.string().meta({ description: "The folder, ending in `/`", example: "photos/" });
-const name = z
-  .string()
-  .meta({
-    description: "The public name, unique across all clients: 3 to 63 lower-case letters, digits, dots and hyphens",
-  });
+const name = z.string().meta({
+  description: "The public name, unique across all clients: 3 to 63 lower-case letters, digits, dots and hyphens",
+});
 const page = (example: string) => z.string().min(1).max(1088).meta({ example });
 const indexPage = page("index.html").meta({ description: "The file that is served when a folder is requested" });
 const errorPage = page("404.html").meta({
@@ -19,12 +17,10 @@ export const publicFolder = z
     folder,
     name,
     url: z.url().nullable().meta({ description: "The folder's public URL; null if the S3 API is not enabled" }),
-    files: z
-      .enum(["all", "some", "none"])
-      .meta({
-        description:
-          "Which files anyone can read. `some`: those that the S3 bucket policy or their own ACL makes public; `none`: neither makes any file public",
-      }),
+    files: z.enum(["all", "some", "none"]).meta({
+      description:
+        "Which files anyone can read. `some`: those that the S3 bucket policy or their own ACL makes public; `none`: neither makes any file public",
+    }),
     list: z.boolean().meta({ description: "Whether anyone can list the file names" }),
     indexPage: indexPage.nullable(),
     errorPage: errorPage.nullable(),

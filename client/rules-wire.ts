@@ -16,11 +16,9 @@ const folder = z.string().meta({
 
 const rules = {
   replicas: replicas.meta({ description: "The replica count of files that have no explicit count" }),
-  later: z
-    .strictObject({ afterDays: days, replicas })
-    .meta({
-      description: "The replica count that files without an explicit count get after `afterDays` days without a change",
-    }),
+  later: z.strictObject({ afterDays: days, replicas }).meta({
+    description: "The replica count that files without an explicit count get after `afterDays` days without a change",
+  }),
   deleteAfterDays: days.meta({ description: "Delete files after this many days without a change; 0 means never" }),
   keepVersionsDays: days.meta({
     description: "How many days a replaced or deleted file can still be restored; 0 keeps no versions",

@@ -3,7 +3,7 @@
 import { z } from "zod";
 
 const count = z.int().nonnegative();
-const sums = {
+const counts = {
   short: count.meta({
     description:
       "Files that would have fewer replicas on running nodes than their replica count. Includes `atRisk`, `unreachable` and `lost`",
@@ -27,17 +27,13 @@ export const whatIfQuery = z.strictObject({
 export const whatIf = z
   .object({
     nodes: z.array(z.string()),
-    majority: z
-      .boolean()
-      .meta({
-        description: "Whether a majority of voters would remain. Without one, no file can be deposited or retrieved",
-      }),
-    files: z.object(sums),
-    folders: z
-      .array(z.object({ prefix: z.string(), ...sums }))
-      .meta({
-        description: "The same counts for each of the client's affected top-level folders; empty for operators",
-      }),
+    majority: z.boolean().meta({
+      description: "Whether a majority of voters would remain. Without one, no file can be deposited or retrieved",
+    }),
+    files: z.object(counts),
+    folders: z.array(z.object({ prefix: z.string(), ...counts })).meta({
+      description: "The same counts for each of the client's affected top-level folders; empty for operators",
+    }),
     names: z
       .array(z.string())
       .meta({ description: "The first 100 of the client's files that would be unreadable; empty for operators" }),

@@ -167,7 +167,7 @@ export const lockedUntil = time.nullable().meta({
     "Until this time, nobody can destroy this version. If the file is replaced or deleted, it is kept as a noncurrent version. Null: locked until the client removes the S3 legal hold. Omitted if the version was never locked",
 });
 
-const recordMembers = {
+const recordFields = {
   name: z.string().meta({ example: "photos/cat.jpg" }),
   size: nonNegativeInt.meta({ description: "The size in bytes" }),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
@@ -190,14 +190,14 @@ const recordMembers = {
 };
 
 /** A file's record: its metadata, health and replica placement. */
-export const fileRecord = z.object(recordMembers).meta({ id: "Record" });
+export const fileRecord = z.object(recordFields).meta({ id: "Record" });
 export type FileRecordJson = z.infer<typeof fileRecord>;
 
 /** What a deposit did. */
 export const depositOutcome = z.enum(["created", "replaced", "replicas-changed", "unchanged"]);
 
 /** The response to `PUT /v1/files/{name}`. */
-export const depositResponse = z.object({ ...recordMembers, outcome: depositOutcome }).meta({ id: "DepositAnswer" });
+export const depositResponse = z.object({ ...recordFields, outcome: depositOutcome }).meta({ id: "DepositAnswer" });
 export type DepositAnswerJson = z.infer<typeof depositResponse>;
 
 const partialMetadata = z.strictObject(fileMetadata).partial();
@@ -393,7 +393,7 @@ export const recordPage = z
   .meta({ id: "RecordPage" });
 export type RecordPage = z.infer<typeof recordPage>;
 
-const usageMembers = {
+const usageFields = {
   files: nonNegativeInt,
   bytes: nonNegativeInt,
   replicaBytes: nonNegativeInt.meta({ description: "The sum of size × replica count over all files" }),
@@ -401,7 +401,7 @@ const usageMembers = {
 
 const folderUsage = z.object({
   prefix: z.string().meta({ example: "photos/" }),
-  ...usageMembers,
+  ...usageFields,
   modifiedAt: time.meta({ description: "When the bytes or the media type of any file in the folder last changed" }),
 });
 export type FolderUsage = z.infer<typeof folderUsage>;
@@ -409,7 +409,7 @@ export type FolderUsage = z.infer<typeof folderUsage>;
 /** The response to `GET /v1/usage`. */
 export const usagePage = z
   .object({
-    ...usageMembers,
+    ...usageFields,
     folders: z.array(folderUsage).meta({
       description:
         "The totals for each of the `prefixes` that a listing would return. A large folder may continue on the next page; add up its entries",
@@ -434,7 +434,7 @@ export const unsafeFilesQuery = heldFilesQuery.extend({
 
 const unsafeFile = z.object({
   client: clientId,
-  name: recordMembers.name
+  name: recordFields.name
     .optional()
     .meta({ description: "Omitted for operators, because file names are private to each client" }),
   blob: z.string().meta({ description: "The blob id, which identifies the file's bytes in the nodes' logs" }),
@@ -442,11 +442,11 @@ const unsafeFile = z.object({
     type: "boolean",
     description: "True for a part of an S3 multipart upload that was neither completed nor aborted",
   }),
-  size: recordMembers.size,
-  replicas: recordMembers.replicas,
+  size: recordFields.size,
+  replicas: recordFields.replicas,
   state: fileState,
   remedy: remedy.optional(),
-  placement: recordMembers.placement,
+  placement: recordFields.placement,
 });
 export type UnsafeFileJson = z.infer<typeof unsafeFile>;
 

@@ -134,8 +134,8 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
     replicated: undefined,
     members: undefined,
     services: undefined,
-    firstCatalog: undefined,
-    successor: undefined,
+    initialCatalogPull: undefined,
+    catalogReplacement: undefined,
     isCompared: true,
     scrub: undefined,
     requestStats: undefined,
@@ -147,7 +147,7 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
   registerCertificateMetrics(metrics, carryOver.certificate);
   const clientTraffic = new ClientTraffic(options.environment.clock);
   const onCatalogFetched = (successor: CatalogReplacement): void => {
-    late.successor = successor;
+    late.catalogReplacement = successor;
     exited.resolve();
   };
   const context: NodeContext = {
@@ -201,7 +201,7 @@ async function openStartupServer(context: NodeContext): Promise<CloseServer> {
   carryOver.closeStartupServer = undefined;
   const close = await serveUnavailable(
     context,
-    () => late.firstCatalog?.reasons ?? [late.waitReason ?? "the node is starting"],
+    () => late.initialCatalogPull?.reasons ?? [late.waitReason ?? "the node is starting"],
   );
   resources.defer(() => close(0));
   return close;
@@ -265,7 +265,7 @@ async function openPeerPort(context: NodeContext, directory: MemberDirectory): P
     },
     services: () => late.services,
     unavailableError: () =>
-      late.firstCatalog === undefined
+      late.initialCatalogPull === undefined
         ? new DepositoError("no-quorum", "this node is still starting")
         : new DepositoError("no-catalog", "this node has no usable catalog itself"),
     clock,
@@ -357,11 +357,11 @@ async function openApis(
     keepFormerMs: config.keepVersionsDays * 86_400_000,
     limits: config.limits,
     repair: config.repair,
-    keeping: gcSettings,
+    gc: gcSettings,
     blobCacheBytes,
     metrics,
     snapshotCatalog: () => replicated.catalog.snapshot(),
-    scrubRecord: disk.scrubFile,
+    scanProgress: disk.scrubFile,
     uploadFiles: disk.uploadFiles,
     sealedSecrets: config.nodes.some(({ s3 }) => s3 !== undefined)
       ? new SealedSecrets({ ...config, random })
@@ -377,7 +377,7 @@ async function openApis(
   late.services = {
     holder: service.peerHolder,
     buffers: clientTraffic.buffers,
-    prove: (blobs, signal) => service.prove(blobs, signal),
+    verify: (blobs, signal) => service.prove(blobs, signal),
     uploads: service.localUploads,
     snapshots,
     streams,
@@ -387,8 +387,8 @@ async function openApis(
   resources.defer(async () => {
     await Promise.all([holder.close(), service.close()]);
   });
-  const tally = new RequestLatencies(clock);
-  late.requestStats = tally;
+  const latencies = new RequestLatencies(clock);
+  late.requestStats = latencies;
   const traffic = new TrafficHistory({ replication: replicated, gossip, clock });
   resources.defer(traffic.start());
   const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
@@ -396,7 +396,7 @@ async function openApis(
   const apiOptions = {
     service,
     audit,
-    tally,
+    latencies,
     traffic,
     cursors: new SealedCursors({
       ...config,
@@ -430,7 +430,7 @@ async function openApis(
       closers.map((close) => close(late.isCatalogDamaged || late.isDirectoryForeign ? 0 : drainRequestsMs)),
     );
     // The port is released immediately, so new clients get a response while the requests in flight finish.
-    if ((late.isCatalogDamaged || late.successor !== undefined) && !context.stop.aborted)
+    if ((late.isCatalogDamaged || late.catalogReplacement !== undefined) && !context.stop.aborted)
       context.carryOver.closeStartupServer = await serveUnavailable(context, () => [
         "the node is restarting to replace its catalog",
       ]);

@@ -7,7 +7,7 @@ const width = 120;
 
 /** Every document of the project, relative to its root. */
 export function documents(root: string): readonly string[] {
-  return globSync(["*.md", "docs/**/*.md", "test/**/*.md"], { cwd: root });
+  return globSync(["*.md", "docs/**/*.md", "node/**/*.md", "test/**/*.md"], { cwd: root });
 }
 
 /** Rewraps the paragraphs and list items of a Markdown document to `width`. */

@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { findChromium } from "../test/console/support/chromium.ts";
 import { buildConsole } from "./build-console.ts";
 import { readOptions } from "./options.ts";
-import { useTemporaryHome } from "./own-home.ts";
+import { useTemporaryHome } from "./temporary-home.ts";
 
 const usage = `npm run test:console [-- --pictures]
 

@@ -10,7 +10,7 @@ import { run } from "node:test";
 import { spec, type TestEvent } from "node:test/reporters";
 import { fileURLToPath } from "node:url";
 import { exitWithUsage, integerOption, readOptions } from "./options.ts";
-import { useTemporaryHome } from "./own-home.ts";
+import { useTemporaryHome } from "./temporary-home.ts";
 
 const usage = `npm test [-- [--all | --rest] [--name PATTERN] [--parallel N] FILE|FOLDER|GLOB …]
 

@@ -9,7 +9,7 @@ export type Credentials = Pick<ClientOptions, "clientId" | "secret">;
 
 const defaultTimeoutMs = 5000;
 /** No retries, because the caller polls. */
-const noRetry = { limitMs: 0 };
+const noRetry = { timeoutMs: 0 };
 
 export function basicAuth({ clientId, secret }: Credentials): string {
   return basicField(clientId, secret);
@@ -30,11 +30,11 @@ export async function readiness(api: string): Promise<{ readonly ready: boolean;
 export async function clusterStatus(
   api: string,
   { DEPOSITO_ADMIN_TOKEN: adminToken }: Secrets,
-  limitMs = defaultTimeoutMs,
+  timeoutMs = defaultTimeoutMs,
 ): Promise<ClusterStatusJson | undefined> {
   try {
     const operator = new OperatorClient({ endpoints: [api], adminToken, retry: noRetry });
-    return await operator.cluster({ signal: AbortSignal.timeout(limitMs) });
+    return await operator.cluster({ signal: AbortSignal.timeout(timeoutMs) });
   } catch {
     return undefined; // refused, broken or too slow
   }

@@ -155,7 +155,7 @@ export class RunningCluster {
    */
   async #isRegistered(api: string, credentials: Credentials): Promise<boolean> {
     try {
-      await new DepositoClient({ endpoints: [api], ...credentials, retry: { limitMs: startTimeoutMs } }).account();
+      await new DepositoClient({ endpoints: [api], ...credentials, retry: { timeoutMs: startTimeoutMs } }).account();
       return true;
     } catch (error) {
       if (error instanceof DepositoProblem && error.slug === "unauthenticated") return false;

@@ -17,7 +17,7 @@ interface KnownClient {
 
 const probeTimeoutMs = 2000;
 /** A short retry policy for an address that the user just typed, which is probably wrong if it does not respond. */
-export const shortRetry = { limitMs: 2000 };
+export const shortRetry = { timeoutMs: 2000 };
 
 /** Where a cluster can be reached. */
 export interface KnownNodes {
@@ -41,11 +41,11 @@ export async function discoverNodes(
   const { endpoints, members } = known;
   const { nodes } = await client.cluster({ signal });
   const advertised = advertisedUrls(nodes, endpoints);
-  const isCertain = (endpoint: string) =>
+  const needsNoProbe = (endpoint: string) =>
     endpoints.includes(endpoint) && (!members.includes(endpoint) || advertised.includes(endpoint));
   const all = [...new Set([...endpoints, ...advertised])];
   const reachable = await Promise.all(
-    all.map(async (endpoint) => isCertain(endpoint) || (await isReachable(known, endpoint, signal))),
+    all.map(async (endpoint) => needsNoProbe(endpoint) || (await isReachable(known, endpoint, signal))),
   );
   const kept = all.filter((_, index) => reachable[index]);
   return { endpoints: kept, members: kept.filter((endpoint) => advertised.includes(endpoint)) };
@@ -130,7 +130,7 @@ function withProbeTimeout(signal: AbortSignal): AbortSignal {
 }
 
 async function isReachable(known: KnownClient, endpoint: string, signal: AbortSignal): Promise<boolean> {
-  const client = new DepositoClient({ ...known, endpoints: [endpoint], retry: { limitMs: 0 } });
+  const client = new DepositoClient({ ...known, endpoints: [endpoint], retry: { timeoutMs: 0 } });
   try {
     const limited = withProbeTimeout(signal);
     // Without TLS, the address may belong to another program. Check that it is a node before sending the secret.

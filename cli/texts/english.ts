@@ -372,7 +372,8 @@ export const english = {
     "size-mismatch": "the file changed while it was being read; try again",
     "replicas-out-of-range": "deposito status shows how many nodes there are",
     "too-many-requests": "wait a moment, or send fewer concurrent requests",
-    "no-quorum": "a majority of voters must be up; with the admin token, deposito status shows which are down",
+    "no-quorum":
+      "retry shortly; if it persists, check that a majority of voters is up (deposito status with the admin token)",
     "file-lost": "upload the file again with deposito put; deposito stat shows its metadata",
     "not-enough-nodes": "deposito status shows which nodes are down; start them, or deposit with fewer replicas",
     "not-enough-space": "lower the replica count, remove files, or add a node",

@@ -371,7 +371,7 @@ export const portuguese: Texts = {
     "replicas-out-of-range": "deposito status mostra quantos nós há",
     "too-many-requests": "aguarde um pouco ou envie menos requisições simultâneas",
     "no-quorum":
-      "a maioria dos votantes precisa estar ativa; com o token de administração, deposito status mostra quais estão parados",
+      "tente de novo em instantes; se persistir, verifique se a maioria dos votantes está ativa (deposito status com o token de administração)",
     "file-lost": "envie o arquivo novamente com deposito put; deposito stat mostra os metadados dele",
     "not-enough-nodes": "deposito status mostra os nós parados; inicie-os ou deposite com menos réplicas",
     "not-enough-space": "reduza o número de réplicas, remova arquivos ou adicione um nó",

@@ -4,7 +4,7 @@
  */
 
 import { statSync } from "node:fs";
-import type { DepositAnswerJson } from "../../client/index.ts";
+import type { DepositResult } from "../../client/index.ts";
 import { CommandError } from "../errors/command-error.ts";
 import { attributesFromStats, toSourceMetadata } from "../fs/fs-attributes.ts";
 import { chunkBytes } from "../fs/local-files.ts";
@@ -25,7 +25,7 @@ export async function depositFile(
   entry: FileWithRecord,
   settings: DepositSettings,
   transfer: TransferProgress,
-): Promise<DepositAnswerJson> {
+): Promise<DepositResult> {
   const { path, name, sizeBytes: listedBytes = 0 } = entry.file;
   if (listedBytes > chunkBytes) transfer.phase(session.output.texts.progress.reading);
   // Read the attributes again, because the file may have changed since it was listed.
@@ -69,7 +69,7 @@ export async function depositSource(
   },
   { waitMs = 0, ...others }: DepositSettings,
   transfer: TransferProgress,
-): Promise<DepositAnswerJson> {
+): Promise<DepositResult> {
   const { texts } = session.output;
   // The cluster accepts such names for S3 compatibility, but no local file could have one.
   if (/\/(\/|$)/.test(name))
@@ -85,7 +85,7 @@ export async function depositSource(
     sha256,
     signal: session.signal,
     paused: pausedUploads.take(name, identity),
-    onBegun: identity === undefined ? undefined : (upload) => pausedUploads.save(name, { ...upload, identity }),
+    onStarted: identity === undefined ? undefined : (upload) => pausedUploads.save(name, { ...upload, identity }),
     onPaused: (upload) => {
       pausedUploads.save(name, upload);
       session.output.note(texts.uploadPaused(name));

@@ -5,7 +5,7 @@
 import { createReadStream } from "node:fs";
 import { type FileMetadata, hasMetadata, pickMetadata } from "../../client/base/file-metadata.ts";
 import { isUnknownRoute } from "../../client/batch/results.ts";
-import type { DepositAnswerJson, FileRecordJson } from "../../client/index.ts";
+import type { DepositResult, FileRecordJson } from "../../client/index.ts";
 import type * as MediaTypes from "../../node/base/media-type.ts";
 import { chunkBytes, type LocalFile } from "../fs/local-files.ts";
 import { isPreconditionFailure, unlessNotFound } from "../remote/resolve-name.ts";
@@ -25,7 +25,7 @@ export async function depositIfUnchanged(
   session: Session,
   entry: FileWithRecord,
   { ifMatch, ifNoneMatch, ...settings }: DepositSettings,
-): Promise<DepositAnswerJson | undefined> {
+): Promise<DepositResult | undefined> {
   if (ifMatch !== undefined || ifNoneMatch !== undefined) return undefined; // only the cluster can evaluate a condition
   if (isUnreadable(entry.record)) return undefined;
   const { signal } = session;
@@ -49,7 +49,7 @@ export async function depositByDigest(
   session: Session,
   record: FileRecordJson,
   metadata: FileMetadata,
-): Promise<DepositAnswerJson | undefined> {
+): Promise<DepositResult | undefined> {
   const { name, sha256, size } = record;
   const isUnchanged = hasMetadata(record, withoutSourceMetadata(metadata));
   try {
@@ -81,7 +81,7 @@ export async function findMatchingDeposit(
   session: Session,
   { file }: FileWithRecord,
   settings: DepositSettings,
-): Promise<DepositAnswerJson | undefined> {
+): Promise<DepositResult | undefined> {
   const current = await unlessNotFound(session.client().stat(file.name, { signal: session.signal }));
   const { record, isSame } = await compareBytes(session, { file, record: current, fetchedAtMs: performance.now() });
   // Empty files are used as locks, so a matching empty file means that another program holds the lock.

@@ -28,7 +28,7 @@ import type { HttpMetrics } from "./observability/http-metrics.ts";
 export interface ApiOptions {
   readonly service: Service;
   readonly replication: Pick<Replication, "readiness" | "raft">;
-  readonly tally: Pick<RequestLatencies, "recordDeposit" | "recordRetrieval">;
+  readonly latencies: Pick<RequestLatencies, "recordDeposit" | "recordRetrieval">;
   readonly traffic: Pick<TrafficHistory, "after">;
   /**
    * Streams a backup of the cluster's metadata (see `node/backup/format.ts`) that includes every write acknowledged

@@ -22,10 +22,10 @@ const registeredNames: Readonly<Record<string, string>> = { "audio/x-flac": "aud
  */
 export function mediaTypeOf(name: string, isText: boolean): string {
   const listed = mimeTypes.lookup(extname(name)) || defaultMediaType;
-  const named = registeredNames[listed] ?? listed;
-  if (!isText) return named;
-  if (named.startsWith("text/")) return `${named}; charset=utf-8`;
-  return ambiguousTypes.has(named) ? "text/plain; charset=utf-8" : named;
+  const mediaType = registeredNames[listed] ?? listed;
+  if (!isText) return mediaType;
+  if (mediaType.startsWith("text/")) return `${mediaType}; charset=utf-8`;
+  return ambiguousTypes.has(mediaType) ? "text/plain; charset=utf-8" : mediaType;
 }
 
 /**

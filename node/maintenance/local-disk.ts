@@ -11,7 +11,7 @@ import type { Reservation } from "./disk/space-budget.ts";
 export interface LocalDisk extends LocalHolder {
   /** See `blobIds`, `missingIds` and `lastStaged` in `BlobStore`. */
   blobIds(after?: BlobId): AsyncIterable<readonly BlobId[]>;
-  awayIds(): AsyncIterable<readonly BlobId[]>;
+  missingIds(): AsyncIterable<readonly BlobId[]>;
   readonly lastStaged: Staged;
   /** The lowest staged number of an unreferenced copy whose deposit may still be in flight. */
   lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): Staged | undefined;

@@ -29,9 +29,9 @@ export interface MaintenanceOptions {
   readonly logger: Logger;
   readonly limits: Limits;
   readonly repair: RepairSettings;
-  readonly keeping: GcSettings;
+  readonly gc: GcSettings;
   readonly metrics: Metrics | undefined;
-  readonly scrubRecord: ScanProgressStore;
+  readonly scanProgress: ScanProgressStore;
   /**
    * Set if the catalog was restored from a backup. Called once the replicas missing from this disk have been reported.
    */

@@ -34,7 +34,7 @@ export interface ReplicaMaintenance {
 }
 
 export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): ReplicaMaintenance {
-  const { clients, replication, scrubRecord: record, onReplicasCompared: onCompared } = options;
+  const { clients, replication, scanProgress: record, onReplicasCompared: onCompared } = options;
   const { backgroundThrottle: throttle, urgentThrottle, slowThrottle } = clients;
   const localProver = new LocalProver({ ...options, reportLost: (lost) => void reconciler.reportLost(lost) });
   const proofs = new ReplicaProofs({ ...options, localProver });

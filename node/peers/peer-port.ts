@@ -88,14 +88,14 @@ export function createPeerPort(options: PeerPortOptions): {
 } {
   const { clock, logger } = options;
   const handshake = createHandshakeContext(options, handshakeMs);
-  const { membership, encryption } = handshake;
+  const { authenticator, encryption } = handshake;
   const sockets = new Set<Socket>();
   const unauthenticated = new UnauthenticatedSockets();
 
   const authenticate = async (socket: Socket) => {
     const admit = (caller: Caller, purpose: Purpose) => {
       unauthenticated.remove(socket);
-      return refusalFor(options, membership, caller, purpose);
+      return refusalFor(options, authenticator, caller, purpose);
     };
     const { caller, purpose } = await accept(handshake, socket, admit);
     if (purpose === "stream") options.services()?.streams.accept(socket, caller);

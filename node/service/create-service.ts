@@ -71,13 +71,13 @@ export function createService(node: ServiceOptions): RunningService {
   const blobCache = new BlobCache(options.blobCacheBytes);
   const localReplicas = createReplicaMaintenance(node);
   const ticks = new TickLimiter(options.clock);
-  const survey = new RiskCounter({
+  const riskCounter = new RiskCounter({
     ...options,
     cluster: options.replication,
     isSilent: (node) => currentNodes(options).isSilent(node),
     throttle: urgentThrottle,
   });
-  const status = () => clusterStatus(options, survey);
+  const status = () => clusterStatus(options, riskCounter);
   registerStatusMetrics(options.metrics, status);
   const ledger = new SpaceLedger(options);
   const coordinator = { ...options, ledger, blobCache, buffers: clients.buffers, reportLost: localReplicas.reportLost };
@@ -99,7 +99,7 @@ export function createService(node: ServiceOptions): RunningService {
   const fileOperations = {
     deposit: runDeposit,
     edit: (request: EditRequest) => clients.track(() => edit(coordinator, ledger, request)),
-    remove: (name: FileName, terms: RemoveRequest) => clients.track(() => remove(options, name, terms)),
+    remove: (name: FileName, request: RemoveRequest) => clients.track(() => remove(options, name, request)),
   };
   const folders = { ...options, throttle: urgentThrottle, ticks, files: fileOperations };
   return {
@@ -133,11 +133,11 @@ export function createService(node: ServiceOptions): RunningService {
     list: (request) => clients.track(() => list(options.replication.catalog, ticks, request)),
     usage: (request) => usage({ replication, throttle: urgentThrottle }, request),
     clusterStatus: async () => {
-      await survey.waitUntilExact();
+      await riskCounter.waitUntilExact();
       return status();
     },
-    unsafeFiles: (request) => unsafeFiles({ ...options, throttle: urgentThrottle }, survey, request),
-    whatIf: (request) => whatIf({ ...options, throttle: urgentThrottle }, survey, request),
+    unsafeFiles: (request) => unsafeFiles({ ...options, throttle: urgentThrottle }, riskCounter, request),
+    whatIf: (request) => whatIf({ ...options, throttle: urgentThrottle }, riskCounter, request),
     heldFiles: (request) => heldFiles({ ...options, throttle: urgentThrottle }, request),
     clusterEvents: (listener) => events.listen(listener),
     fileEvents: (grant, listener) => fileEvents(options, grant, listener),
@@ -158,7 +158,7 @@ export function createService(node: ServiceOptions): RunningService {
     localUploads,
     close: async () => {
       closing.abort();
-      await Promise.all([resealing, ...[localReplicas, survey, localUploads].map((part) => part.close())]);
+      await Promise.all([resealing, ...[localReplicas, riskCounter, localUploads].map((part) => part.close())]);
     },
   };
 }

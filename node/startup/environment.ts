@@ -30,7 +30,7 @@ export interface Environment {
   readonly gcSettings: GcSettings;
   readonly blobCacheBytes: number;
   readonly segments: (minFreeBytes: number) => SegmentTuning;
-  readonly witness: ReplicationObserver | undefined;
+  readonly observer: ReplicationObserver | undefined;
 }
 
 /** The environment of the real machine. */
@@ -46,5 +46,5 @@ export const systemEnvironment: Environment = {
   gcSettings: defaultGcSettings,
   blobCacheBytes: defaultBlobCacheBytes,
   segments: segmentTuningFor,
-  witness: undefined,
+  observer: undefined,
 };

@@ -66,7 +66,7 @@ export async function joinCluster(
     fatal,
     onCatalogFetched,
   } = context;
-  const { clock, random, network, tuning, witness: observer } = environment;
+  const { clock, random, network, tuning, observer } = environment;
   const { directory, self, stores, members, peers, disk } = parts;
   const acks = new AckWatermark(self.incarnation, directory);
   const replicated = await openReplicatedCatalog({

@@ -53,9 +53,9 @@ export interface LateBindings {
   members: (() => readonly MemberInfo[]) | undefined;
   services: ReturnType<PeerPortOptions["services"]>;
   /** Set while this node has no usable catalog and is fetching one. */
-  firstCatalog: InitialCatalogPull | undefined;
+  initialCatalogPull: InitialCatalogPull | undefined;
   /** The catalog to switch to. Set when the node shuts down in order to restart with it. */
-  successor: CatalogReplacement | undefined;
+  catalogReplacement: CatalogReplacement | undefined;
   /** False after a restore from backup, until the node has determined which replicas are missing from its disk. */
   isCompared: boolean;
   /** The scrub's progress. Undefined until the service exists. */
@@ -92,7 +92,7 @@ export interface NodeContext extends NodeOptions {
   /** Disposed in reverse order when the node shuts down. */
   readonly resources: AsyncDisposableStack;
   readonly fatal: (error: unknown) => void;
-  readonly onCatalogFetched: (successor: CatalogReplacement) => void;
+  readonly onCatalogFetched: (catalogReplacement: CatalogReplacement) => void;
 }
 
 /** Extracts the secrets that prove cluster membership, and the peer encryption mode. */

@@ -35,7 +35,7 @@ export async function openStores(
   // The node may have been removed before it ever had a catalog. It can then be added again like any blank node.
   if (!hadCatalog) late.hello ??= () => blankHello(self, undefined, environment.level);
   using removal = hadCatalog ? watchForRemoval(context, directory, { log, members, peers }) : undefined;
-  late.firstCatalog = new InitialCatalogPull({
+  late.initialCatalogPull = new InitialCatalogPull({
     self,
     peers,
     sources: () => members.peers().map(({ id }) => id),
@@ -46,7 +46,7 @@ export async function openStores(
     logger,
     signal: removal === undefined ? stop : AbortSignal.any([stop, removal.signal]),
   });
-  late.successor = await late.firstCatalog.pull();
+  late.catalogReplacement = await late.initialCatalogPull.pull();
   return undefined;
 }
 
@@ -54,13 +54,13 @@ export async function openStores(
  * Replaces the current catalog with the fetched one. Runs during shutdown, after all users of the catalog have closed.
  */
 async function swapInFetchedCatalog({ environment, carryOver, late }: NodeContext): Promise<void> {
-  const { successor, replicated, isDirectoryForeign } = late;
-  if (successor === undefined) return;
-  if (isDirectoryForeign) return await successor.cancel();
-  if (!(await installIfNewer(successor, replicated?.applied))) return;
+  const { catalogReplacement, replicated, isDirectoryForeign } = late;
+  if (catalogReplacement === undefined) return;
+  if (isDirectoryForeign) return await catalogReplacement.cancel();
+  if (!(await installIfNewer(catalogReplacement, replicated?.applied))) return;
   carryOver.hasReplacedCatalog = replicated !== undefined;
-  if (replicated === undefined) environment.witness?.firstCatalogInstalled();
-  else environment.witness?.installed();
+  if (replicated === undefined) environment.observer?.firstCatalogInstalled();
+  else environment.observer?.installed();
 }
 
 function watchForRemoval(

@@ -40,9 +40,9 @@ export async function openStores(
     );
     await usable.catalog.close();
   }
-  const atOpen = isBehindLog ? undefined : usable?.catalog;
+  const catalogAtOpen = isBehindLog ? undefined : usable?.catalog;
   const installers = new Set<CatalogInstaller>();
-  let current = atOpen;
+  let current = catalogAtOpen;
   let newestGeneration = hardState.state.catalogGeneration;
   const copies: { readonly generation: number; readonly catalog: CatalogStoreOnDisk }[] = [];
   const switchTo: CatalogSwitch = async (generation, catalog, atTerm) => {
@@ -61,7 +61,7 @@ export async function openStores(
   const keepAsCopy: CatalogSwitch = async (generation, catalog) => void copies.push({ generation, catalog });
   return {
     log,
-    catalog: atOpen,
+    catalog: catalogAtOpen,
     async installCatalog({ isCopy = false, isRewrite = false } = {}) {
       if (isRewrite) await requireSpace(context, hardState.state.catalogGeneration, rewriting);
       else if (current !== undefined) await requireSpace(context, hardState.state.catalogGeneration, fetching);
@@ -96,28 +96,32 @@ async function catalogSpace({ disk, layout }: StorageContext, generation: number
 }
 
 interface SpaceReason {
-  readonly what: string;
+  readonly action: string;
   readonly advice: string;
 }
 
 const rewriting: SpaceReason = {
-  what: "rewriting the metadata in the format of this release",
+  action: "rewriting the metadata in the format of this release",
   advice: "free some space and try again",
 };
 const fetching: SpaceReason = {
-  what: "fetching newer metadata from a peer",
+  action: "fetching newer metadata from a peer",
   advice: "free some space; the node retries automatically",
 };
 
 /** A new catalog generation needs about as much space as the current one, and LevelDB writes some of the data twice. */
-async function requireSpace(context: StorageContext, generation: number, { what, advice }: SpaceReason): Promise<void> {
+async function requireSpace(
+  context: StorageContext,
+  generation: number,
+  { action, advice }: SpaceReason,
+): Promise<void> {
   const { layout } = context;
   const { catalogBytes, freeBytes } = await catalogSpace(context, generation);
   if (freeBytes >= catalogBytes) return;
   const [needed, free] = [catalogBytes, freeBytes].map((bytes) => Math.ceil(bytes / 2 ** 20));
   throw new DepositoError(
     "not-enough-space",
-    `${layout.root}: ${what} needs up to ${needed} MiB of additional space plus some working space, but only ${free} MiB are free: ${advice}`,
+    `${layout.root}: ${action} needs up to ${needed} MiB of additional space plus some working space, but only ${free} MiB are free: ${advice}`,
   );
 }
 

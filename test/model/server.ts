@@ -112,7 +112,7 @@ export async function startNodes(): Promise<Server> {
     replication,
     clock,
     logger,
-    tally: new RequestLatencies(clock),
+    latencies: new RequestLatencies(clock),
     traffic: { after: unused },
     backup: unused,
     config: { adminToken, registration: "open", limits: { maxFileBytes: 2 ** 30, uploadIdleMs: 30_000 } } as const,

@@ -194,7 +194,7 @@ export function watchedHolder(self: NodeId, holder: LocalDisk, network: TestNetw
       return holder.discard(blobIds);
     },
     blobIds: (after) => holder.blobIds(after),
-    awayIds: () => holder.awayIds(),
+    missingIds: () => holder.missingIds(),
     get lastStaged() {
       return holder.lastStaged;
     },

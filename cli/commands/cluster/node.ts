@@ -139,7 +139,8 @@ async function drain(session: Session, id: string, options: NodeOptions): Promis
   const { texts } = output;
   const result = await session.operator().drain(id, { signal });
   const held: UnsafeFileJson[] = [];
-  for await (const file of session.operator().heldFiles(id, { signal })) if (held.push(file) > maxListedFiles) break;
+  for await (const file of session.operator().drainBlockers(id, { signal }))
+    if (held.push(file) > maxListedFiles) break;
   const remedies = new Set(held.flatMap(({ remedy }) => remedy ?? []));
   const isBlocked = remedies.has("add-node");
   if (options.wait === true && !isBlocked) return await printOrWait(session, result, options, isEmpty, texts.drained);

@@ -1,7 +1,7 @@
 /** `deposito mv`: moves or renames a file or a folder within the cluster. */
 
 import type { Command } from "commander";
-import type { Together } from "../../../client/index.ts";
+import type { BatchingClient } from "../../../client/index.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
 import { toAlreadyExistsError } from "../../remote/already-exists.ts";
 import { isPreconditionFailure } from "../../remote/resolve-name.ts";
@@ -38,7 +38,7 @@ export function addMv(program: Command): void {
 
 async function moveOne(
   session: Session,
-  client: Pick<Together, "move">,
+  client: Pick<BatchingClient, "move">,
   name: string,
   to: string,
   options: MvOptions,

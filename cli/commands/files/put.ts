@@ -8,7 +8,7 @@ import { Readable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import { orAborted } from "../../../client/base/abortable.ts";
-import type { DepositAnswerJson } from "../../../client/index.ts";
+import type { DepositResult } from "../../../client/index.ts";
 import { KeepAliveStream } from "../../../client/upload/keep-alive-stream.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { findLocalFiles, type LocalFile, openReadStream, searchOptionsFor } from "../../fs/local-files.ts";
@@ -147,7 +147,7 @@ function isFromCommand(paths: readonly string[], { fromCommand, name }: PutOptio
  * local original is then still needed. A changed replica count is exempt, because its replication has only just
  * started.
  */
-function lacksReplicaMajority({ outcome, replicas, placement }: DepositAnswerJson): boolean {
+function lacksReplicaMajority({ outcome, replicas, placement }: DepositResult): boolean {
   const existing = placement.filter(({ state }) => state === "present" || state === "away").length;
   return outcome !== "replicas-changed" && existing <= Math.floor(replicas / 2);
 }
@@ -166,7 +166,7 @@ async function depositStream(
   settings: DepositSettings,
   transfer: TransferProgress,
   command: string | undefined,
-): Promise<DepositAnswerJson> {
+): Promise<DepositResult> {
   const stream =
     command === undefined ? openReadStream(path) : Readable.from(streamShellOutput(command, session.signal));
   let isEmpty = true;
@@ -206,7 +206,7 @@ async function refuseToEmpty(session: Session, name: string): Promise<void> {
   throw new CommandError("conflict", texts.emptyInput(name, size), texts.emptyInputHint(shellQuote(name)));
 }
 
-function printResult(session: Session, result: DepositAnswerJson, options: PutOptions): void {
+function printResult(session: Session, result: DepositResult, options: PutOptions): void {
   const { output } = session;
   const { texts } = output;
   const { name, size, outcome } = result;

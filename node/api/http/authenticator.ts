@@ -41,7 +41,7 @@ const challenges: Readonly<Record<AuthRule, readonly string[]>> = {
 
 /** Only failed attempts count towards an address's rate limit. Valid credentials are always accepted. */
 export class Authenticator {
-  readonly #depot: Pick<Service, "authenticate" | "authenticateOptimistically">;
+  readonly #service: Pick<Service, "authenticate" | "authenticateOptimistically">;
   readonly #adminTokenHashes: readonly Buffer[];
   readonly #failures: AttemptLimit;
   /** Caches the parsed credentials of each connection, since most connections send the same ones with every request. */
@@ -55,7 +55,7 @@ export class Authenticator {
   }: Pick<ApiOptions, "config" | "limits" | "clock"> & {
     readonly service: Pick<Service, "authenticate" | "authenticateOptimistically">;
   }) {
-    this.#depot = service;
+    this.#service = service;
     this.#adminTokenHashes = [adminToken, otherAdminToken].map(sha256);
     this.#failures = new AttemptLimit({ description: "failed authentications", perMinute, clock });
   }
@@ -99,7 +99,7 @@ export class Authenticator {
         this.#verifyOperator(authorization.token);
         throw wrongCallerType("client", { type: "operator" });
       }
-      const { grant, confirm } = await this.#depot.authenticateOptimistically(authorization);
+      const { grant, confirm } = await this.#service.authenticateOptimistically(authorization);
       const handleFailure = async (error: unknown) => {
         throw await this.#handleFailure(error, request, response, "client");
       };
@@ -112,11 +112,11 @@ export class Authenticator {
   /** `key` is the idempotency key of a request whose earlier attempt may already have replaced the secret. */
   async #authenticateClient(credentials: Credentials, key: string | undefined): Promise<Grant> {
     try {
-      return await this.#depot.authenticate(credentials);
+      return await this.#service.authenticate(credentials);
     } catch (error) {
       const next = hasCode(error, "unauthenticated") ? deriveRotatedCredentials(key, credentials) : undefined;
       if (next === undefined) throw error;
-      return await this.#depot.authenticate(next);
+      return await this.#service.authenticate(next);
     }
   }
 

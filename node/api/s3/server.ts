@@ -31,7 +31,7 @@ import { isUnsigned } from "./public/public-query.ts";
 import { parseAddress, parseUnsignedAddress } from "./request/address.ts";
 import { isPreflight, preflightHeaders, setCorsHeaders } from "./response/default-cors.ts";
 import { sendEmpty } from "./response/send.ts";
-import { describeRefusal, sendError } from "./response/send-error.ts";
+import { formatS3ParserError, sendError } from "./response/send-error.ts";
 import { routeRequest } from "./router.ts";
 import { isStsCall, refuseStsCall } from "./sts.ts";
 
@@ -50,11 +50,11 @@ export function createS3Server(options: S3Options): Server {
 }
 
 class S3Protocol implements Protocol {
-  readonly formatRawError = describeRefusal;
+  readonly formatRawError = formatS3ParserError;
   readonly refusesExpectations = false;
   readonly setCorsHeaders = setCorsHeaders;
   readonly #options: S3Options;
-  readonly #shares: AdmissionControl;
+  readonly #admission: AdmissionControl;
   readonly #access: ClientAccess;
   readonly #publicHandler: PublicHandler;
   /**
@@ -65,7 +65,7 @@ class S3Protocol implements Protocol {
 
   constructor(options: S3Options, admission: AdmissionControl) {
     this.#options = options;
-    this.#shares = admission;
+    this.#admission = admission;
     this.#access = new ClientAccess({ ...options, admission });
     this.#publicHandler = new PublicHandler(options, admission, this.#access);
     const perMinute = options.limits.failedAuthenticationsPerMinute;
@@ -138,8 +138,8 @@ class S3Protocol implements Protocol {
     Object.assign(request.headers, toHeaders(query, presignedHeaderPattern));
     requireOwner(request, grant);
     if (key === "" && request.method === "GET") {
-      await this.#shares.largeRequests.acquire(grant.clientId, response, largeResponseBytes);
-      await this.#shares.transfers.next();
+      await this.#admission.largeRequests.acquire(grant.clientId, response, largeResponseBytes);
+      await this.#admission.transfers.next();
     }
     const s3Exchange = {
       ...exchange,
@@ -149,7 +149,7 @@ class S3Protocol implements Protocol {
       key,
       signing,
       payload,
-      largeRequests: this.#shares.largeRequests,
+      largeRequests: this.#admission.largeRequests,
     };
     if (request.headers.origin !== undefined) applyCorsRules(this.#options, s3Exchange);
     await operation.run(this.#options, s3Exchange);

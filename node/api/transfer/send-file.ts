@@ -67,6 +67,6 @@ export async function sendFile(
     return void response.end();
   }
   const idleMs = options.limits.downloadIdleMs;
-  const onFirstBytes = () => options.tally.recordRetrieval(options.clock.monotonicMs() - startMs);
+  const onFirstBytes = () => options.latencies.recordRetrieval(options.clock.monotonicMs() - startMs);
   await sendBytes({ exchange, retrieval, start, end, status, headers, idleMs, metrics, onFirstBytes });
 }

@@ -92,9 +92,9 @@ function makesVersion(target: WriteTarget, deposit: Deposit, current: FileRecord
  * An S3 request replaces all attributes of an object. Any other deposit keeps the attributes that it does not specify.
  */
 function metadataForSameBytes(deposit: Deposit, current: FileRecord): StoredMetadata {
-  const namesAll = deposit.isNewVersion === true && deposit.attributes !== undefined;
+  const replacesAttributes = deposit.isNewVersion === true && deposit.attributes !== undefined;
   return mergeMetadata(
-    { ...pickMetadata(current), ...pickReplicaCount(current), ...(namesAll && { attributes: undefined }) },
+    { ...pickMetadata(current), ...pickReplicaCount(current), ...(replacesAttributes && { attributes: undefined }) },
     deposit,
   );
 }

@@ -59,8 +59,8 @@ export function decideEdit(draft: Draft, context: FileContext, edit: Edit): Outc
   if (edit.isByRule !== true) return editInPlace(draft, context.index, file, edit);
   // Since the proposer read the rule, the rule may have changed or the client may have set an explicit replica count.
   const now = { nowMs: expiryTime(edit), maxReplicas: storingMembers(members).length };
-  const work = dueRuleAction(rulesOfClient(draft, client, name), file, now);
-  const isDue = work?.type === "recount" && work.replicas === edit.replicas;
+  const action = dueRuleAction(rulesOfClient(draft, client, name), file, now);
+  const isDue = action?.type === "recount" && action.replicas === edit.replicas;
   return isDue ? editInPlace(draft, context.index, file, edit) : { type: "edited", record: file };
 }
 

@@ -20,18 +20,18 @@ import { readCluster, readMembers, readTask } from "../tables/read-rows.ts";
 export function decideAddMember(
   draft: Draft,
   { index, configuration }: DecisionContext,
-  { member: facts }: Extract<Command, { type: "add-member" }>,
+  { member: info }: Extract<Command, { type: "add-member" }>,
 ): Outcome {
   const { members, level } = readCluster(draft);
-  const known = members.find(({ id }) => id === facts.id);
+  const known = members.find(({ id }) => id === info.id);
   if (known !== undefined && isStaying(known))
-    return refuse("already-a-member", alreadyMemberMessage(known, facts.incarnation));
+    return refuse("already-a-member", alreadyMemberMessage(known, info.incarnation));
   // A removal in progress may be waiting for the free space that the new node brings.
   const isBlocking = (node: NodeId) =>
-    !hasFeature(level, "addDuringRemoval") || node === facts.id || isStayingNode(members, node);
+    !hasFeature(level, "addDuringRemoval") || node === info.id || isStayingNode(members, node);
   const busy = refuseWhileBusy(members, nodesInTransition(members, configuration).filter(isBlocking));
   if (busy !== undefined) return busy;
-  const added: MemberRecord = { ...facts, state: "member", away: false, life: index, collectionFence: staged(0) };
+  const added: MemberRecord = { ...info, state: "member", away: false, life: index, collectionFence: staged(0) };
   draft.putMembers([...members, added].sort((a, b) => (a.id < b.id ? -1 : 1)));
   return { type: "done" };
 }
@@ -57,10 +57,10 @@ export function decideRemoveMember(
   const isLastVoter = !stayingMembers(members).some(({ id, role }) => role === "voter" && id !== node);
   if (isLastVoter) return refuse("last-voter", `node ${node} is the last voter: add another one first`);
   if (!hasOtherStoringMember(members, node)) return refuseLastStoring(node);
-  const unsettled = nodesInTransition(members, configuration);
+  const inTransition = nodesInTransition(members, configuration);
   // A node that never finishes joining must not block the next membership change.
-  const isAbandonedJoin = hasFeature(level, "addDuringRemoval") && isStaying(member) && unsettled.includes(node);
-  const busy = refuseWhileBusy(members, isAbandonedJoin ? [] : unsettled.filter((other) => other !== node));
+  const isAbandonedJoin = hasFeature(level, "addDuringRemoval") && isStaying(member) && inTransition.includes(node);
+  const busy = refuseWhileBusy(members, isAbandonedJoin ? [] : inTransition.filter((other) => other !== node));
   if (busy !== undefined) return busy;
   draft.changeMember(members, member, { state });
   return { type: "done" };

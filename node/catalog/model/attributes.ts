@@ -10,14 +10,14 @@ import { maxAttributeLength, maxFileParts } from "./limits.ts";
 import { type Checksum, checksumAlgorithms, type FileAttributes, type Retention, retentionModes } from "./types.ts";
 /** The latest time that a JavaScript `Date` can represent. */
 export const maxDateMs = 8.64e15;
-const laterAlgorithms: readonly Checksum["algorithm"][] = ["sha512", "md5"];
+const level3Algorithms: readonly Checksum["algorithm"][] = ["sha512", "md5"];
 const checksumScopes = ["bytes", "parts"] as const;
 
 export const fileAttributes = new OptionalFields<FileAttributes>({
   s3Tag: text(1, 2),
   checksum: {
     number: 2,
-    level: ({ algorithm }) => (laterAlgorithms.includes(algorithm) ? 3 : 2),
+    level: ({ algorithm }) => (level3Algorithms.includes(algorithm) ? 3 : 2),
     write: ({ algorithm, value, of }) => [checksumAlgorithms.indexOf(algorithm), value, checksumScopes.indexOf(of)],
     read: checksumOf,
   },

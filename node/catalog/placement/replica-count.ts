@@ -47,8 +47,8 @@ export function recountHolders(
   cluster: ClusterState,
 ): readonly Holder[] {
   if (replicas === record.replicas) return record.holders;
-  const areSettled = hasFeature(cluster.level, "zoneAwareTrimming");
-  const holders = areSettled ? withoutMoves(record.holders) : record.holders;
+  const cancelsMoves = hasFeature(cluster.level, "zoneAwareTrimming");
+  const holders = cancelsMoves ? withoutMoves(record.holders) : record.holders;
   const trimmed = trimHolders(holders, replicas, cluster, ranking);
   return growHolders(trimmed, replicas, { ranking, members: cluster.members, lane: "change" });
 }

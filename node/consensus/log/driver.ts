@@ -49,7 +49,7 @@ export interface DriverOptions {
 
 /** What a step refused. */
 export type Refusals = Pick<Effects, "refusedProposals" | "refusedMembership">;
-const tooMuchUnwritten: Refusals = { refusedProposals: "too-many-uncommitted", refusedMembership: undefined };
+const unwrittenLimitRefusal: Refusals = { refusedProposals: "too-many-uncommitted", refusedMembership: undefined };
 const notLeading: Refusals = { refusedProposals: "not-leader", refusedMembership: "not-leader" };
 
 /** Proposals are refused while this many bytes wait for the local disk, even if the followers' disks keep up. */
@@ -111,7 +111,7 @@ export class ConsensusDriver {
   /** Feeds one input to the core and carries out the effects. Does nothing once the driver has stopped. */
   step(input: Input): Refusals {
     if (this.#stopped) return notLeading;
-    if (input.type === "propose" && this.#queue.unwritten.sizeBytes >= maxUnwrittenBytes) return tooMuchUnwritten;
+    if (input.type === "propose" && this.#queue.unwritten.sizeBytes >= maxUnwrittenBytes) return unwrittenLimitRefusal;
     try {
       const effects = this.#core.step(this.#options.clock.monotonicMs(), input);
       this.#handleEffects(effects);

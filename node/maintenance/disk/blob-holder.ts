@@ -173,7 +173,7 @@ export class BlobHolder implements LocalDisk {
     return this.#options.blobs.blobIds(after);
   }
 
-  awayIds(): AsyncIterable<readonly BlobId[]> {
+  missingIds(): AsyncIterable<readonly BlobId[]> {
     return this.#options.blobs.missingIds();
   }
 

@@ -44,8 +44,8 @@ export interface GarbageCollectorOptions
     | "clock"
     | "random"
     | "logger"
-    | "keeping"
-    | "scrubRecord"
+    | "gc"
+    | "scanProgress"
     | "metrics"
     | "onDiskCompared"
     | "onFatal"
@@ -71,9 +71,9 @@ export class GarbageCollector {
   #cursor: BlobId;
 
   constructor(options: GarbageCollectorOptions) {
-    const { random, clock, logger, metrics, scrubRecord, onFatal } = options;
+    const { random, clock, logger, metrics, scanProgress, onFatal } = options;
     // Start at a random id, so that a node that restarts often still covers the whole disk eventually.
-    this.#cursor = scrubRecord.comparedUpTo ?? newBlobId(random);
+    this.#cursor = scanProgress.comparedUpTo ?? newBlobId(random);
     this.#options = options;
     this.#hasCompared = options.onDiskCompared === undefined;
     this.#metrics = createGcMetrics(metrics);
@@ -98,8 +98,8 @@ export class GarbageCollector {
 
   async #runPass(signal: AbortSignal): Promise<number> {
     if (!this.#hasCompared) await this.#reportMissingReplicas(signal);
-    const { clock, holder, keeping } = this.#options;
-    const { collectEveryMs } = keeping;
+    const { clock, holder, gc } = this.#options;
+    const { collectEveryMs } = gc;
     const pollMs = Math.min(pollIntervalMs, collectEveryMs);
     const startedMs = clock.monotonicMs();
     const isFinishingRemoval = this.#isFinishingRemoval();
@@ -152,7 +152,7 @@ export class GarbageCollector {
    * Makes one pass over the disk. Returns the lowest staged number of the unreferenced blobs above the fence, if any.
    */
   async #collectOrphans(signal: AbortSignal): Promise<Staged | undefined> {
-    const { self, replication, holder, reportGone, urgentThrottle, scrubRecord } = this.#options;
+    const { self, replication, holder, reportGone, urgentThrottle, scanProgress } = this.#options;
     const throttle = this.#isFinishingRemoval() ? urgentThrottle : this.#options.throttle;
     let lowestLeft: Staged | undefined;
     const noteRemaining = (remaining: Staged | undefined) => {
@@ -161,7 +161,7 @@ export class GarbageCollector {
     const startCursor = this.#cursor;
     const onPassed = (last: BlobId) => {
       this.#cursor = last;
-      scrubRecord.comparedUpTo = last;
+      scanProgress.comparedUpTo = last;
     };
     for (const range of [{ after: startCursor }, { through: startCursor }])
       for await (const difference of compareDisk({ self, replication, throttle }, holder, signal, range, onPassed)) {
@@ -174,11 +174,11 @@ export class GarbageCollector {
           noteRemaining(await this.#collect(difference.blobIds.slice(offset, offset + collectBatchSize)));
       }
     // Small blobs whose segment is missing. The referenced ones were reported as gone above; collect the rest.
-    for await (const blobIds of throttlePages(throttle, signal, holder.awayIds())) {
+    for await (const blobIds of throttlePages(throttle, signal, holder.missingIds())) {
       const unreferenced = blobIds.filter((blobId) => readReplica(replication.catalog, self, blobId) === undefined);
       if (unreferenced.length > 0) noteRemaining(await this.#collect(unreferenced));
     }
-    this.#metrics.swept();
+    this.#metrics.passCompleted();
     return lowestLeft;
   }
 

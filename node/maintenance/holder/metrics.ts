@@ -20,7 +20,7 @@ export function createGcMetrics(metrics: Metrics | undefined) {
     "Plaintext bytes of the orphaned blobs deleted by garbage collection",
   );
   return {
-    swept: () => gcPasses.inc(),
+    passCompleted: () => gcPasses.inc(),
     collected(result: CollectResult): void {
       files.inc(result.files);
       bytes.inc(result.bytes);

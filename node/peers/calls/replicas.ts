@@ -1,6 +1,6 @@
 /**
  * Both sides of the peer calls that create, check and delete replicas: `store` (a batch of small blobs), `discard`,
- * `prove` (verify), `pull` (copy from a third node) and `copy` (copy locally).
+ * `verify` (verify), `pull` (copy from a third node) and `copy` (copy locally).
  */
 
 import { type BlobId, type NodeId, parseNodeId, type Staged, staged } from "../../base/ids.ts";
@@ -83,7 +83,7 @@ export async function verify(
 export const serveVerify: CallHandler = async ({ args, exchange, services }) => {
   const blobs = decodeList(args, decodeBlobInfo);
   if (blobs.length > maxBlobsPerRead) throw malformedCall(`at most ${maxBlobsPerRead} blobs`);
-  return { args: await services.prove(blobs, exchange.signal) };
+  return { args: await services.verify(blobs, exchange.signal) };
 };
 
 /** Asks the peer to copy the blob from the node `from`. Resolves once the copy is durable. */

@@ -29,8 +29,8 @@ export function remoteUploads(pool: ConnectionPool): UploadHolder {
     return state;
   };
   return {
-    create: async (facts, left, provenBy) =>
-      await awaitState(await pool.startCall("own", "create-upload", { facts, provenBy }), progressMs, left),
+    create: async (facts, signal, provenBy) =>
+      await awaitState(await pool.startCall("own", "create-upload", { facts, provenBy }), progressMs, signal),
     status: async (upload) => await awaitState(await pool.startCall("shared", "look-at-upload", upload), progressMs),
     append: async (upload, { bytes, signal, ...part }) => {
       const exchange = await pool.startCall("own", "append-to-upload", { ...upload, ...part });

@@ -29,7 +29,7 @@ export interface PeerServices {
    * Reads each blob in full from disk. Returns, in the order of `blobs`, whether each is intact; null if it cannot be
    * read at the moment.
    */
-  prove(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
+  verify(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
   readonly uploads: UploadHolder;
   readonly snapshots: SnapshotSource;
   /** Called when a read for a peer finds a replica damaged or missing. */

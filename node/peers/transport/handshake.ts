@@ -72,7 +72,7 @@ export function createHandshakeContext(
     directory,
     clock,
     handshakeMs,
-    membership: new PeerAuthenticator(options),
+    authenticator: new PeerAuthenticator(options),
     encryption: new Encryption(options),
   };
 }
@@ -94,7 +94,7 @@ export async function dial(
   context: HandshakeContext,
   { to, address, purpose, signal }: DialTarget,
 ): Promise<AuthenticatedSocket> {
-  const { directory, membership, encryption, clock } = context;
+  const { directory, authenticator, encryption, clock } = context;
   const name = describePeer(to, address);
   const authenticationError = () => new DepositoError("not-a-member", `could not verify the identity of ${name}`);
   signal.throwIfAborted();
@@ -119,7 +119,7 @@ export async function dial(
         places: directory.announcedAddresses?.(),
         nonce: newNonce(),
       });
-      const greetingProof = membership.prove(["dial", greeting]);
+      const greetingProof = authenticator.prove(["dial", greeting]);
       send(socket, greetingProof, greeting);
       const { proof, text, json } = await receive(socket);
       if (proof === noProof) throw protocolMismatchError(name);
@@ -130,11 +130,11 @@ export async function dial(
       if (refused !== undefined)
         throw harmlessRefusalCodes.has(refused.code) ? errorOfRefusal(name, refused) : authenticationError();
       const welcome = welcomeSchema.safeParse(json).data;
-      if (welcome === undefined || !membership.verify(["accept", text, hex(greetingProof)], proof))
+      if (welcome === undefined || !authenticator.verify(["accept", text, hex(greetingProof)], proof))
         throw authenticationError();
       if (to !== undefined && (welcome.nodeId !== to || !directory.isMember(to, welcome.incarnation)))
         throw authenticationError();
-      send(socket, membership.prove(["dialed", hex(proof)]), "");
+      send(socket, authenticator.prove(["dialed", hex(proof)]), "");
       if (to !== undefined) directory.learnAddresses?.(to, welcome.places);
       return { socket, version: Math.min(wireVersion, welcome.version) };
     });
@@ -160,10 +160,10 @@ export async function accept(
   socket: Socket,
   admit: (caller: Caller, purpose: Purpose) => Refusal | undefined,
 ): Promise<{ readonly caller: Caller; readonly purpose: Purpose }> {
-  const { directory, membership } = context;
+  const { directory, authenticator } = context;
   return await runHandshake(context, socket, async () => {
     const { proof, text, json } = await receive(socket);
-    const greeting = membership.verify(["dial", text], proof) ? greetingSchema.safeParse(json).data : undefined;
+    const greeting = authenticator.verify(["dial", text], proof) ? greetingSchema.safeParse(json).data : undefined;
     if (greeting === undefined)
       throw refuse(socket, { code: "unauthenticated", detail: "this port is for cluster members only" });
     const { purpose: requestedPurpose, version, places, ...caller } = greeting;
@@ -183,9 +183,9 @@ export async function accept(
       places: directory.announcedAddresses?.(),
       nonce: newNonce(),
     });
-    const welcomeProof = membership.prove(["accept", welcome, hex(proof)]);
+    const welcomeProof = authenticator.prove(["accept", welcome, hex(proof)]);
     send(socket, welcomeProof, welcome);
-    if (!membership.verify(["dialed", hex(welcomeProof)], (await receive(socket)).proof))
+    if (!authenticator.verify(["dialed", hex(welcomeProof)], (await receive(socket)).proof))
       throw new Error(`node ${caller.nodeId} failed to authenticate`);
     if (directory.isMember(caller.nodeId, caller.incarnation)) directory.learnAddresses?.(caller.nodeId, places);
     return { caller, purpose };

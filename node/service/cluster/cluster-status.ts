@@ -20,7 +20,7 @@ import type { ServiceOptions } from "../options.ts";
 import type { ClusterStatus, FollowerProgress, Membership, NodeCondition, NodeState, ReplicaTotals } from "../types.ts";
 
 /** Uses only local state and contacts no other node, so it also works without a majority. */
-export function clusterStatus(options: ServiceOptions, survey: Pick<RiskCounter, "read">): ClusterStatus {
+export function clusterStatus(options: ServiceOptions, riskCounter: Pick<RiskCounter, "read">): ClusterStatus {
   const { self, replication, gossip, limits } = options;
   const { leader, term, commitIndex } = replication.raft();
   const configuration = replication.configuration();
@@ -38,23 +38,23 @@ export function clusterStatus(options: ServiceOptions, survey: Pick<RiskCounter,
     commitIndex,
     level: readLevel(replication.catalog),
     nodes: members.map((member) => {
-      const heard = gossip.of(member.id);
-      const isUp = member.id === self || heard?.alive === true;
-      const state = isUp ? "up" : heard === undefined ? "unknown" : "down";
+      const report = gossip.of(member.id);
+      const isUp = member.id === self || report?.alive === true;
+      const state = isUp ? "up" : report === undefined ? "unknown" : "down";
       return {
         member,
         membership: membershipOf(member, configuration),
         state,
         condition: conditionOf(member, state),
         replicas: totals.nodes.get(member.id) ?? noNodeTotals,
-        status: heard?.status,
+        status: report?.status,
         progress: progressOf(member.id, leaderStatus),
-        lastSeenWallMs: heard?.lastSeenWallMs,
+        lastSeenWallMs: report?.lastSeenWallMs,
       };
     }),
     totals,
     replicas: replicaTotals(totals, currentNodes(options)),
-    risk: survey.read(),
+    risk: riskCounter.read(),
     trouble: replication.operatorAlert() ?? lowSpaceWarning(disks, limits),
   };
 }

@@ -207,10 +207,10 @@ async function removeBucketRules(options: FolderOptions, grant: Grant, bucket: s
     const s3Rules = lifecycleOf(before.find(({ folder }) => folder === bucket)).flatMap(({ asks }) => asks ?? []);
     const after = before.flatMap((each) => {
       const { folder, keepFormerMs } = each;
-      const isOfS3 =
+      const isSetByS3 =
         s3Rules.some((rule) => rule.folder === folder && rule.keepFormerMs !== undefined) &&
         s3Rules.some((rule) => folder.startsWith(rule.folder) && rule.keepFormerMs === keepFormerMs);
-      return keepFormerMs === undefined || isOfS3 || keepsOnlyVersions(each) ? [] : { folder, keepFormerMs };
+      return keepFormerMs === undefined || isSetByS3 || keepsOnlyVersions(each) ? [] : { folder, keepFormerMs };
     });
     if (isDeepStrictEqual(after, before)) return;
     requireFullAccess(grant, "change the rules of folders");

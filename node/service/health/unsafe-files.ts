@@ -42,11 +42,11 @@ const rowsPerPage = 20_000;
  */
 export async function unsafeFiles(
   options: UnsafeFilesOptions,
-  survey: Pick<RiskCounter, "read">,
+  riskCounter: Pick<RiskCounter, "read">,
   request: UnsafeFilesRequest,
 ): Promise<UnsafePage<FileCursor>> {
   const { grant, state: wanted, after } = request;
-  const { isExact, ...risk } = survey.read();
+  const { isExact, ...risk } = riskCounter.read();
   const total = isExact ? countInState(wanted, risk) : Number.POSITIVE_INFINITY;
   if (total === 0) return { files: [], next: undefined };
   // The total covers the whole cluster; a single client or a later page may have fewer matches.

@@ -49,7 +49,7 @@ const maxNames = 100;
 /** @throws {DepositoError} `node-not-found`, `no-quorum`; `upload-aborted` if the client disconnects */
 export async function whatIf(
   options: Options,
-  survey: Pick<RiskCounter, "assumingDown">,
+  riskCounter: Pick<RiskCounter, "assumingDown">,
   { grant, nodes, isAborted }: WhatIfRequest,
 ): Promise<WhatIf> {
   const { replication, gossip } = options;
@@ -58,7 +58,8 @@ export async function whatIf(
   if (unknownNode !== undefined)
     throw new DepositoError("node-not-found", `there is no node ${unknownNode} in the cluster`);
   const hasMajority = isQuorum(replication.configuration(), (node) => !off.has(node) && !gossip.isSilent(node));
-  if (grant === undefined) return { hasMajority, files: await survey.assumingDown(off), folders: new Map(), names: [] };
+  if (grant === undefined)
+    return { hasMajority, files: await riskCounter.assumingDown(off), folders: new Map(), names: [] };
   return { hasMajority, ...(await clientFiles(options, off, grant, isAborted)) };
 }
 

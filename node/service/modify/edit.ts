@@ -61,8 +61,8 @@ export async function edit(options: RetrieveOptions, ledger: SpaceLedger, reques
 
 function replayEdit(options: ServiceOptions, request: EditRequest, stored: StoredSuccess): FileRecord | undefined {
   if (stored.type !== "edited") return undefined;
-  const terms = metadataForLevel(readLevel(options.replication.catalog), request.metadata);
-  if (!matchesMetadata(stored.record, terms)) throw idempotencyKeyReused("already used for a different change");
+  const metadata = metadataForLevel(readLevel(options.replication.catalog), request.metadata);
+  if (!matchesMetadata(stored.record, metadata)) throw idempotencyKeyReused("already used for a different change");
   const { newName: name = stored.record.name } = request;
   return withCurrentHolders(options, { ...stored.record, name });
 }
@@ -177,8 +177,8 @@ function prepareEdit(options: ServiceOptions, ledger: SpaceLedger, request: Edit
   if (newName === undefined || fileToCopy(replication.catalog, grant, request, at) === undefined)
     return replicas === undefined ? unchangedCount(record) : planCountChange(options, ledger, record, replicas);
   const context = { index: replication.applied, actor: actorOf(grant) };
-  const arrival = writeTargetOf(replication.catalog, context, { clientId: grant.clientId, at }, newName);
-  const refused = refuseMove(arrival, record, { isCopied: true });
+  const writeTarget = writeTargetOf(replication.catalog, context, { clientId: grant.clientId, at }, newName);
+  const refused = refuseMove(writeTarget, record, { isCopied: true });
   if (refused?.type === "refused") throw redactQuotaError(grant, refusalError(refused));
   const plan = planCopy(options, request, record, replicas ?? record.replicas);
   return {

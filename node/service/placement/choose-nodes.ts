@@ -52,11 +52,11 @@ export function chooseNodes(
   const members = storingMembers(replication.members());
   const scored = members.map(({ id, zone, away }) => {
     const isSelf = id === self;
-    const heard = isSelf ? undefined : gossip.of(id);
-    const weight = isSelf ? freeBytes() : (heard?.status.freeBytes ?? 0);
-    const isLive = isSelf || heard?.alive === true;
+    const gossiped = isSelf ? undefined : gossip.of(id);
+    const weight = isSelf ? freeBytes() : (gossiped?.status.freeBytes ?? 0);
+    const isLive = isSelf || gossiped?.alive === true;
     const availableBytes = usableBytesOf(weight, limits) - reservedBytes(id);
-    const hasSpace = (isSelf || heard?.status.takesBytes === true) && fitsInto(availableBytes, sizeBytes);
+    const hasSpace = (isSelf || gossiped?.status.takesBytes === true) && fitsInto(availableBytes, sizeBytes);
     // A node that has just returned stays marked as away for a moment. Its replicas count once the mark is cleared.
     const tier = !isLive ? tiers.silent : !hasSpace ? tiers.full : away ? tiers.back : tiers.fit;
     return { node: id, zone, weight, isCoordinator: isSelf, tier };

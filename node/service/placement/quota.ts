@@ -25,8 +25,8 @@ export function precheckQuota(
   if (grant.client.quotaBytes === undefined) return undefined;
   const { catalog, applied: index } = replication;
   const actor = actorOf(grant);
-  const arrival = writeTargetOf(catalog, { index, actor }, { clientId: grant.clientId, at: clock.wallMs() }, name);
-  const { client, current } = arrival;
+  const writeTarget = writeTargetOf(catalog, { index, actor }, { clientId: grant.clientId, at: clock.wallMs() }, name);
+  const { client, current } = writeTarget;
   if (!hasFolderAndVersionRows(readLevel(catalog)))
     return refuseOverLegacyQuota(
       client,
@@ -35,5 +35,5 @@ export function precheckQuota(
     );
   // With the same size, the bytes may be identical to the current file's, and would then use no extra space.
   if (current?.blob.sizeBytes === sizeBytes) return undefined;
-  return refuseOverQuota(arrival, { sizeBytes, partsBytes: completes?.partsBytes });
+  return refuseOverQuota(writeTarget, { sizeBytes, partsBytes: completes?.partsBytes });
 }

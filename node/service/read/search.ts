@@ -67,8 +67,8 @@ export async function search(
     }
     const lastKey = rows.at(-1)?.key;
     if (rows.length < rowsPerRead || lastKey === undefined) return page();
-    const behind = group === undefined ? lastKey : afterFilePrefix(clientId, group);
-    from = Buffer.compare(lastKey, behind) < 0 ? behind : keyAfter(lastKey);
+    const afterGroup = group === undefined ? lastKey : afterFilePrefix(clientId, group);
+    from = Buffer.compare(lastKey, afterGroup) < 0 ? afterGroup : keyAfter(lastKey);
   }
   return page(last);
 }

@@ -77,13 +77,13 @@ export async function listVersions(source: HistorySource, request: VersionsReque
   const { clientId } = grant;
   const versions: ListedVersion[] = [];
   const events: HistoryEvent[] = [];
-  const isOfName = "name" in request.of;
+  const isSingleName = "name" in request.of;
   const of = scopeOf(request);
   if (of === undefined) return { versions, events, next: undefined };
   const entry =
     after === undefined || onlyRemoved ? undefined : ({ type: "version", position: after.version } as const);
   const scope = { clientId, of, after: after && { name: after.name, entry }, sizeHint: limit + 1 };
-  const reader = new HistoryReader(source, { ...scope, tables: isOfName ? undefined : "noncurrent" });
+  const reader = new HistoryReader(source, { ...scope, tables: isSingleName ? undefined : "noncurrent" });
   let last = after;
   let deleted: FileName | undefined;
   for (let read = 0; ; read++) {
@@ -105,7 +105,7 @@ export async function listVersions(source: HistorySource, request: VersionsReque
     const isInTrash = () => deleted === name && readFile(source.catalog, clientId, name) === undefined;
     if (entry.type === "version" && (!onlyRemoved || isInTrash()))
       versions.push(toListedVersion(source.catalog, entry));
-    if (entry.type !== "version" && isOfName) events.push(entry);
+    if (entry.type !== "version" && isSingleName) events.push(entry);
   }
 }
 

@@ -16,7 +16,7 @@ const maxRows = 1024;
 /** Reads rows in batches, which grow during sequential reading and shrink after a seek beyond the buffer. */
 export class RowStream {
   readonly #catalog: CatalogReader;
-  readonly #turns: TickLimiter;
+  readonly #ticks: TickLimiter;
   readonly #before: Uint8Array;
   /** The key at which the next batch starts; undefined if no rows remain. */
   #from: Uint8Array | undefined;
@@ -27,7 +27,7 @@ export class RowStream {
   /** `sizeHint` is roughly how many rows the caller needs. */
   constructor(catalog: CatalogReader, ticks: TickLimiter, range: KeyRange, sizeHint: number) {
     this.#catalog = catalog;
-    this.#turns = ticks;
+    this.#ticks = ticks;
     this.#from = range.from;
     this.#before = range.before;
     this.#rowsPerRead = Math.min(initialRows, sizeHint);
@@ -39,7 +39,7 @@ export class RowStream {
       if (this.#from === undefined || Buffer.compare(this.#from, this.#before) >= 0) return undefined;
       const limit = this.#rowsPerRead;
       this.#rows = await this.#catalog.range({ from: this.#from, before: this.#before, limit });
-      await this.#turns.acquire();
+      await this.#ticks.acquire();
       this.#index = 0;
       const last = this.#rows.length < limit ? undefined : this.#rows.at(-1);
       this.#from = last && keyAfter(last.key);

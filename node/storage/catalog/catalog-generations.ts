@@ -40,10 +40,12 @@ export async function openCatalog(
   readApplied: ReadApplied,
 ): Promise<UsableCatalog | string> {
   const path = context.layout.catalog(generation);
-  const cut = await context.failStop.guard(unreadableAtStartMessage(path), () => context.disk.repairLevelDb(path));
-  if (cut !== undefined)
+  const truncation = await context.failStop.guard(unreadableAtStartMessage(path), () =>
+    context.disk.repairLevelDb(path),
+  );
+  if (truncation !== undefined)
     context.logger.warn(
-      { ...cut },
+      { ...truncation },
       "the catalog lost its latest writes; they will be replayed from the replicated log",
     );
   let db: Awaited<ReturnType<typeof openLevelDb>>;

@@ -88,8 +88,10 @@ function openFailure(path: string, cause: unknown): unknown {
     const holder = message.includes("already held by process") ? "this process" : "another process";
     return new LevelDbLockedError(path, holder, { cause });
   }
-  const gone = /No such file|does not exist/.test(message);
-  return systemErrorCode(cause) === "LEVEL_CORRUPTION" || gone ? new LevelDbDamagedError(message, { cause }) : cause;
+  const isMissing = /No such file|does not exist/.test(message);
+  return systemErrorCode(cause) === "LEVEL_CORRUPTION" || isMissing
+    ? new LevelDbDamagedError(message, { cause })
+    : cause;
 }
 
 const closedCodes: readonly (string | undefined)[] = [

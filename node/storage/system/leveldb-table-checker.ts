@@ -43,7 +43,7 @@ export class TableChecker {
 
   /** @throws {LevelDbDamagedError}; the system error for an unreadable file */
   static async checkBeforeOpen(folder: string, clock: Clock): Promise<TableChecker> {
-    const checked = await takeChecked(folder);
+    const checked = await readAndRemoveCheckedFile(folder);
     const check = new TableChecker(folder, clock, checked);
     const damage = await findTableDamage(folder, async (path) => {
       const fingerprint = await fingerprintOf(path);
@@ -113,7 +113,7 @@ export class TableChecker {
   }
 }
 
-async function takeChecked(folder: string): Promise<ReadonlySet<string>> {
+async function readAndRemoveCheckedFile(folder: string): Promise<ReadonlySet<string>> {
   const path = join(folder, "CHECKED");
   const text = await readFile(path, "latin1").catch(() => "");
   await rm(path, { force: true });

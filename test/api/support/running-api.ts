@@ -112,7 +112,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
   const { id: self, replication } = cluster.node(0);
   const service = scriptedService(cluster.node(0));
   const fatal: unknown[] = [];
-  const tally = new RequestLatencies(clock);
+  const latencies = new RequestLatencies(clock);
   const running = {
     readiness: { ready: true, reasons: [] as readonly string[] },
     traffic: [] as readonly TrafficSample[],
@@ -126,7 +126,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
     service,
     replication: { readiness: () => running.readiness, raft: () => replication.raft() },
     endpoints: () => running.endpoints,
-    tally,
+    latencies,
     traffic: { after: (at) => running.traffic.filter((sample) => sample.at > (at ?? 0)) },
     consolePage: async () => running.page,
     backup: () => running.backup(),
@@ -156,7 +156,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
     port,
     cluster,
     service,
-    tally,
+    tally: latencies,
     fatal,
     http: supertest(server),
     client,

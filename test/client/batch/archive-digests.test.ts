@@ -127,7 +127,7 @@ describe("Batches of the library, with one byte changed in transit", () => {
     return clientBy(own);
   }
 
-  const put = (by: DepositoClient) => by.together().put(`${folder}é1`, "pay 1000", { description: "signed" });
+  const put = (by: DepositoClient) => by.batch().put(`${folder}é1`, "pay 1000", { description: "signed" });
 
   for (const [what, from, to] of [
     ["bytes", "pay 1000", "pay 9000"],
@@ -148,7 +148,7 @@ describe("Batches of the library, with one byte changed in transit", () => {
 
   test("a removal with a damaged name removes no other file", async () => {
     await client.put(`${folder}file3`, "stays");
-    await assert.rejects(damaging("up", ["file1", "file3"]).together().remove(`${folder}file1`));
+    await assert.rejects(damaging("up", ["file1", "file3"]).batch().remove(`${folder}file1`));
     assert.equal(String(await stored("file3")), "stays");
   });
 

@@ -164,7 +164,7 @@ test("Library: calls for one file that travel with others each count, also where
   t.mock.method(service, "depositBatch", (...asked: Parameters<typeof depositMany>) =>
     (calls += 1) === 2 ? Promise.reject(new DepositoError("no-quorum", "no majority answered")) : depositMany(...asked),
   );
-  const together = client().together();
+  const together = client().batch();
   const answers = await Promise.all(["one", "two"].map((text) => together.put("at-once", text)));
   assert.deepEqual(new Set(outcomes(answers)), new Set(["created", "replaced"]));
 });

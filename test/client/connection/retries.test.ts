@@ -161,7 +161,7 @@ test("Library: files that were deposited without their bytes stay so where the b
 
 test("Library: a call that waits for others ends with its own signal, and is not sent", async () => {
   const { client, asked } = scripted(() => problem(403, "forbidden"));
-  const together = client.together();
+  const together = client.batch();
   const stop = new AbortController();
   const { signal } = stop;
   const calls = () => [

@@ -167,11 +167,11 @@ describe("What goes over all of a node's files", () => {
       proofs: {} as GarbageCollectorOptions["proofs"],
       clock: new ManualClock(),
       random: systemRandom,
-      scrubRecord: nothingDone(),
+      scanProgress: nothingDone(),
       throttle: resting,
       urgentThrottle: resting,
       logger: silentLogger,
-      keeping: { collectEveryMs: 1000 },
+      gc: { collectEveryMs: 1000 },
       metrics: undefined,
       onFatal: (error) => assert.fail(String(error)),
       reportGone: async () => undefined,
@@ -186,7 +186,7 @@ describe("What goes over all of a node's files", () => {
     const clock = new ManualClock();
     const passed: BlobId[] = [];
     const begins: (BlobId | undefined)[] = [];
-    const scrubRecord: ScanProgressStore = { ...nothingDone(), comparedUpTo: id<BlobId>(1) };
+    const scanProgress: ScanProgressStore = { ...nothingDone(), comparedUpTo: id<BlobId>(1) };
     let failsAt = 4;
     async function* blobIdsAfter(after?: BlobId): AsyncGenerator<readonly BlobId[]> {
       begins.push(after);
@@ -207,17 +207,17 @@ describe("What goes over all of a node's files", () => {
       replication: { catalog, totals: () => founded.meta.totals } as Partial<
         GarbageCollectorOptions["replication"]
       > as GarbageCollectorOptions["replication"],
-      holder: { blobIds: blobIdsAfter, awayIds, lastStaged: staged(0) } as Partial<
+      holder: { blobIds: blobIdsAfter, missingIds: awayIds, lastStaged: staged(0) } as Partial<
         GarbageCollectorOptions["holder"]
       > as GarbageCollectorOptions["holder"],
       proofs: {} as GarbageCollectorOptions["proofs"],
       clock,
       random: systemRandom,
-      scrubRecord,
+      scanProgress,
       throttle,
       urgentThrottle: throttle,
       logger: silentLogger,
-      keeping: { collectEveryMs: 1000 },
+      gc: { collectEveryMs: 1000 },
       metrics: undefined,
       onFatal: (error) => assert.fail(String(error)),
       reportGone: async () => assert.fail("all are there"),
@@ -229,7 +229,7 @@ describe("What goes over all of a node's files", () => {
     await collection.close();
     assert.deepEqual(begins.slice(0, 3), [id<BlobId>(1), blobIds[149], undefined]);
     assert.equal(new Set(passed).size, files);
-    assert.equal(scrubRecord.comparedUpTo, blobIds[149]);
+    assert.equal(scanProgress.comparedUpTo, blobIds[149]);
     // Once round, and what was done before the interruption is not done again first.
     assert.deepEqual(passed.slice(150, 200), blobIds.slice(150, 200));
   });

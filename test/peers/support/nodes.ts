@@ -109,7 +109,7 @@ export interface NodeOverrides {
   readonly otherSecret?: string;
   readonly peerEncryption?: PeerEncryption;
   readonly directory?: PeerDirectory;
-  readonly prove?: PeerServices["prove"];
+  readonly prove?: PeerServices["verify"];
   readonly uploads?: UploadHolder;
   readonly uploadIdleMs?: number;
 }
@@ -147,7 +147,7 @@ export async function startNode(cluster: PeerCluster, id: NodeId, overrides: Nod
   });
   const services = {
     holder: overrides.holder ?? holder,
-    prove: overrides.prove ?? (async (blobs) => blobs.map(() => true)),
+    verify: overrides.prove ?? (async (blobs) => blobs.map(() => true)),
     uploads: overrides.uploads ?? noUploads,
     snapshots: overrides.snapshots ?? noSnapshots,
     streams,

@@ -185,7 +185,7 @@ export class SimulatedNode {
           gcSettings: plan.gcSettings,
           blobCacheBytes: plan.blobCacheBytes,
           segments: () => plan.segments,
-          witness: checks.observerFor(this.id),
+          observer: checks.observerFor(this.id),
         },
         stop: process.stop.signal,
         die: (error) => this.#die(process, error),

@@ -56,7 +56,7 @@ interface InFlightBatch {
  *       └─────► a larger file, streamed ──► deposit ──────┴──► results, in archive order
  */
 export class ArchiveReceiver {
-  readonly #depot: Pick<Service, "deposit" | "depositBatch">;
+  readonly #service: Pick<Service, "deposit" | "depositBatch">;
   readonly #context: BatchContext;
   readonly #defaults: ArchiveDefaults;
   readonly #chunks: AsyncIterator<Uint8Array>;
@@ -83,7 +83,7 @@ export class ArchiveReceiver {
     { hasKey, ...defaults }: ArchiveDefaults & { readonly hasKey: boolean },
     body: AsyncIterable<Uint8Array>,
   ) {
-    this.#depot = service;
+    this.#service = service;
     this.#context = context;
     this.#defaults = defaults;
     this.#transientFailures = hasKey ? new Map() : undefined;
@@ -147,7 +147,7 @@ export class ArchiveReceiver {
   }
 
   async #depositBatch(batch: ReadonlyMap<string, SmallDeposit | Refused>): Promise<readonly EntryResult[]> {
-    const deposit = (files: readonly SmallDeposit[]) => this.#depot.depositBatch(this.#context, files);
+    const deposit = (files: readonly SmallDeposit[]) => this.#service.depositBatch(this.#context, files);
     const names = batch.keys();
     const results = await runValidItems([...batch.values()], deposit);
     return results.map((result) => ({ name: names.next().value ?? "", result }));
@@ -157,7 +157,7 @@ export class ArchiveReceiver {
   async #streamFile(name: string, file: ArchivedFile, sizeBytes: number): Promise<void> {
     if (this.#streamedNames.size < maxTrackedNames) this.#streamedNames.add(name);
     const body = new TarEntryBody(this.#reader);
-    const deposited = this.#depot.deposit({
+    const deposited = this.#service.deposit({
       ...contextForFile(this.#context, "deposit", file),
       ...file,
       body,

@@ -80,7 +80,7 @@ function writeFile(writer: DocumentWriter, file: ListedFile, healthCache: Health
 /** Caches the serialized health fields that end each record, by scrub group and placement. */
 class HealthJsonCache {
   readonly #healthView: HealthView;
-  readonly #byRounds = new Map<number, Map<string, Buffer>>();
+  readonly #byScrubGroup = new Map<number, Map<string, Buffer>>();
 
   constructor(healthView: HealthView) {
     this.#healthView = healthView;
@@ -88,9 +88,9 @@ class HealthJsonCache {
 
   of(file: ListedFile): Buffer {
     const { bytes, from } = file.rawBlobId;
-    const rounds = this.#healthView.scrubGroupOf(bytes, from, file.createdAt);
-    let byPlacement = this.#byRounds.get(rounds);
-    if (byPlacement === undefined) this.#byRounds.set(rounds, (byPlacement = new Map<string, Buffer>()));
+    const scrubGroup = this.#healthView.scrubGroupOf(bytes, from, file.createdAt);
+    let byPlacement = this.#byScrubGroup.get(scrubGroup);
+    if (byPlacement === undefined) this.#byScrubGroup.set(scrubGroup, (byPlacement = new Map<string, Buffer>()));
     const { placementKey } = file;
     let text = byPlacement.get(placementKey);
     if (text === undefined) {

@@ -230,11 +230,12 @@ function* headerVariants(
   signedHeaders: readonly string[],
 ): Generator<readonly string[]> {
   const { rawHeaders, headers } = request;
-  const hasCoding = signedHeaders.includes("accept-encoding");
+  const signsAcceptEncoding = signedHeaders.includes("accept-encoding");
   for (const host of hosts ?? [headers.host ?? ""]) {
     const withHost = host === headers.host ? rawHeaders : withHeader(rawHeaders, "host", host);
     yield withHost;
-    if (hasCoding) for (const coding of acceptEncodings) yield withHeader(withHost, "accept-encoding", coding);
+    if (signsAcceptEncoding)
+      for (const coding of acceptEncodings) yield withHeader(withHost, "accept-encoding", coding);
   }
 }
 

@@ -86,7 +86,7 @@ export async function postObject(
     ...requestContextOf({ grant, response }),
     requestBody: () => undefined,
   });
-  options.tally.recordDeposit(options.clock.monotonicMs() - startMs - requestBody.clientWaitMs);
+  options.latencies.recordDeposit(options.clock.monotonicMs() - startMs - requestBody.clientWaitMs);
   const version = versionIdHeaders(options, { grant }, record);
   sendPostResponse(exchange, { bucket, key, tag: etagOf(record), version }, fields);
 }

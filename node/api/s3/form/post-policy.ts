@@ -1,6 +1,7 @@
 /** Parses the policy of a PostObject form upload, and checks the form's fields against its conditions. */
 
 import { z } from "zod";
+import { settingsErrorMap } from "../../../base/settings-errors.ts";
 import { S3Error } from "../errors.ts";
 import { parseStrictJson } from "../request/strict-json.ts";
 
@@ -35,6 +36,7 @@ const exemptFields =
 export function parsePostPolicy(encoded: string, nowMs: number): PostPolicy {
   const { data, error } = policySchema.safeParse(
     parseStrictJson(Buffer.from(encoded, "base64").toString(), invalidPolicy),
+    { error: settingsErrorMap },
   );
   if (data === undefined)
     throw invalidPolicy(`${error.issues[0]?.path.join(".") || "the policy"}: ${error.issues[0]?.message}`);

@@ -117,7 +117,7 @@ async function complete(
     const storedParts = await listParts(uploads, id);
     const completes = completedUpload(id, storedParts);
     const parts = resolveParts(requestedParts, storedParts);
-    const completion = { uploads, upload, parts, completes, commands: idempotency };
+    const completion = { uploads, upload, parts, completes, idempotency };
     record = await createVersion(options, exchange, (blobId) => assembleObject(options, exchange, completion, blobId));
   } catch (error) {
     const { code } = toS3Error(error) ?? {};
@@ -169,7 +169,7 @@ interface Completion {
   readonly upload: Upload;
   readonly parts: readonly FileRecord[];
   readonly completes: CompletedUpload;
-  readonly commands: RequestIdempotency;
+  readonly idempotency: RequestIdempotency;
 }
 
 async function assembleObject(
@@ -178,7 +178,7 @@ async function assembleObject(
   completion: Completion,
   blobId: BlobId,
 ): Promise<FileRecord> {
-  const { uploads, upload, parts, completes, commands: idempotency } = completion;
+  const { uploads, upload, parts, completes, idempotency } = completion;
   const sizeBytes = parts.reduce((sum, { blob }) => sum + blob.sizeBytes, 0);
   const declaredSize = exchange.request.headers["x-amz-mp-object-size"];
   if (declaredSize !== undefined && Number(declaredSize) !== sizeBytes)
@@ -222,7 +222,7 @@ async function assembleObject(
     onAbort: undefined,
     requestBody: () => undefined,
   });
-  options.tally.recordDeposit(options.clock.monotonicMs() - startMs);
+  options.latencies.recordDeposit(options.clock.monotonicMs() - startMs);
   return record;
 }
 

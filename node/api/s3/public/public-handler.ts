@@ -40,13 +40,13 @@ const bucketOperations: Readonly<Record<string, Operation>> = {
 
 export class PublicHandler {
   readonly #options: S3Options;
-  readonly #shares: AdmissionControl;
+  readonly #admission: AdmissionControl;
   readonly #access: ClientAccess;
   readonly #rateLimit: AttemptLimit;
 
-  constructor(options: S3Options, shares: AdmissionControl, access: ClientAccess) {
+  constructor(options: S3Options, admission: AdmissionControl, access: ClientAccess) {
     this.#options = options;
-    this.#shares = shares;
+    this.#admission = admission;
     this.#access = access;
     const perMinute = options.limits.publicReadsPerMinute;
     this.#rateLimit = new AttemptLimit({
@@ -103,7 +103,7 @@ export class PublicHandler {
     { access, ...rest }: Pick<S3Exchange, "grant" | "query" | "key"> & { readonly access: PublicAccess },
   ): S3Exchange {
     const bucket = access.folder.slice(0, -1);
-    const { largeRequests } = this.#shares;
+    const { largeRequests } = this.#admission;
     return { ...exchange, ...rest, bucket, signing: undefined, payload: unsignedPayload, largeRequests };
   }
 
@@ -122,8 +122,8 @@ export class PublicHandler {
 
   async #list(exchange: S3Exchange, access: PublicAccess, operation: Operation | undefined): Promise<void> {
     if (operation === undefined || !mayList(access, exchange.query.get("prefix") ?? "")) throw notPublic();
-    await this.#shares.largeRequests.acquire(access.name, exchange.response, largeResponseBytes);
-    await this.#shares.transfers.next();
+    await this.#admission.largeRequests.acquire(access.name, exchange.response, largeResponseBytes);
+    await this.#admission.transfers.next();
     await operation(this.#options, exchange);
   }
 

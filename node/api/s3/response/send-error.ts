@@ -16,7 +16,7 @@ import { requestIdHeader } from "./send.ts";
 const xmlType = "application/xml";
 
 /** Formats the error response for a request that could not be parsed as HTTP. */
-export const describeRefusal: FormatRawError = (code, detail, requestId) => {
+export const formatS3ParserError: FormatRawError = (code, detail, requestId) => {
   const failure = toS3Error(new DepositoError(code, detail)) ?? internalError();
   const fields = { Code: failure.code, Message: failure.message, RequestId: requestId, HostId: requestId };
   return { status: failure.status, mediaType: xmlType, body: xmlDocumentWithoutNamespace("Error", fields) };

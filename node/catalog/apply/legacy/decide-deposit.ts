@@ -247,8 +247,8 @@ function initialCountOf(
  * same.
  */
 function inheritedMetadata(deposit: Deposit, existing: FileRecord, level: number): StoredMetadata {
-  const namesAll = deposit.isNewVersion === true || !hasFeature(level, "redepositKeepsAttributes");
-  const isKept = hasSameBytes(existing, deposit) && !(namesAll && deposit.attributes !== undefined);
+  const replacesAttributes = deposit.isNewVersion === true || !hasFeature(level, "redepositKeepsAttributes");
+  const isKept = hasSameBytes(existing, deposit) && !(replacesAttributes && deposit.attributes !== undefined);
   return { ...pickMetadata(existing), ...pickReplicaCount(existing), ...(isKept ? {} : { attributes: undefined }) };
 }
 

@@ -127,11 +127,11 @@ function setEndReason(draft: Draft, existing: FileRecord, how: "replaced"): Outc
  */
 function isStillDue(draft: Draft, client: ClientRecord | undefined, existing: FileRecord, edit: Edit): boolean {
   const maxReplicas = storingMembers(readMembers(draft)).length;
-  const work = dueRuleAction(rulesFor(readRules(draft, client), existing.name), existing, {
+  const action = dueRuleAction(rulesFor(readRules(draft, client), existing.name), existing, {
     nowMs: expiryTime(edit),
     maxReplicas,
   });
-  return work?.type === "recount" && work.replicas === edit.replicas;
+  return action?.type === "recount" && action.replicas === edit.replicas;
 }
 
 /**

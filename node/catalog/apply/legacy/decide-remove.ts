@@ -31,10 +31,10 @@ export function decideLegacyRemove(draft: Draft, remove: Extract<Command, { type
   const refusal = refuseByFile(remove.preconditions, existing, readLevel(draft));
   if (refusal !== undefined) return refusal;
   if (remove.agesFrom !== undefined) {
-    const work = dueRuleAction(rulesFor(readRules(draft, client), remove.name), existing, {
+    const action = dueRuleAction(rulesFor(readRules(draft, client), remove.name), existing, {
       nowMs: expiryTime(remove),
     });
-    if (work?.type !== "remove" || ageStartOf(existing) > remove.agesFrom)
+    if (action?.type !== "remove" || ageStartOf(existing) > remove.agesFrom)
       return refuse("precondition-failed", "the file was deposited again meanwhile, or its rule was changed");
   }
   if (remove.blobId !== undefined && remove.blobId !== existing.blob.blobId)

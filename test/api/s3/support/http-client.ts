@@ -46,7 +46,7 @@ export class HttpClient {
       replication,
       clock,
       self: id,
-      tally: new RequestLatencies(clock),
+      latencies: new RequestLatencies(clock),
       traffic: { after: unused },
       backup: unused,
       consolePage: async () => undefined,

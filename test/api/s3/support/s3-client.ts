@@ -58,7 +58,7 @@ export class S3Client {
       random: systemRandom,
       self: id,
       replication,
-      tally: this.tally,
+      latencies: this.tally,
       traffic: { after: unused },
       backup: unused,
       config: {

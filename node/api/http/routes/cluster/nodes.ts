@@ -90,13 +90,10 @@ export function drainNodeRoutes({ service }: ApiOptions): readonly Route[] {
 }
 
 const query = z.strictObject({
-  "accept-data-loss": z
-    .enum(["", "1", "true"])
-    .optional()
-    .meta({
-      description:
-        "If present, replicas that only this node holds are abandoned. Use it for a node that is permanently gone",
-    }),
+  "accept-data-loss": z.enum(["", "1", "true"]).optional().meta({
+    description:
+      "If present, replicas that only this node holds are abandoned. Use it for a node that is permanently gone",
+  }),
 });
 
 /** `DELETE /v1/cluster/nodes/{id}`: removes a node from the cluster once other nodes hold its replicas. */

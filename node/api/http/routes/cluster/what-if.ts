@@ -45,8 +45,8 @@ export function whatIfRoute({ service }: ApiOptions): Route {
       const json: WhatIfJson = {
         nodes,
         majority: forecast.hasMajority,
-        files: sumsJson(forecast.files),
-        folders: [...forecast.folders].map(([prefix, files]) => ({ prefix, ...sumsJson(files) })),
+        files: countsJson(forecast.files),
+        folders: [...forecast.folders].map(([prefix, files]) => ({ prefix, ...countsJson(files) })),
         names: [...forecast.names],
       };
       sendCompressedJson(exchange, json);
@@ -54,6 +54,6 @@ export function whatIfRoute({ service }: ApiOptions): Route {
   };
 }
 
-function sumsJson({ short, atRisk, unreadable, lost }: FilesAtRisk): WhatIfJson["files"] {
+function countsJson({ short, atRisk, unreadable, lost }: FilesAtRisk): WhatIfJson["files"] {
   return { short, atRisk, unreachable: unreadable - lost, lost };
 }

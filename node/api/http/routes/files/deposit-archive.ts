@@ -4,7 +4,12 @@
  */
 
 import { z } from "zod";
-import { archiveEnd, archiveInQuery, type DepositedLine, depositedLine } from "../../../../../client/batch-wire.ts";
+import {
+  archiveEnd,
+  type DepositedLine,
+  depositArchiveQuery,
+  depositedLine,
+} from "../../../../../client/batch-wire.ts";
 import type { HealthView } from "../../../../service/health/types.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { forbidden } from "../../../../service/request/permissions.ts";
@@ -47,7 +52,7 @@ async function receive(
 ): Promise<void> {
   const { request, response } = exchange;
   if (!grant.may("add")) throw forbidden("only read");
-  const { prefix } = readQuery(exchange, archiveInQuery);
+  const { prefix } = readQuery(exchange, depositArchiveQuery);
   const digests = checkArchiveHeaders(exchange);
   const defaults = {
     prefix,
@@ -97,7 +102,7 @@ function lineOf(healthView: HealthView, { name, result }: EntryResult, requestId
 const depositArchiveDoc: RouteDoc = {
   summary: "Deposit every file in a tar archive. Files are stored while the archive is being received",
   request: {
-    query: archiveInQuery,
+    query: depositArchiveQuery,
     headers: z.object({
       ...metadataHeaderSchemas,
       "If-None-Match": z.string().optional().meta({ description: "`*`: deposit only files that do not exist yet" }),

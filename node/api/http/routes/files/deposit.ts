@@ -71,7 +71,7 @@ async function deposit(
       confirm,
       requestBody: () => body.sendContinue(),
     });
-    options.tally.recordDeposit(options.clock.monotonicMs() - startMs - body.clientWaitMs);
+    options.latencies.recordDeposit(options.clock.monotonicMs() - startMs - body.clientWaitMs);
     const { record, headers: applied } = await applyWaitPreference(options.service, exchange, result.record);
     const json: DepositAnswerJson = { ...recordJson(options.service, record), outcome: result.outcome };
     const responseHeaders = { ETag: fileTag(record.blob.sha256), ...applied };

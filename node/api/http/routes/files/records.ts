@@ -148,7 +148,7 @@ export function editRoute({ service, config }: ApiOptions): Route {
       const preconditions = parsePreconditions(exchange.request.headers);
       const { name: newText, overwrite, ...metadata } = await readJson(exchange, editRequest, config.limits);
       const newName = newText === undefined ? undefined : parseFileName(newText);
-      const replacesNone = overwrite === false ? ({ noOverwrite: true } as const) : {};
+      const noOverwriteField = overwrite === false ? ({ noOverwrite: true } as const) : {};
       if (newName !== undefined) exchange.response.locals.files = () => [{ name }, { name: newName }];
       const fingerprint = newName && JSON.stringify([newName, overwrite]);
       const context = requestContextOf(exchange, grant, { name, operation: "edit", fingerprint });
@@ -157,7 +157,7 @@ export function editRoute({ service, config }: ApiOptions): Route {
         name,
         metadata: metadataFromJson(metadata),
         newName,
-        ...replacesNone,
+        ...noOverwriteField,
         preconditions,
       };
       if (dryRun) {

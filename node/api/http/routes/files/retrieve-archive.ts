@@ -1,7 +1,7 @@
 /** HTTP routes for bulk downloads: they stream many files, selected by prefix or by name, as one tar or zip archive. */
 
 import { create as contentDisposition } from "content-disposition";
-import { archiveOutQuery, selectionQuery, selectionRequest } from "../../../../../client/batch-wire.ts";
+import { retrieveArchiveQuery, selectionQuery, selectionRequest } from "../../../../../client/batch-wire.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { Service } from "../../../../service/service.ts";
@@ -50,12 +50,12 @@ export function retrieveArchiveRoutes(
       auth: "client",
       doc: {
         summary: "Download all files whose names start with a prefix, as one archive",
-        request: { query: archiveOutQuery },
+        request: { query: retrieveArchiveQuery },
         responses: archiveResponses,
         problems: ["file-lost", "not-enough-nodes"],
       },
       async handle(exchange, grant) {
-        const { prefix, format } = readQuery(exchange, archiveOutQuery);
+        const { prefix, format } = readQuery(exchange, retrieveArchiveQuery);
         await reserveMemory(exchange, grant);
         const folder = prefix.replace(/\/+$/, "");
         // As in the CLI, the files under `a/photos/` appear in the archive under `photos/`.

@@ -51,7 +51,7 @@ async function handle(
   refuseMisplacedHeaders(exchange.request.headers);
   const body = fileBody(options, exchange);
   const startMs = options.clock.monotonicMs();
-  const onDeposited = () => options.tally.recordDeposit(options.clock.monotonicMs() - startMs - body.clientWaitMs);
+  const onDeposited = () => options.latencies.recordDeposit(options.clock.monotonicMs() - startMs - body.clientWaitMs);
   try {
     await handleTus(options, { exchange, grant, method, body, onDeposited });
   } finally {

@@ -272,7 +272,7 @@ async function executeDeletions(
   const removals = deletions.filter((deletion) => deletion.type === "remove");
   const removed = (await service.changeBatch(idempotentBatchContext(exchange, fingerprint), removals)).values();
   const { s3 } = service.versions;
-  const batchCommands = idempotentBatchContext(exchange, [fingerprint, "versions"]).idempotency;
+  const batchIdempotency = idempotentBatchContext(exchange, [fingerprint, "versions"]).idempotency;
   const byId = deletions.flatMap((deletion) => {
     if (deletion.type !== "version") return [];
     // While versioning is suspended, the id `null` may refer to a newer version by the time the request is retried.
@@ -280,7 +280,9 @@ async function executeDeletions(
       deletion.id.type === "null" && s3.versioning(exchange.grant, deletion.name) === "suspended";
     return {
       ...deletion,
-      idempotency: needsIdempotency ? batchCommands?.forFile({ name: deletion.name, operation: "remove" }) : undefined,
+      idempotency: needsIdempotency
+        ? batchIdempotency?.forFile({ name: deletion.name, operation: "remove" })
+        : undefined,
     };
   });
   const refusals = await s3.remove({

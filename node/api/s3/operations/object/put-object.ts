@@ -43,7 +43,7 @@ export async function putObject(options: S3Options, exchange: S3Exchange): Promi
       ...context,
       requestBody: () => requestBody.sendContinue(),
     });
-    options.tally.recordDeposit(options.clock.monotonicMs() - startMs - requestBody.clientWaitMs);
+    options.latencies.recordDeposit(options.clock.monotonicMs() - startMs - requestBody.clientWaitMs);
     const checksum = record.attributes?.checksum; // from the record, since a retry does not read the body
     sendEmpty(exchange, 200, {
       ETag: `"${etagOf(record)}"`,
