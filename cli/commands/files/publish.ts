@@ -1,7 +1,7 @@
 /** `deposito publish` and `deposito unpublish`: turn anonymous read access to a folder on and off. */
 
 import type { Command } from "commander";
-import { DepositoProblem, type PublicFolderJson, type PublishOptions } from "../../../client/index.ts";
+import { DepositoProblem, type PublishOptions as Publication, type PublicFolderJson } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
@@ -50,7 +50,7 @@ export function addPublish(program: Command): void {
         return;
       }
       const { as: name, list, index: indexPage, error: errorPage } = options;
-      const settings: PublishOptions = { name, list, indexPage, errorPage };
+      const settings: Publication = { name, list, indexPage, errorPage };
       const publication = await client.publish(requireFolder(folder), settings, { signal }).catch((error: unknown) => {
         if (name !== undefined || !isBadName(error)) throw error;
         throw new CommandError("failed", output.texts.invalidPublicName(folder), output.texts.invalidPublicNameHint);

@@ -83,7 +83,7 @@ test("Drain: with three replicas on three nodes it is told which files hold it u
   await cluster.deposit(0, "everywhere", someBytes(100), { replicas: 3 });
   await cluster.deposit(0, "on some", someBytes(100), { replicas: 2 });
   await service.drainMember(node, { cancel: false });
-  const held = () => service.drainBlockers({ node, after: undefined, limit: 10, isAborted: () => false });
+  const held = () => service.heldFiles({ node, after: undefined, limit: 10, isAborted: () => false });
   const { files, next } = await held();
   assert.deepEqual(
     files.map(({ record, remedy }) => [record.name, remedy]),
@@ -92,7 +92,7 @@ test("Drain: with three replicas on three nodes it is told which files hold it u
   assert.equal(next, undefined);
   await cluster.setReplicas("everywhere", 2);
   assert.deepEqual((await held()).files, []);
-  const nowhere = service.drainBlockers({ node: "n9" as NodeId, after: undefined, limit: 10, isAborted: () => false });
+  const nowhere = service.heldFiles({ node: "n9" as NodeId, after: undefined, limit: 10, isAborted: () => false });
   await assert.rejects(nowhere, { code: "node-not-found" });
 });
 

@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { settingsErrorMap } from "../../../base/settings-errors.ts";
 import { maxNameBytes } from "../../../catalog/model/names.ts";
 import type { Publication } from "../../../catalog/tables/publications.ts";
 import { S3Error } from "../errors.ts";
@@ -51,7 +52,7 @@ export function parseBucketPolicy(text: string, bucket: string): PolicyPermissio
   // Report a Deny first: fixing other errors in such a statement would be wasted effort.
   if (effectsSchema.safeParse(json).data?.Statement.some(({ Effect }) => Effect === "Deny") === true)
     throw unsupportedRestriction("Deny", "Narrow each Allow to the prefixes that everyone may read");
-  const { data, error } = policySchema.safeParse(json);
+  const { data, error } = policySchema.safeParse(json, { error: settingsErrorMap });
   if (data === undefined) {
     const [issue] = error.issues;
     throw new S3Error("MalformedPolicy", `${issue?.path.join(".") || "the policy"}: ${issue?.message}`);
