@@ -1,10 +1,10 @@
 /**
- * Runs the public test suite of S3, `ceph/s3-tests`, against a cluster of its own:
+ * Runs the public S3 test suite, `ceph/s3-tests`, against a temporary cluster:
  *
- *   node test/api/s3/public-suite.ts FOLDER            the tests that must pass, as `public-suite.txt` names them
- *   node test/api/s3/public-suite.ts FOLDER --update   all of them; those that pass are written there
+ *   node test/api/s3/public-suite.ts FOLDER            runs the tests listed in `public-suite.txt`, which must pass
+ *   node test/api/s3/public-suite.ts FOLDER --update   runs all tests and writes those that pass to that file
  *
- * FOLDER is a checkout of the suite, whose Python packages are installed.
+ * FOLDER is a checkout of the suite with its Python packages installed.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -15,13 +15,14 @@ import { Cluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
 
 const [folder, option] = process.argv.slice(2);
-if (folder === undefined) throw new Error("say where ceph/s3-tests is: node test/api/s3/public-suite.ts FOLDER");
+if (folder === undefined)
+  throw new Error("specify the ceph/s3-tests checkout: node test/api/s3/public-suite.ts FOLDER");
 const isUpdate = option === "--update";
 const list = new URL("public-suite.txt", import.meta.url);
 const files = ["s3tests/functional/test_s3.py", "s3tests/functional/test_headers.py"];
 const users = ["s3 main", "s3 alt", "s3 tenant", "iam", "iam root", "iam alt root"];
 
-/** The suite's own format: a section for each user that it acts as. */
+/** Builds the suite's configuration file, with one section for each user that it acts as. */
 async function configurationFor(cluster: Cluster, port: number): Promise<string> {
   const lines = ["[DEFAULT]", "host = 127.0.0.1", `port = ${port}`, "is_secure = False"];
   for (const user of users) {

@@ -6,7 +6,7 @@ import { startS3Server } from "./support/start-server.ts";
 
 const { cluster, s3 } = await startS3Server(1, { failedAuthenticationsPerMinute: 2 });
 
-test("S3: what no HTTP parser takes is refused in S3's words, too", async () => {
+test("S3: a request that the HTTP parser rejects gets an S3 XML error", async () => {
   const cases = [
     ["GET /photos/a cat HTTP/1.1\r\nHost: x\r\n\r\n", "InvalidRequest"],
     [`GET / HTTP/1.1\r\nHost: x\r\nx-amz-meta-a: ${"a".repeat(17_000)}\r\n\r\n`, "RequestHeaderSectionTooLarge"],
@@ -20,7 +20,7 @@ test("S3: what no HTTP parser takes is refused in S3's words, too", async () => 
   }
 });
 
-test("S3: an address that signs wrongly again and again has to wait, and a client with the secret gets in", async () => {
+test("S3: an address is throttled after repeated bad signatures, but a correctly signed request succeeds", async () => {
   const statuses: number[] = [];
   for (const as of [
     { clientId: cluster.client, secret: "wrong" },
@@ -32,7 +32,7 @@ test("S3: an address that signs wrongly again and again has to wait, and a clien
   assert.equal((await s3.request("GET", "/")).status, 200);
 });
 
-test("S3: a body in another coding, an ambiguous host and a service worker are refused as at the HTTP API", async () => {
+test("S3: an unsupported transfer coding, an ambiguous host and a service worker request are refused, as in the HTTP API", async () => {
   const cases = [
     ["PUT /photos/a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n", "InvalidRequest"],
     ["GET / HTTP/1.1\r\nHost: x\r\nHost: y\r\n\r\n", "InvalidRequest"],

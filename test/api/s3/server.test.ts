@@ -17,7 +17,7 @@ const { cluster, s3 } = await startS3Server(3);
 const s3Clients = [s3, await S3Client.open(cluster, 1), await S3Client.open(cluster, 2)] as const;
 assert.equal((await ask("PUT", "/photos")).status, 200);
 
-/** At the first node. */
+/** Sends a request to the first node. */
 function ask(...asked: Parameters<S3Client["request"]>): Promise<S3Response> {
   return s3.request(...asked);
 }
@@ -29,7 +29,7 @@ async function newClient() {
 
 const md5 = (text: string) => createHash("md5").update(text).digest("hex");
 
-test("S3: an object is the file of the other door, at every node, and the other way round", async () => {
+test("S3: objects and the files of the HTTP API are the same data, on every node", async () => {
   const put = await ask("PUT", "/photos/2026/cat%20%231.txt", {
     body: "a cat",
     headers: { "content-type": "text/plain", "x-amz-meta-mood": "content", "cache-control": "no-store" },
@@ -45,10 +45,10 @@ test("S3: an object is the file of the other door, at every node, and the other 
   await cluster.deposit(2, "photos/dog", Buffer.from("a dog"));
   const dog = await ask("GET", "/all-files/photos/dog", { headers: { range: "bytes=2-" } });
   assert.deepEqual([dog.status, dog.text, dog.headers["content-range"]], [206, "dog", "bytes 2-4/5"]);
-  assert.match(String(dog.headers.etag), /^"[0-9a-f]{32}-1"$/, "a tag that says that it is no MD5");
+  assert.match(String(dog.headers.etag), /^"[0-9a-f]{32}-1"$/, "the suffix shows that the ETag is not an MD5");
 });
 
-test("S3: identical bytes bring a new version, and what is said of the object", async () => {
+test("S3: uploading identical bytes updates the record version and metadata, and reuses the blob", async () => {
   const name = parseFileName("photos/again");
   const record = () => cluster.node(0).service.record(cluster.grant, name);
   await ask("PUT", "/photos/again", { body: "same", headers: { "x-amz-meta-a": "1" } });
@@ -60,7 +60,7 @@ test("S3: identical bytes bring a new version, and what is said of the object", 
   assert.deepEqual(second.attributes?.metadata, { a: "2" });
 });
 
-test("S3: a list shows keys and folders of a bucket in pages, without what marks it", async () => {
+test("S3: a listing pages through a bucket's keys and common prefixes, and omits the bucket marker", async () => {
   assert.equal((await ask("PUT", "/letters")).status, 200);
   for (const key of ["a", "b/1", "b/2", "c&d", "e"]) await ask("PUT", `/letters/${key}`, { body: key });
   const all = await ask("GET", "/letters?list-type=2&continuation-token=");
@@ -79,7 +79,7 @@ test("S3: a list shows keys and folders of a bucket in pages, without what marks
   assert.deepEqual(elements(buckets.text, "Name"), ["letters", "photos"]);
 });
 
-test("S3: a list that goes on from within a folder does not tell of that folder again", async () => {
+test("S3: a listing that resumes inside a common prefix does not repeat that prefix", async () => {
   for (const key of ["a/1", "a/2", "b/1", "c"]) await ask("PUT", `/photos/list/${key}`, { body: key });
   for (const query of [
     "list-type=2&start-after=list%2Fa%2F1",
@@ -91,7 +91,7 @@ test("S3: a list that goes on from within a folder does not tell of that folder 
   }
 });
 
-test("S3: a folder of the other door is a bucket for as long as a file is in it", async () => {
+test("S3: a folder created through the HTTP API is a bucket for as long as it contains a file", async () => {
   const put = async (key: string) => (await ask("PUT", `/folder/${key}`, { body: key })).status;
   const remove = async (key: string) => (await ask("DELETE", `/folder/${key}`)).status;
   assert.equal(await put("early"), 404);
@@ -100,7 +100,7 @@ test("S3: a folder of the other door is a bucket for as long as a file is in it"
   assert.deepEqual([await remove("second"), await remove("third"), await put("late")], [204, 204, 404]);
 });
 
-test("S3: buckets are listed in pages, each once, and the whole depot is not among them", async () => {
+test("S3: ListBuckets pages through each bucket once and omits all-files", async () => {
   const as = await newClient();
   for (const name of ["zoo/a", "all-files/b", "Not a bucket/c", "ant/d", "bee/e"])
     await ask("PUT", `/all-files/${encodeURIComponent(name)}`, { as, body: name });
@@ -115,7 +115,7 @@ test("S3: buckets are listed in pages, each once, and the whole depot is not amo
   assert.equal((await ask("GET", "/?max-buckets=0", { as })).status, 400);
 });
 
-test("S3: of many writers through many nodes, one makes an object that must not be there", async () => {
+test("S3: exactly one of many concurrent If-None-Match writers on different nodes succeeds", async () => {
   const headers = { "if-none-match": "*" };
   const writers = Array.from({ length: 12 }, async (_, at) => {
     const answer = await s3Clients[at % 3]?.request("PUT", "/photos/lock", { headers, body: `${at}` });
@@ -128,7 +128,7 @@ test("S3: of many writers through many nodes, one makes an object that must not 
   );
 });
 
-test("S3: a write by tag changes only what was seen, whichever door it came from", async () => {
+test("S3: a write with If-Match succeeds only while the ETag matches", async () => {
   const { headers } = await ask("PUT", "/photos/seen", { body: "1" });
   const ifMatch = { "if-match": String(headers.etag) };
   assert.equal((await ask("PUT", "/photos/seen", { body: "2", headers: ifMatch })).status, 200);
@@ -136,12 +136,12 @@ test("S3: a write by tag changes only what was seen, whichever door it came from
   assert.equal((await ask("GET", "/photos/seen")).text, "2");
 });
 
-test("S3: a write by tag of an object that is not there says so", async () => {
+test("S3: a write with If-Match to a missing object returns NoSuchKey", async () => {
   const missing = await ask("PUT", "/photos/never-seen", { body: "1", headers: { "if-match": `"${md5("0")}"` } });
   assert.deepEqual([missing.status, elements(missing.text, "Code")], [404, ["NoSuchKey"]]);
 });
 
-test("S3: a reader who has the object already is told its tag again", async () => {
+test("S3: a 304 response includes the ETag and Cache-Control", async () => {
   for (const said of [undefined, "no-cache"]) {
     const asked = { body: "1", headers: said === undefined ? {} : { "cache-control": said } };
     const { headers } = await ask("PUT", "/photos/cached", asked);
@@ -151,7 +151,7 @@ test("S3: a reader who has the object already is told its tag again", async () =
   }
 });
 
-test("S3: what is said of an object comes back as it was, in any script and order", async () => {
+test("S3: metadata and tags round-trip, including non-ASCII text and unsorted tags", async () => {
   const title = Buffer.from("Férias 猫").toString("latin1");
   const headers = { "x-amz-meta-title": title, "content-encoding": "deflate, gzip", "x-amz-tagging": "b=2&a" };
   assert.equal((await ask("PUT", "/photos/described", { body: "1", headers })).status, 200);
@@ -165,7 +165,7 @@ test("S3: what is said of an object comes back as it was, in any script and orde
   assert.equal((await ask("HEAD", "/photos/described")).headers["content-encoding"], "gzip");
 });
 
-test("S3: who expects another owner is refused, and the owner is said as clients read it", async () => {
+test("S3: a wrong expected bucket owner is refused, and the ACL names the owner in the format that clients parse", async () => {
   const headers = { "x-amz-expected-bucket-owner": "somebody else" };
   assert.equal((await ask("PUT", "/photos/expected", { body: "1", headers })).status, 403);
   const own = { "x-amz-expected-bucket-owner": cluster.client };
@@ -173,7 +173,7 @@ test("S3: who expects another owner is refused, and the owner is said as clients
   assert.match((await ask("GET", "/photos/expected?acl")).text, /<Grantee [^>]*xsi:type="CanonicalUser">.*<\/Grantee>/);
 });
 
-test("S3: a copy onto itself changes the count and what is said of the object, and no bytes", async () => {
+test("S3: copying an object onto itself changes its replica count and metadata, but not its blob", async () => {
   await ask("PUT", "/photos/counted", { body: "bytes", headers: { "x-amz-storage-class": "ONEZONE_IA" } });
   const name = parseFileName("photos/counted");
   const before = await cluster.node(0).service.record(cluster.grant, name);
@@ -190,7 +190,7 @@ test("S3: a copy onto itself changes the count and what is said of the object, a
   cluster.clock.advance(2000);
   assert.equal((await ask("PUT", "/photos/counted", { headers })).status, 200);
   const renewed = await cluster.node(0).service.record(cluster.grant, name);
-  assert.equal(renewed.updatedAt, now.updatedAt + 2000, "programs renew the time of an object so");
+  assert.equal(renewed.updatedAt, now.updatedAt + 2000, "programs use this to refresh an object's timestamp");
   const locked = await ask("PUT", "/photos/counted", { headers: { ...headers, "if-none-match": "*" } });
   assert.equal(locked.status, 412);
   const seen = await ask("PUT", "/photos/counted", { headers: { ...headers, "if-match": `"${md5("bytes")}"` } });
@@ -199,7 +199,7 @@ test("S3: a copy onto itself changes the count and what is said of the object, a
   assert.equal(bare.status, 400);
 });
 
-test("S3: a copy onto itself says nothing of bytes that came after its source was looked at", async () => {
+test("S3: copying an object onto itself does not apply metadata to a concurrent overwrite", async () => {
   await ask("PUT", "/photos/raced", { body: "old" });
   const { service } = cluster.node(0);
   const edit = service.edit.bind(service);
@@ -218,7 +218,7 @@ test("S3: a copy onto itself says nothing of bytes that came after its source wa
   assert.equal((await ask("HEAD", "/photos/raced")).headers["x-amz-meta-about"], undefined);
 });
 
-test("S3: an object is not copied onto itself by its other bucket, since a move would then delete it", async () => {
+test("S3: copying an object onto itself through all-files is refused, because a move would then delete it", async () => {
   await ask("PUT", "/photos/only", { body: "the only one" });
   const id = uploadIdOf(await ask("POST", "/photos/only?uploads"));
   const headers = { "x-amz-copy-source": "all-files/photos/only", "x-amz-metadata-directive": "REPLACE" };
@@ -229,7 +229,7 @@ test("S3: an object is not copied onto itself by its other bucket, since a move 
   assert.equal((await ask("DELETE", `/photos/only?uploadId=${id}`)).status, 204);
 });
 
-test("S3: a copy has the bytes and what was said of them", async () => {
+test("S3: a copy has the bytes and metadata of its source", async () => {
   await ask("PUT", "/photos/original", { body: "bytes", headers: { "x-amz-meta-a": "1" } });
   for (const source of ["photos/original", "/photos/original", "photos%2Foriginal", "%2Fphotos%2Foriginal"]) {
     const copied = await ask("PUT", "/photos/the%20copy", { headers: { "x-amz-copy-source": source } });
@@ -239,7 +239,7 @@ test("S3: a copy has the bytes and what was said of them", async () => {
   assert.deepEqual([got.text, got.headers["x-amz-meta-a"]], ["bytes", "1"]);
 });
 
-test("S3: a copy has the checksum that is wished for, onto itself too", async () => {
+test("S3: a copy gets the requested checksum, even when an object is copied onto itself", async () => {
   const sha256 = createHash("sha256").update("summed").digest("base64");
   await ask("PUT", "/photos/unsummed", { body: "summed", headers: { "x-amz-sdk-checksum-algorithm": "CRC32" } });
   for (const copy of ["/photos/summed-copy", "/photos/unsummed"]) {
@@ -251,7 +251,7 @@ test("S3: a copy has the checksum that is wished for, onto itself too", async ()
   }
 });
 
-test("S3: unfinished uploads are listed in pages with their groups, each once, also while they are ended", async () => {
+test("S3: ListMultipartUploads pages through each upload and common prefix once, even while uploads are being aborted", async () => {
   await ask("PUT", "/unfinished");
   for (const key of ["a", "b/1", "b/2", "c%20%2B", "c%20%2B", "c%20%2B", "%EF%BF%A6", "%F0%9F%98%80"])
     await ask("POST", `/unfinished/${key}?uploads`);
@@ -279,7 +279,7 @@ test("S3: unfinished uploads are listed in pages with their groups, each once, a
   assert.deepEqual(elements((await ask("GET", "/unfinished?uploads")).text, "Key"), []);
 });
 
-test("S3: an answer says which request it is for, where SDKs look for it", async () => {
+test("S3: responses carry the request id in x-amz-request-id, where SDKs expect it", async () => {
   await ask("PUT", "/photos/asked", { body: "asked" });
   for (const [method, url] of [
     ["GET", "/photos/asked"],
@@ -293,7 +293,7 @@ test("S3: an answer says which request it is for, where SDKs look for it", async
   }
 });
 
-test("S3: where a bucket is missing, that is said, and not that its object is", async () => {
+test("S3: a request to a missing bucket returns NoSuchBucket, not NoSuchKey", async () => {
   const headers = { "x-amz-object-attributes": "ETag" };
   for (const [method, url] of [
     ["GET", "/nowhere/a?tagging"],
@@ -305,7 +305,7 @@ test("S3: where a bucket is missing, that is said, and not that its object is", 
     assert.deepEqual(elements((await ask(method, url, { headers })).text, "Code"), ["NoSuchBucket"], url);
 });
 
-test("S3: parts become one object, and a repeated completion is answered the same", async () => {
+test("S3: completion joins the parts into one object, and a retry returns the same response", async () => {
   const begun = await ask("POST", "/photos/a%20film?uploads", { headers: { "content-type": "video/x" } });
   const id = uploadIdOf(begun);
   const parts = [
@@ -344,7 +344,7 @@ test("S3: parts become one object, and a repeated completion is answered the sam
   const facts = await ask("GET", "/photos/a%20film?attributes", { headers: asked });
   assert.deepEqual([elements(facts.text, "PartsCount"), elements(facts.text, "Size")], [["2"], ["7"]]);
   assert.deepEqual(elements((await ask("GET", "/photos?uploads")).text, "UploadId"), []);
-  assert.deepEqual(await hiddenNames(), [], "an upload that has ended leaves nothing");
+  assert.deepEqual(await hiddenNames(), [], "a completed upload leaves no hidden files");
 });
 
 async function hiddenNames(grant = cluster.grant): Promise<readonly string[]> {
@@ -352,7 +352,7 @@ async function hiddenNames(grant = cluster.grant): Promise<readonly string[]> {
   return (await cluster.node(0).service.list({ ...request, withHidden: true })).records.map(({ name }) => name);
 }
 
-/** An upload with one part, and the request that completes it. */
+/** Starts an upload with one part, and returns the request that completes it. */
 async function uploadPart(key: string, part: string): Promise<{ readonly url: string; readonly body: string }> {
   const id = uploadIdOf(await ask("POST", `/photos/${key}?uploads`));
   const url = `/photos/${key}?uploadId=${id}`;
@@ -361,7 +361,7 @@ async function uploadPart(key: string, part: string): Promise<{ readonly url: st
   return { url, body: `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>` };
 }
 
-test("S3: a completion that another one has overtaken does not bring back what was replaced since", async (t) => {
+test("S3: a completion that loses a race with its retry does not undo a later write", async (t) => {
   const { url, body } = await uploadPart("overtaken", "old");
   const { service } = cluster.node(0);
   const { deposit } = service;
@@ -374,11 +374,11 @@ test("S3: a completion that another one has overtaken does not bring back what w
     return deposit({ ...request, body: overtaken() });
   });
   const late = await ask("POST", url, { body });
-  assert.deepEqual(elements(late.text, "Code"), [], "it is answered what the first one was");
+  assert.deepEqual(elements(late.text, "Code"), [], "it succeeds like the completion that won");
   assert.equal((await ask("GET", "/photos/overtaken")).text, "new");
 });
 
-test("S3: a part that comes again while its upload is completed does not make that fail", async (t) => {
+test("S3: re-uploading a part during completion does not make the completion fail", async (t) => {
   const { url, body } = await uploadPart("repeated", "a part");
   const { service } = cluster.node(0);
   const { deposit } = service;
@@ -390,7 +390,7 @@ test("S3: a part that comes again while its upload is completed does not make th
   assert.equal((await ask("GET", "/photos/repeated")).text, "a part");
 });
 
-test("S3: a deletion by size takes what was looked at, and nothing that came since", async (t) => {
+test("S3: a deletion with x-amz-if-match-size does not delete a concurrent overwrite", async (t) => {
   assert.equal((await ask("PUT", "/photos/sized", { body: "small" })).status, 200);
   const { service } = cluster.node(0);
   const { remove } = service;
@@ -403,7 +403,7 @@ test("S3: a deletion by size takes what was looked at, and nothing that came sin
   assert.equal((await ask("GET", "/photos/sized")).text, "something larger");
 });
 
-test("S3: a part that comes when its upload has ended is refused, and leaves nothing", async (t) => {
+test("S3: a part that arrives after its upload was aborted is refused and leaves nothing behind", async (t) => {
   const { url } = await uploadPart("ended", "first");
   const { service } = cluster.node(0);
   const { deposit } = service;
@@ -415,7 +415,7 @@ test("S3: a part that comes when its upload has ended is refused, and leaves not
   assert.deepEqual(await hiddenNames(), []);
 });
 
-test("S3: an upload is completed under its own key only, and no list shows what it is made of", async () => {
+test("S3: an upload can be completed only under its own key, and no listing shows its hidden files", async () => {
   const { url, body } = await uploadPart("own", "mine");
   assert.equal((await ask("POST", url.replace("/own", "/other"), { body })).status, 404);
   for (const list of ["/all-files?prefix=%01", "/%01s3", "/%01s3?list-type=2&prefix=parts"])
@@ -423,7 +423,7 @@ test("S3: an upload is completed under its own key only, and no list shows what 
   assert.equal((await ask("DELETE", url)).status, 204);
 });
 
-test("S3: the bucket of all files tells of every unfinished upload, and a bucket that is deleted leaves none", async () => {
+test("S3: all-files lists every unfinished upload, and deleting a bucket aborts its uploads", async () => {
   const as = await newClient();
   await ask("PUT", "/brief", { as });
   const ids = [];
@@ -443,7 +443,7 @@ test("S3: the bucket of all files tells of every unfinished upload, and a bucket
   assert.deepEqual([await listed("all-files"), await hiddenNames(grantTo({ clientId: as.clientId }))], [[], []]);
 });
 
-test("S3: an upload that is given up leaves nothing, and cannot be gone on with", async () => {
+test("S3: an aborted upload accepts no more parts and cannot be listed", async () => {
   const id = uploadIdOf(await ask("POST", "/photos/given-up?uploads"));
   const part = `/photos/given-up?partNumber=1&uploadId=${id}`;
   await ask("PUT", part, { body: "a part" });
@@ -455,7 +455,7 @@ test("S3: an upload that is given up leaves nothing, and cannot be gone on with"
     assert.deepEqual([answer.status, elements(answer.text, "Code")], [404, ["NoSuchUpload"]]);
 });
 
-test("S3: where a bucket has rules for pages, only those of their origins can read its answers", async () => {
+test("S3: if a bucket has CORS rules, only the allowed origins can read its responses", async () => {
   await ask("PUT", "/pages");
   await ask("PUT", "/pages/a", { body: "a" });
   await ask("PUT", "/pages?tagging", {
@@ -488,7 +488,7 @@ test("S3: where a bucket has rules for pages, only those of their origins can re
   }
 });
 
-test("S3: an ACL is taken where it says what is so: the owner has everything, and nobody else anything", async () => {
+test("S3: an ACL that grants only the owner full control is accepted, and other grants are refused", async () => {
   const { text: own } = await ask("GET", "/photos?acl");
   assert.equal((await ask("PUT", "/photos?acl", { body: own })).status, 200);
   const { clientId } = await newClient();
@@ -510,19 +510,19 @@ test("S3: an ACL is taken where it says what is so: the owner has everything, an
   assert.deepEqual(elements(text, "IsPublic"), ["false"]);
 });
 
-test("S3: who asks for an object and names no bucket is told so, and gets no list of buckets", async () => {
+test("S3: an object request with an empty bucket name is refused instead of listing buckets", async () => {
   for (const method of ["GET", "HEAD", "PUT"]) assert.equal((await ask(method, "//2026/cat.jpg")).status, 400, method);
   assert.match((await ask("PUT", "/My_photos")).text, /InvalidBucketName.*3 to 63/);
 });
 
-test("S3: an object without a key is refused, and does not pass for a new bucket", async () => {
+test("S3: an upload with an empty key is refused instead of being treated as CreateBucket", async () => {
   assert.match((await ask("PUT", "/photos/", { body: "a photo" })).text, /MalformedXML/);
   const body =
     "<CreateBucketConfiguration><LocationConstraint>eu-west-1</LocationConstraint></CreateBucketConfiguration>";
   assert.equal((await ask("PUT", "/photos", { body })).status, 200);
 });
 
-test("S3: what is not there never passes for a plain read or write", async () => {
+test("S3: an unsupported feature is refused instead of being treated as a plain read or write", async () => {
   await ask("PUT", "/photos/kept", { body: "kept" });
   for (const [method, url] of [
     ["PUT", "/photos/kept?torrent"],
@@ -555,7 +555,7 @@ test("S3: what is not there never passes for a plain read or write", async () =>
   assert.deepEqual([lifecycle.status, elements(lifecycle.text, "Code")], [404, ["NoSuchLifecycleConfiguration"]]);
 });
 
-test("S3: a body that is not what was signed or summed leaves nothing", async () => {
+test("S3: a body that does not match its signed hash or checksum is not stored", async () => {
   const wrong = sha256Of("other");
   const cases = [
     [{ "x-amz-content-sha256": wrong }, "XAmzContentSHA256Mismatch"],
@@ -571,7 +571,7 @@ test("S3: a body that is not what was signed or summed leaves nothing", async ()
   assert.equal((await ask("HEAD", "/photos/damaged")).status, 404);
 });
 
-test("S3: one client's objects are no other's, and a secret that was replaced signs nothing", async () => {
+test("S3: a client cannot access another client's objects, and a replaced secret is refused", async () => {
   await ask("PUT", "/photos/private", { body: "mine" });
   const as = await newClient();
   for (const url of ["/photos/private", "/all-files/photos/private"])
@@ -585,7 +585,7 @@ test("S3: one client's objects are no other's, and a secret that was replaced si
   assert.equal((await ask("GET", "/", { as: { ...as, secret: newer } })).status, 200);
 });
 
-test("S3: a client from before S3 is let in once it has used its secret at the other door", async () => {
+test("S3: a client that predates S3 support is accepted after it has used its secret once with the HTTP API", async () => {
   const { service, replication } = cluster.node(0);
   const { client, secret } = await service.registerClient("older");
   const { clientId, secretHash } = client;
@@ -603,7 +603,7 @@ test("S3: a client from before S3 is let in once it has used its secret at the o
   while (status !== 200) ({ status } = await ask("GET", "/", { as }));
 });
 
-test("S3: a client deletes many objects with one request, and what is not there is no failure", async () => {
+test("S3: DeleteObjects deletes several objects, and a missing key is not an error", async () => {
   for (const key of ["x/1", "x/2"]) await ask("PUT", `/photos/${key}`, { body: key });
   const objects = ["x/1", "x/2", "x/3"].map((key) => `<Object><Key>${key}</Key></Object>`).join("");
   const { text, status } = await ask("POST", "/photos?delete", { body: `<Delete>${objects}</Delete>` });
@@ -614,7 +614,7 @@ test("S3: a client deletes many objects with one request, and what is not there 
   assert.deepEqual([full.status, elements(full.text, "Code")], [409, ["BucketNotEmpty"]]);
 });
 
-test("S3: an object is deleted only as it was seen, alone or among many", async () => {
+test("S3: DeleteObject and DeleteObjects enforce conditions on ETag, size and modification time", async () => {
   const { headers } = await ask("PUT", "/photos/seen", { body: "seen" });
   const changed = (await ask("HEAD", "/photos/seen")).headers["last-modified"] ?? "";
   const old = "Thu, 01 Jan 2015 00:00:00 GMT";
@@ -636,7 +636,7 @@ test("S3: an object is deleted only as it was seen, alone or among many", async 
   assert.equal((await ask("DELETE", "/photos/seen", { headers: { "if-match": "*" } })).status, 204);
 });
 
-test("S3: what is asked of another version, or of no key, does not happen to what is there", async () => {
+test("S3: a deletion with an invalid version id or an empty key affects neither the object nor the bucket", async () => {
   await ask("PUT", "/kept");
   await ask("PUT", "/kept/only", { body: "only" });
   assert.equal((await ask("DELETE", "/kept/only?versionId=older")).status, 400);
@@ -644,10 +644,10 @@ test("S3: what is asked of another version, or of no key, does not happen to wha
   const { text } = await ask("POST", "/kept?delete", { body: `<Delete>${objects}</Delete>` });
   assert.deepEqual(elements(text, "Code").toSorted(), ["InvalidArgument", "NoSuchVersion"]);
   assert.equal((await ask("DELETE", "/kept/only?versionId=null")).status, 204);
-  assert.equal((await ask("HEAD", "/kept")).status, 200, "the empty bucket is there still");
+  assert.equal((await ask("HEAD", "/kept")).status, 200, "the empty bucket still exists");
 });
 
-test("S3: a download that is gone on with gets no bytes of another object", async () => {
+test("S3: a download resumed with If-Range never mixes the bytes of two objects", async () => {
   const { headers } = await ask("PUT", "/photos/resumed", { body: "the old bytes" });
   const resumed = { range: "bytes=4-", "if-range": String(headers.etag) };
   assert.equal((await ask("GET", "/photos/resumed", { headers: resumed })).text, "old bytes");
@@ -656,7 +656,7 @@ test("S3: a download that is gone on with gets no bytes of another object", asyn
   assert.deepEqual([whole.status, whole.text], [200, "the new ones"]);
 });
 
-test("S3: a link names the download in any script", async () => {
+test("S3: response-content-disposition accepts a non-ASCII file name", async () => {
   await ask("PUT", "/photos/named", { body: "named" });
   const disposition = 'attachment; filename="fér ias.txt"';
   const link = `/photos/named?response-content-disposition=${encodeURIComponent(disposition)}`;
@@ -665,7 +665,7 @@ test("S3: a link names the download in any script", async () => {
   assert.equal((await ask("GET", "/photos/named?response-expires=a%0Ab")).status, 400);
 });
 
-test("S3: header fields that an SDK has moved into the query of a link count", async () => {
+test("S3: headers that an SDK moved into the query of a presigned link take effect", async () => {
   const link = "/photos/linked?x-amz-meta-title=%C3%A9&x-amz-checksum-crc32=AAAAAA%3D%3D";
   assert.equal((await ask("PUT", link, { body: "linked" })).status, 200);
   const { headers } = await ask("HEAD", "/photos/linked");
@@ -676,7 +676,7 @@ test("S3: header fields that an SDK has moved into the query of a link count", a
   assert.equal((await ask("GET", "/photos/copied")).text, "linked");
 });
 
-/** Sends a body by a presigned link, with header fields that its signer knew nothing of. */
+/** Uploads through a presigned link, adding headers that the link does not sign. */
 async function putByLink(path: string, headers: Readonly<Record<string, string>>, more = ""): Promise<number> {
   const signedAt = new Date(cluster.clock.wallMs()).toISOString().replace(/[-:]|\.\d{3}/g, "");
   const scope = { date: signedAt.slice(0, 8), region: "us-east-1" };
@@ -693,7 +693,7 @@ async function putByLink(path: string, headers: Readonly<Record<string, string>>
   return answer.status;
 }
 
-test("S3: the holder of a link for an upload decides of nothing that its signer did not sign", async () => {
+test("S3: the user of a presigned upload link cannot add options that were not signed", async () => {
   const path = "/photos/by-link";
   for (const [name, value] of [
     ["deposito-replicas", "1"],
@@ -711,7 +711,7 @@ test("S3: the holder of a link for an upload decides of nothing that its signer 
   assert.deepEqual([bytes, headers["content-type"], headers["deposito-replicas"]], ["by link", "text/x-link", "2"]);
 });
 
-test("S3: a bucket has tags of its own, and keeps them until they are taken away", async () => {
+test("S3: a bucket keeps its own tags until they are deleted", async () => {
   const tagging = (value: string) =>
     `<Tagging><TagSet><Tag><Key>team</Key><Value>${value}</Value></Tag></TagSet></Tagging>`;
   await cluster.deposit(0, "tagged/file", Buffer.from("1"));
@@ -732,7 +732,7 @@ test("S3: a bucket has tags of its own, and keeps them until they are taken away
   assert.equal((await ask("PUT", "/all-files?tagging", { body: tagging("a") })).status, 400);
 });
 
-test("S3: a file that stands in the place of a bucket's mark keeps its bytes", async () => {
+test("S3: a file with the name of a bucket's marker keeps its bytes", async () => {
   await cluster.deposit(0, "diary/", Buffer.from("a day"));
   const body = "<Tagging><TagSet><Tag><Key>team</Key><Value>a</Value></Tag></TagSet></Tagging>";
   assert.equal((await ask("PUT", "/diary?tagging", { body })).status, 200);
@@ -742,7 +742,7 @@ test("S3: a file that stands in the place of a bucket's mark keeps its bytes", a
   assert.equal((await cluster.retrieve(0, "diary/")).toString(), "a day");
 });
 
-test("S3: the parts of an object keep the checksums that they came with", async () => {
+test("S3: the parts of an object keep the checksums that they were uploaded with", async () => {
   const headers = { "x-amz-checksum-algorithm": "SHA256" };
   const id = uploadIdOf(await ask("POST", "/photos/summed?uploads", { headers }));
   const bodies = ["a".repeat(5 * 1024 * 1024), "the end"];
@@ -769,10 +769,10 @@ test("S3: the parts of an object keep the checksums that they came with", async 
     headers: { "x-amz-object-attributes": "Checksum,ObjectParts" },
   });
   const whole = createHash("sha256").update(bodies.join("")).digest("base64");
-  assert.deepEqual([copy.status, elements(copy.text, "ChecksumSHA256")], [200, [whole]], "it has no parts");
+  assert.deepEqual([copy.status, elements(copy.text, "ChecksumSHA256")], [200, [whole]], "the copy has no parts");
 });
 
-test("S3: a client that is disabled is let in at no door", async () => {
+test("S3: both APIs refuse a disabled client", async () => {
   const { service, replication } = cluster.node(0);
   const { client, secret } = await service.registerClient("disabled");
   const as = { clientId: client.clientId, secret };
@@ -780,11 +780,11 @@ test("S3: a client that is disabled is let in at no door", async () => {
   const grant = await service.authenticate(as);
   await replication.propose({ type: "edit-client", clientId: client.clientId, isDisabled: true });
   assert.equal((await ask("GET", "/", { as })).status, 403);
-  assert.equal(service.isValid(grant), false, "what it has under way ends");
+  assert.equal(service.isValid(grant), false, "its in-flight requests are aborted");
   await assert.rejects(service.authenticate(as), { code: "unauthenticated" });
 });
 
-test("S3: requests that are sent one behind the other are carried out so", async () => {
+test("S3: pipelined requests are executed in order", async () => {
   const asked = [
     { method: "PUT", url: "/photos/in-turn", body: "first" },
     { method: "GET", url: "/photos/in-turn", body: "" },
@@ -801,7 +801,7 @@ test("S3: requests that are sent one behind the other are carried out so", async
   assert.match(answers, /first$/);
 });
 
-test("S3: a part that is copied from an object counts in the checksum of the whole", async () => {
+test("S3: a copied part is included in the full-object checksum", async () => {
   await ask("PUT", "/photos/source", { body: "the source" });
   const headers = { "x-amz-checksum-algorithm": "CRC32", "x-amz-checksum-type": "FULL_OBJECT" };
   const misspelt = { headers: { ...headers, "x-amz-checksum-type": "FULL" } };
@@ -839,7 +839,7 @@ const oddKeys = [
   "trail ",
 ];
 
-test("S3: a key may have any character, a Mac's Icon\\r too, and is found, listed, copied and deleted by it", async () => {
+test("S3: a key with unusual characters, such as macOS's Icon\\r, can be read, listed, copied and deleted", async () => {
   for (const key of oddKeys) {
     const path = `/photos/odd/${encodeURIComponent(key)}`;
     assert.equal((await ask("PUT", path, { body: key })).status, 200, path);
@@ -855,7 +855,7 @@ test("S3: a key may have any character, a Mac's Icon\\r too, and is found, liste
   }
 });
 
-test("S3: a list without encoding-type tells Icon\\r as it is, and other control characters as S3 does", async () => {
+test("S3: a listing without encoding-type preserves Icon\\r and escapes other control characters as S3 does", async () => {
   for (const key of ["Icon%0D", "a%01b"]) await ask("PUT", `/photos/plain/${key}`, { body: "1" });
   assert.deepEqual(
     elements((await ask("GET", "/photos?prefix=plain/")).text, "Key"),
@@ -867,7 +867,7 @@ test("S3: a list without encoding-type tells Icon\\r as it is, and other control
   assert.equal((await ask("DELETE", "/photos/plain/a%01b")).status, 204);
 });
 
-test("S3: a name that cannot be is not there, and deleted already; only writing it is refused", async () => {
+test("S3: an invalid key is treated as missing by reads and deletions, and only writes are refused", async () => {
   const names = [
     "/photos/a/../b",
     "/photos/./a",
@@ -895,7 +895,7 @@ test("S3: a name that cannot be is not there, and deleted already; only writing 
   assert.match((await ask("POST", "/photos?delete", { body })).text, /<Deleted><Key>a\/..\/b</);
 });
 
-test("S3: a setting of a bucket that asks for what is so is taken, and one that asks for more is refused", async () => {
+test("S3: a bucket setting that matches supported behavior is accepted, and one that needs more is refused", async () => {
   await ask("PUT", "/settled");
   const block =
     "<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls></PublicAccessBlockConfiguration>";
@@ -920,7 +920,7 @@ test("S3: a setting of a bucket that asks for what is so is taken, and one that 
     assert.equal((await ask("PUT", `/settled?${name}`, { body })).status, status, body);
 });
 
-test("S3: each additional checksum is checked, kept and told, MD5 too, beside or behind the bytes", async () => {
+test("S3: each additional checksum, including MD5, is verified, stored and returned, from a header or a trailer", async () => {
   for (const algorithm of ["md5", "sha1", "sha256", "sha512"]) {
     const field = `x-amz-checksum-${algorithm}`;
     const value = createHash(algorithm).update("summed").digest("base64");
@@ -941,7 +941,7 @@ test("S3: each additional checksum is checked, kept and told, MD5 too, beside or
   }
 });
 
-test("S3: a range of types, as generated programs send it, is no type of an object", async () => {
+test("S3: a wildcard content type, which generated clients send, is not stored", async () => {
   const headers = { "content-type": "*/*" };
   await ask("PUT", "/photos/untyped", { body: "1", headers });
   await ask("PUT", "/photos/untyped-copy", {

@@ -8,7 +8,7 @@ import { startS3Nodes } from "./support/start-server.ts";
 
 const cluster = await startS3Nodes();
 
-test("S3: what is under way at the other door of the node takes places here, too, and a health check needs none", async () => {
+test("S3: the limit on in-flight requests is shared with the HTTP API, and health checks are exempt", async () => {
   const places = createAdmissionControl({ clock: systemClock, limits: { requestsInFlight: 2 } });
   const s3 = await S3Client.open(cluster, 0, {}, places);
   for (const [owners, owner] of [
@@ -23,7 +23,7 @@ test("S3: what is under way at the other door of the node takes places here, too
   }
 });
 
-/** Notes how much is taken at a time. */
+/** Records the size of each acquisition. */
 class NotedPlaces extends FairSharePool {
   readonly taken: number[] = [];
 
@@ -33,7 +33,7 @@ class NotedPlaces extends FairSharePool {
   }
 }
 
-test("S3: each long document takes its part of the memory that all share, whatever it is for", async () => {
+test("S3: every large XML document reserves memory from the shared pool", async () => {
   const memory = new NotedPlaces(64 << 20);
   const shares = createAdmissionControl({ clock: systemClock, limits: { requestsInFlight: 8 } }, memory);
   const s3 = await S3Client.open(cluster, 0, {}, shares);

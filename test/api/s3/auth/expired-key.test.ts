@@ -19,13 +19,13 @@ async function briefKey(): Promise<{ readonly clientId: string; readonly secret:
   return { clientId: keyId, secret };
 }
 
-/** Sends the last bytes of a body only when its key has ended. */
+/** Sends the last bytes of a body only after the access key has expired. */
 async function postSlowly(path: string, headers: Readonly<Record<string, string>>, body: string): Promise<number> {
   const fields = { ...headers, "content-length": body.length, expect: "100-continue" };
   const sent = request({ host: "127.0.0.1", port: s3.port, method: "POST", path, headers: fields, agent: false });
   await once(sent, "continue");
   sent.write(body.slice(0, -20));
-  // The door has let the request in once it has answered a later one.
+  // Once a later request has completed, the node has admitted this one.
   await s3.request("PUT", "/photos/later", { body: "later" });
   cluster.clock.advance(lastsMs);
   sent.end(body.slice(-20));
@@ -33,7 +33,7 @@ async function postSlowly(path: string, headers: Readonly<Record<string, string>
   return answer.resume().statusCode ?? 0;
 }
 
-test("S3: a key that ends while a document comes deletes nothing by it", async () => {
+test("S3: DeleteObjects deletes nothing if the access key expires while the body is being sent", async () => {
   await s3.request("PUT", "/photos/kept", { body: "kept" });
   const body = "<Delete><Object><Key>kept</Key></Object></Delete>";
   const headers = s3.sign("POST", "/photos?delete", { as: await briefKey(), body });
@@ -41,7 +41,7 @@ test("S3: a key that ends while a document comes deletes nothing by it", async (
   assert.equal((await s3.request("HEAD", "/photos/kept")).status, 200);
 });
 
-test("S3: a key that ends while a form comes deposits nothing by it", async () => {
+test("S3: a form upload stores nothing if the access key expires while the body is being sent", async () => {
   const { clientId, secret } = await briefKey();
   const now = new Date(cluster.clock.wallMs());
   const scope = { date: now.toISOString().slice(0, 10).replaceAll("-", ""), region: "us-east-1" };

@@ -37,7 +37,7 @@ const tus = { "tus-resumable": "1.0.0" };
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 const slashed = (name: string) => `/${name}`;
 
-/** Each answers with the last status; for many at once, with that of the one file. */
+/** Returns the status of the last response or, for a batch, the status of its only file. */
 type Operation = (as: Key, name: string) => Promise<number>;
 
 const reading: Readonly<Record<string, Operation>> = {
@@ -71,7 +71,7 @@ const reading: Readonly<Record<string, Operation>> = {
 let number = 0;
 const anyText = () => `text ${(number += 1)}`;
 
-/** Of a request for many files, what came of its one. */
+/** Returns the status of the only file in a batch request. */
 function statusOfOne({ status, text }: { readonly status: number; readonly text: string }): number {
   const refused = /"outcome":"refused".*?"status":(\d+)/.exec(text);
   return refused === null ? status : Number(refused[1]);
@@ -94,7 +94,7 @@ const depositing: Readonly<Record<string, Operation>> = {
     return (await api.request("PUT", `/v1/files/${name}`, { as, body: anyText(), headers })).status;
   },
   "tar archive": async (as, asked) => {
-    const [name, bytes] = [asked.replace(/\/$/, ""), anyText()]; // in an archive it would be a folder
+    const [name, bytes] = [asked.replace(/\/$/, ""), anyText()]; // a trailing slash would make the entry a folder
     const head = tarHead({ name, sizeBytes: bytes.length, modifiedMs: 0, mode: 0o644, records: new Map() });
     const parts = [head, Buffer.from(bytes), tarEnd.subarray(0, paddingOf(bytes.length)), tarEnd];
     const headers = { "content-type": "application/x-tar" };
@@ -181,7 +181,7 @@ const changing: Readonly<Record<string, Operation>> = {
 
 const isDone = (status: number) => status >= 200 && status < 300;
 
-/** What a file is, besides when somebody looked at it. */
+/** The parts of a record that a read does not change. */
 const stateOf = async (name: string) => {
   const { version, blob, replicas } = await cluster.record(0, name);
   return { version, blobId: blob.blobId, replicas };
@@ -194,7 +194,7 @@ async function depositAll(): Promise<void> {
     await cluster.deposit(0, name, Buffer.from(name), { replicas: 2 });
 }
 
-describe("Keys: each operation at each door does what the key may", () => {
+describe("Keys: every operation of both APIs enforces the key's rights", () => {
   for (const can of ["read", "add", "write"] as const)
     for (const folder of ["photos/", ""]) {
       const of = `${can} ${folder || "all"}`;
@@ -206,7 +206,11 @@ describe("Keys: each operation at each door does what the key may", () => {
         for (const [what, run] of Object.entries(reading)) {
           assert.equal(await run(as, names.there), 200, what);
           const [foreign, missing] = [await run(as, names.foreign), await run(as, names.missing)];
-          assert.equal(foreign, isOpen(names.foreign) ? 200 : missing, `${what}: a foreign file looks like none`);
+          assert.equal(
+            foreign,
+            isOpen(names.foreign) ? 200 : missing,
+            `${what}: a file outside the folder looks like a missing one`,
+          );
           assert.ok(!isDone(missing), what);
         }
       });
@@ -220,13 +224,14 @@ describe("Keys: each operation at each door does what the key may", () => {
           const created = await run(as, `photos/new ${what} ${of}`.replaceAll(" ", "-"));
           assert.equal(isDone(created), can !== "read", `${what} of a new name: ${created}`);
           const replaced = await run(as, names.there);
-          assert.equal(isDone(replaced), can === "write", `${what} of a name that is taken: ${replaced}`);
+          assert.equal(isDone(replaced), can === "write", `${what} of an existing name: ${replaced}`);
           if (can !== "write") assert.deepEqual(await stateOf(names.there), before, what);
           const foreign = await run(as, names.foreign);
           assert.equal(isDone(foreign), can === "write" && isOpen(names.foreign), `${what} elsewhere: ${foreign}`);
           if (isDone(foreign)) continue;
           assert.deepEqual(await stateOf(names.foreign), foreignBefore, what);
-          if (!isOpen(names.foreign)) assert.equal(await run(as, names.missing), foreign, `${what}: tells nothing`);
+          if (!isOpen(names.foreign))
+            assert.equal(await run(as, names.missing), foreign, `${what}: does not reveal whether the file exists`);
         }
       });
 
@@ -242,13 +247,14 @@ describe("Keys: each operation at each door does what the key may", () => {
           if (can === "write" && isOpen(names.foreign)) continue;
           const [foreign, missing] = [await run(as, names.foreign), await run(as, names.missing)];
           assert.deepEqual(await stateOf(names.foreign), foreignBefore, what);
-          if (!isOpen(names.foreign)) assert.equal(foreign, missing, `${what}: a foreign file looks like none`);
+          if (!isOpen(names.foreign))
+            assert.equal(foreign, missing, `${what}: a file outside the folder looks like a missing one`);
         }
       });
     }
 });
 
-test("Keys: lists, counts and unsafe files show the folder alone, also from behind it or in groups", async () => {
+test("Keys: listings and usage show only the key's folder, also with a cursor or a delimiter", async () => {
   await depositAll();
   await cluster.deposit(0, "photos/2026/a", someBytes(10));
   await cluster.deposit(0, "photos/2027/a", someBytes(10));
@@ -273,7 +279,7 @@ test("Keys: lists, counts and unsafe files show the folder alone, also from behi
   assert.deepEqual([usage.files, usage.folders.map(({ prefix }: { prefix: string }) => prefix)], [1, ["photos/"]]);
   const grant = await cluster.node(0).service.authenticate(as);
   const left = cluster.node(0).service.account(grant, { isAborted: () => true });
-  await assert.rejects(left, { code: "upload-aborted" }, "nothing is counted for nobody");
+  await assert.rejects(left, { code: "upload-aborted" }, "counting stops when the request is aborted");
   const buckets = (await s3.request("GET", "/", { as })).text;
   assert.deepEqual(buckets.match(/<Name>.*?<\/Name>/g), ["<Name>photos</Name>"]);
   assert.equal((await s3.request("GET", "/private", { as })).status, 404);
@@ -281,14 +287,14 @@ test("Keys: lists, counts and unsafe files show the folder alone, also from behi
   assert.deepEqual(objects.match(/<Key>.*?<\/Key>/g), ["<Key>2026/a</Key>"]);
 });
 
-test("Keys: a folder that is still empty is a bucket to its key, and takes files", async () => {
+test("Keys: a key for an empty folder sees its bucket and can upload to the folder", async () => {
   const as = await makeKey({ can: "add", folder: "backups/phone/" });
   assert.equal((await s3.request("HEAD", "/backups", { as })).status, 200);
   assert.equal((await s3.request("PUT", "/backups/phone/1", { as, body: "1" })).status, 200);
   assert.equal((await s3.request("PUT", "/backups/other", { as, body: "1" })).status, 403);
 });
 
-test("Keys: an unfinished upload is open to the key that began it and to the client, and to no other", async () => {
+test("Keys: only the client and the key that started an unfinished upload can access it", async () => {
   const [one, other] = [
     await makeKey({ can: "write", folder: "photos/" }),
     await makeKey({ can: "write", folder: "photos/" }),
@@ -310,7 +316,7 @@ test("Keys: an unfinished upload is open to the key that began it and to the cli
     assert.equal((await api.request(method, upload, { as: other, headers: tus })).status, 404);
 });
 
-test("Keys: an upload that could not be completed by its key is not begun", async () => {
+test("Keys: a key cannot start a multipart upload that it could not complete", async () => {
   await depositAll();
   const as = await makeKey({ can: "add", folder: "photos/2026/" });
   const begin = async (name: string) => (await s3.request("POST", `/${name}?uploads`, { as })).status;
@@ -321,7 +327,7 @@ test("Keys: an upload that could not be completed by its key is not begun", asyn
   );
 });
 
-test("Keys: a copy, of a part too, needs a source that is open to the key", async () => {
+test("Keys: CopyObject and UploadPartCopy need a source that the key can read", async () => {
   await depositAll();
   const as = await makeKey({ can: "write", folder: "photos/" });
   const copy = async (source: string, to = "/photos/copied") =>
@@ -334,7 +340,7 @@ test("Keys: a copy, of a part too, needs a source that is open to the key", asyn
   }
 });
 
-test("Keys: a refusal by the client's quota does not tell a key for a folder what the other files take", async (t) => {
+test("Keys: a quota error does not reveal the client's usage to a key that is limited to a folder", async (t) => {
   const { service } = cluster.node(0);
   t.after(() => service.editClient(cluster.client, { quotaBytes: 0 }));
   await service.editClient(cluster.client, { quotaBytes: 1 });
@@ -347,7 +353,7 @@ test("Keys: a refusal by the client's quota does not tell a key for a folder wha
   }
 });
 
-test("Keys: unfinished uploads of all keys take no more together than the client's quota, and those of a removed key give way", async (t) => {
+test("Keys: unfinished uploads of all keys share the client's quota, and removing a key releases its share", async (t) => {
   const { service } = cluster.node(0);
   t.after(() => service.editClient(cluster.client, { quotaBytes: 0 }));
   const { bytes } = await service.account(cluster.grant);
@@ -365,12 +371,12 @@ test("Keys: unfinished uploads of all keys take no more together than the client
   assert.equal((await begin(other, "second")).status, 201);
 });
 
-test("Keys: a bucket of which a key may not see all is not deleted by it", async () => {
+test("Keys: a key that can see only part of a bucket cannot delete the bucket", async () => {
   const as = await makeKey({ can: "write", folder: "photos/none/" });
   assert.equal((await s3.request("DELETE", "/photos", { as })).status, 403);
 });
 
-test("Keys: a bucket that a key may not delete keeps the key's unfinished uploads", async () => {
+test("Keys: a refused DeleteBucket keeps the key's unfinished uploads", async () => {
   assert.equal((await s3.request("PUT", "/empty")).status, 200);
   const as = await makeKey({ can: "add" });
   assert.equal((await s3.request("POST", "/empty/begun?uploads", { as })).status, 200);
@@ -378,7 +384,7 @@ test("Keys: a bucket that a key may not delete keeps the key's unfinished upload
   assert.match((await s3.request("GET", "/empty?uploads", { as })).text, /<Key>begun</);
 });
 
-test("Keys: no file is moved out of the folder, or over one elsewhere", async () => {
+test("Keys: a key cannot move a file out of its folder or overwrite a file outside it", async () => {
   await depositAll();
   const as = await makeKey({ can: "write", folder: "photos/" });
   const before = await stateOf(names.foreign);
@@ -389,7 +395,7 @@ test("Keys: no file is moved out of the folder, or over one elsewhere", async ()
   assert.deepEqual([await stateOf(names.foreign), (await cluster.record(0, names.there)).name], [before, names.there]);
 });
 
-test("Keys: a bucket's rules for pages of other origins hold for a key for a folder of it, too", async () => {
+test("Keys: a bucket's CORS rules also apply to a key that is limited to a folder in it", async () => {
   await depositAll();
   const as = await makeKey({ can: "read", folder: "photos/2026/" });
   const rule = "<AllowedMethod>GET</AllowedMethod><AllowedOrigin>https://example.org</AllowedOrigin>";
@@ -406,7 +412,7 @@ test("Keys: a bucket's rules for pages of other origins hold for a key for a fol
   assert.equal((await s3.request("DELETE", "/photos?cors")).status, 204);
 });
 
-test("Keys: events tell of files in the folder alone", async () => {
+test("Keys: file events cover only the key's folder", async () => {
   const { service } = cluster.node(0);
   const told: string[] = [];
   const grant = await service.authenticate(await makeKey({ can: "read", folder: "photos/" }));
@@ -417,7 +423,7 @@ test("Keys: events tell of files in the folder alone", async () => {
   assert.deepEqual([...new Set(told)], [names.there]);
 });
 
-test("Keys: an answer to a repeated request is its own", async () => {
+test("Keys: a stored response is returned only to the key that made the request", async () => {
   const headers = { "idempotency-key": '"the same"' };
   assert.equal((await api.request("PUT", "/v1/files/private/once", { headers, body: "a" })).status, 201);
   const as = await makeKey({ can: "add" });
@@ -426,7 +432,7 @@ test("Keys: an answer to a repeated request is its own", async () => {
   assert.equal((await api.request("PUT", "/v1/files/private/own", { as, headers, body: "a" })).status, 201);
 });
 
-test("Keys: a repeated request makes one key, and another request with its Idempotency-Key is told so", async () => {
+test("Keys: creating a key is idempotent, and a different request with the same Idempotency-Key is refused", async () => {
   const headers = { ...json, "idempotency-key": "0f6f4d1c-2b7a-4a71-9a53-0b6c2a3e4a0e" };
   const make = async (can: string) => {
     const { status, bytes } = await api.request("POST", "/v1/keys", { headers, body: JSON.stringify({ can }) });
@@ -437,7 +443,7 @@ test("Keys: a repeated request makes one key, and another request with its Idemp
   assert.match((await make("write")).detail ?? "", /Idempotency-Key/);
 });
 
-test("Keys: an edit that changes nothing, by which programs wait for replicas, is open to each key that reads", async () => {
+test("Keys: a read-only key may send an empty edit, which programs use to wait for replicas", async () => {
   await depositAll();
   const as = await makeKey({ can: "read", folder: "photos/" });
   const before = await stateOf(names.there);
@@ -448,7 +454,7 @@ test("Keys: an edit that changes nothing, by which programs wait for replicas, i
   assert.deepEqual([await edit(names.foreign), await edit(names.missing)], [404, 404]);
 });
 
-test("Keys: one that only adds is told so where a file is in its way, and nothing else where that is not why", async () => {
+test("Keys: an error mentions that the key is add-only only if an existing file is the cause", async () => {
   await depositAll();
   const as = await makeKey({ can: "add" });
   const headers = { ...tus, "upload-length": "4", "upload-metadata": `name ${base64(names.there)}` };
@@ -466,7 +472,7 @@ test("Keys: one that only adds is told so where a file is in its way, and nothin
   assert.match(await count("2"), /Idempotency-Key/);
 });
 
-test("Keys: only a whole key makes and removes keys, others see themselves alone, and none replaces the client's secret", async () => {
+test("Keys: only an unrestricted key manages keys, a limited key lists only itself, and no key replaces the client's secret", async () => {
   const ask = async (method: string, path: string, as: Key, body = "") =>
     (await api.request(method, path, { as, body, headers: body === "" ? {} : json })).status;
   const endsAt = new Date(cluster.clock.wallMs() + 60_000).toISOString();
@@ -491,7 +497,7 @@ test("Keys: only a whole key makes and removes keys, others see themselves alone
   assert.deepEqual([await remove("first"), await remove("first"), await remove("second")], [204, 204, 404]);
 });
 
-test("Keys: one that is removed or has ended opens nothing at any node, and what it has under way ends", async () => {
+test("Keys: every node refuses a removed or expired key, and its in-flight requests are aborted", async () => {
   const endsAt = new Date(cluster.clock.wallMs() + 5000).toISOString();
   const [removed, ended] = [await makeKey({ can: "write" }), await makeKey({ can: "write", endsAt })];
   const links = [removed, ended].map((key) => {
@@ -506,7 +512,7 @@ test("Keys: one that is removed or has ended opens nothing at any node, and what
   );
   assert.equal((await api.request("DELETE", `/v1/keys/${removed.clientId}`)).status, 204);
   cluster.clock.advance(5000);
-  for (const stream of streams) for await (const _ of stream); // until the node ends it
+  for (const stream of streams) for await (const _ of stream); // until the node closes the stream
   for (const [at, as] of [removed, ended].entries()) {
     assert.equal((await fetch(String(links[at]))).status, 403);
     assert.equal((await api.request("GET", `/v1/files/${names.there}`, { as })).status, 401);
@@ -521,5 +527,5 @@ test("Keys: one that is removed or has ended opens nothing at any node, and what
   const [grant] = grants;
   assert.ok(grant);
   const removal = cluster.node(1).service.remove(parseFileName(names.there), { ...noPreconditions, grant });
-  await assert.rejects(removal, { code: "unauthenticated" }, "the log refuses what a removed key has begun");
+  await assert.rejects(removal, { code: "unauthenticated" }, "the log refuses an in-flight change by a removed key");
 });

@@ -20,7 +20,7 @@ async function makeKey(can: string, folder = ""): Promise<NonNullable<S3RequestO
 }
 const as = await makeKey("add");
 
-/** Stores a file as restic names it, and returns its name. */
+/** Stores a file under its SHA-256, as restic does, and returns its name. */
 async function store(folder: string, body: string, headers: S3RequestOptions["headers"] = {}): Promise<string> {
   const name = `${folder}${hash("sha256", body)}`;
   assert.equal((await s3.request("PUT", `/${name}`, { body, headers })).status, 200);
@@ -30,19 +30,19 @@ const statusOf = async (method: string, name: string, asked: S3RequestOptions = 
   (await s3.request(method, `/${name}`, asked)).status;
 const versioning = (status: string) => `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
 
-test("Add-only key: it deletes a lock file of restic, by each route", async () => {
+test("Add-only key: can delete a restic lock file by DeleteObject, DeleteObjects and the HTTP API", async () => {
   const names = await Promise.all(["1", "2", "3"].map((body) => store("repo/locks/", body)));
   const [one = "", two = "", three = ""] = names;
   assert.equal(await statusOf("DELETE", one, { as, headers: { "if-match": '"other"' } }), 412);
   assert.equal(await statusOf("DELETE", one, { as }), 204);
-  assert.equal(await statusOf("DELETE", one, { as }), 204, "what is gone is deleted already");
+  assert.equal(await statusOf("DELETE", one, { as }), 204, "deleting a missing file succeeds");
   assert.equal((await api.request("DELETE", `/v1/files/${two}`, { as })).status, 204);
   const body = `<Delete><Object><Key>${three.slice("repo/".length)}</Key></Object></Delete>`;
   assert.deepEqual(elements((await s3.request("POST", "/repo?delete", { as, body })).text, "Code"), []);
   for (const name of names) assert.equal(await statusOf("HEAD", name), 404);
 });
 
-test("Add-only key: it deletes nothing else, and a key that only reads deletes no lock file", async () => {
+test("Add-only key: cannot delete other files, and a read-only key cannot delete a lock file", async () => {
   const misnamed = `repo/locks/${hash("sha256", "other bytes")}`;
   await s3.request("PUT", `/${misnamed}`, { body: "a backup" });
   const others = await Promise.all(["snapshots/", "blocks/", "locks/deeper/"].map((to) => store(`repo/${to}`, "4")));
@@ -53,7 +53,7 @@ test("Add-only key: it deletes nothing else, and a key that only reads deletes n
   for (const name of [misnamed, ...others, lock]) assert.equal(await statusOf("HEAD", name), 200, name);
 });
 
-test("Add-only key: a file that replaces the lock before the log decides is not deleted", async () => {
+test("Add-only key: a file that replaces the lock file before the deletion commits is not deleted", async () => {
   const name = parseFileName(await store("repo/locks/", "6"));
   const { service, replication } = cluster.node(0);
   const overtaken: typeof replication = Object.create(replication, {
@@ -71,7 +71,7 @@ test("Add-only key: a file that replaces the lock before the log decides is not 
   assert.equal((await s3.request("GET", `/${name}`)).text, "a backup");
 });
 
-test("Add-only key: it deletes no version of a lock file, and object lock keeps one", async () => {
+test("Add-only key: cannot delete a version of a lock file, and object lock preserves the version", async () => {
   await s3.request("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
   const name = await store("vault/locks/", "7", { "x-amz-object-lock-legal-hold": "ON" });
   const version = `${name}?versionId=${String((await s3.request("HEAD", `/${name}`)).headers["x-amz-version-id"])}`;
@@ -80,7 +80,7 @@ test("Add-only key: it deletes no version of a lock file, and object lock keeps 
   assert.equal((await s3.request("GET", `/${version}`)).text, "7");
 });
 
-test("Add-only key: while versioning is suspended, deleting a lock file spares an older version null", async () => {
+test("Add-only key: while versioning is suspended, deleting a lock file keeps an older null version", async () => {
   await s3.request("PUT", "/paused");
   const name = `paused/locks/${hash("sha256", "8")}`;
   await s3.request("PUT", `/${name}`, { body: "a backup" });
@@ -88,7 +88,7 @@ test("Add-only key: while versioning is suspended, deleting a lock file spares a
   await store("paused/locks/", "8");
   await s3.request("PUT", "/paused?versioning", { body: versioning("Suspended") });
   for (const _ of ["the lock", "nothing"]) assert.equal(await statusOf("DELETE", name, { as }), 204);
-  // The delete marker is `null`, so the older version has an id of its own.
+  // The delete marker has the version id `null`, so the older version gets its own id.
   const { text } = await s3.request("GET", "/paused?versions");
   const ids = [...text.matchAll(/<Version>.*?<VersionId>([^<]+)</g)].map(([, id]) => id);
   const versions = await Promise.all(ids.map(async (id) => (await s3.request("GET", `/${name}?versionId=${id}`)).text));

@@ -5,7 +5,7 @@ import { requestTarget } from "../../../../node/api/request-target.ts";
 import { parseSignatureV4, verifySignatureV4 } from "../../../../node/api/s3/auth/signature-v4.ts";
 import { S3Error } from "../../../../node/api/s3/errors.ts";
 
-test("Share link: it opens its file, whatever the name, until it expires", () => {
+test("Share link: a link is valid until it expires, for any file name", () => {
   const now = new Date("2026-12-20T10:15:00Z");
   for (const name of ["cat.jpg", "Férias 2024/a b+c&d=(1)'*!.txt", "100%/%2F"]) {
     const file = { s3: "http://n1:4201", clientId: "client", secret: "secret", name, seconds: 60, now };

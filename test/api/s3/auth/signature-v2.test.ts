@@ -24,7 +24,7 @@ function verified(request: SignedRequest, at = nowMs): void {
 
 const authorization = (signature: string) => `AWS AKIAIOSFODNN7EXAMPLE:${signature}`;
 
-test("S3 signature 2: the published examples are recognised", () => {
+test("S3 signature 2: the published examples are accepted", () => {
   const date = "Tue, 27 Mar 2007 19:36:42 +0000";
   const get = { date, authorization: authorization("bWq2s1WEIj+Ydj0vQ697zp+IXMU=") };
   verified(requestOf("GET", "/photos/puppy.jpg", get, "johnsmith"));
@@ -44,13 +44,13 @@ test("S3 signature 2: the published examples are recognised", () => {
   verified(requestOf("GET", "/?acl", acl, "johnsmith"));
 });
 
-/** A link with the signature of `text`. */
+/** Builds a presigned link that carries the signature of `text`. */
 function link(path: string, text: string, query = ""): string {
   const signature = createHmac("sha1", secret).update(text).digest("base64");
   return `${path}?${query}AWSAccessKeyId=id&Signature=${encodeURIComponent(signature)}&Expires=1175139620`;
 }
 
-test("S3 signature 2: a link opens until it expires, for its file, its method and its parameters alone", () => {
+test("S3 signature 2: a link is valid until it expires, and only for its object, method and parameters", () => {
   const url = link(
     "/b/a%20b",
     "GET\n\n\n1175139620\n/b/a%20b?response-content-type=a/b c",
@@ -67,7 +67,7 @@ test("S3 signature 2: a link opens until it expires, for its file, its method an
     assert.throws(() => verified(requestOf(method, other, {})), refusedWith("SignatureDoesNotMatch"), other);
 });
 
-test("S3 signature 2: what a link carries in its query was signed as header fields, which may come too", () => {
+test("S3 signature 2: headers in a link's query are signed as headers, and may also be sent as headers", () => {
   const text = "PUT\n\nimage/png\n1175139620\nx-amz-meta-a:b c\nx-amz-storage-class:REPLICAS_3\n/b/a";
   const url = link("/b/a", text, "content-type=image%2Fpng&x-amz-meta-a=b%20c&x-amz-storage-class=REPLICAS_3&");
   const headers = { "content-type": "image/png" };
@@ -78,7 +78,7 @@ test("S3 signature 2: what a link carries in its query was signed as header fiel
       () => verified(requestOf("PUT", url, { ...headers, ...added })),
       refusedWith("SignatureDoesNotMatch"),
     );
-  // What counts is the query: the signed value beside it must not let another one in.
+  // The value in the query takes effect, so a header with the signed value must not validate a different one.
   const changed = url.replace("x-amz-meta-a=b%20c", "x-amz-meta-a=other");
   assert.throws(
     () => verified(requestOf("PUT", changed, { ...headers, "x-amz-meta-a": "b c" })),
@@ -86,13 +86,13 @@ test("S3 signature 2: what a link carries in its query was signed as header fiel
   );
 });
 
-test("S3 signature 2: a bucket may be signed with a slash behind it", () => {
+test("S3 signature 2: a bucket path may be signed with a trailing slash", () => {
   for (const signed of ["/b", "/b/"]) verified(requestOf("GET", link("/b", `GET\n\n\n1175139620\n${signed}`), {}));
   const key = requestOf("GET", link("/b/a", "GET\n\n\n1175139620\n/b/a/"), {});
   assert.throws(() => verified(key), refusedWith("SignatureDoesNotMatch"));
 });
 
-test("S3 signature 2: what it does not cover changes nothing", () => {
+test("S3 signature 2: a subresource or header that the signature cannot cover is refused", () => {
   const url = link("/b", "PUT\n\n\n1175139620\n/b");
   verified(requestOf("PUT", url, {}));
   for (const [other, headers] of [
@@ -102,7 +102,7 @@ test("S3 signature 2: what it does not cover changes nothing", () => {
     assert.throws(() => verified(requestOf("PUT", other, headers)), refusedWith("AccessDenied"));
 });
 
-test("S3 signature 2: a date that is none, or another time, is refused", () => {
+test("S3 signature 2: an invalid or skewed date is refused", () => {
   for (const [date, code] of [
     ["", "AccessDenied"],
     ["Bad Date", "AccessDenied"],

@@ -14,7 +14,7 @@ import { routeRequest } from "../../../../node/api/s3/router.ts";
 import { refusedWith } from "../support/responses.ts";
 import { signRequest } from "../support/sign-request.ts";
 
-// The requests, and what they come to, are the examples of the Amazon S3 API Reference ("Authenticating Requests").
+// The requests and their signatures are the examples in the Amazon S3 API Reference ("Authenticating Requests").
 const secret = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
 const nowMs = Date.UTC(2013, 4, 24, 0, 1);
 const noBytes = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
@@ -52,11 +52,11 @@ function verified(request: SignedRequest, at = nowMs) {
   return verifySignatureV4(stated, request, secret);
 }
 
-test("S3 signature: a signed GET is recognised", () => {
+test("S3 signature: a signed GET is accepted", () => {
   verified(requestOf("GET", "/test.txt", getWithRange));
 });
 
-test("S3 signature: a key with characters that need escaping is signed as it was sent, escaped or not", () => {
+test("S3 signature: a key with reserved characters verifies whether it is sent escaped or unescaped", () => {
   const headers = {
     Host: "examplebucket.s3.amazonaws.com",
     Date: "Fri, 24 May 2013 00:00:00 GMT",
@@ -71,7 +71,7 @@ test("S3 signature: a key with characters that need escaping is signed as it was
   for (const path of ["/test%24file.text", "/test$file.text"]) verified(requestOf("PUT", path, headers));
 });
 
-test("S3 signature: parameters of the query are signed in their order, with or without a value", () => {
+test("S3 signature: query parameters are signed in sorted order, with or without a value", () => {
   const signed = (signature: string) => ({
     Host: "examplebucket.s3.amazonaws.com",
     "x-amz-date": "20130524T000000Z",
@@ -84,7 +84,7 @@ test("S3 signature: parameters of the query are signed in their order, with or w
   verified(requestOf("GET", "/?prefix=J&max-keys=2", list));
 });
 
-test("S3 signature: chunks are signed one from the other", () => {
+test("S3 signature: each chunk signature is chained to the previous signature", () => {
   const headers = {
     Host: "s3.amazonaws.com",
     "x-amz-date": "20130524T000000Z",
@@ -103,7 +103,7 @@ test("S3 signature: chunks are signed one from the other", () => {
   assert.equal(first, "ad80c730a21e5b8d04586a2213dd63b9a0e99e0e2307b0ade35a65485a288648");
 });
 
-test("S3 signature: a field that is no ASCII counts as the bytes that were sent, or as the UTF-8 of Latin-1", () => {
+test("S3 signature: a non-ASCII header verifies as the bytes sent, or as Latin-1 re-encoded to UTF-8", () => {
   const signed = signRequest({
     method: "PUT",
     url: "/a",
@@ -115,7 +115,7 @@ test("S3 signature: a field that is no ASCII counts as the bytes that were sent,
   });
   const { authorization, ...headers } = signed;
   verified(requestOf("PUT", "/a", { ...headers, Authorization: authorization ?? "" }));
-  // What Python sends as the byte E9 it has signed as C3 A9.
+  // Python sends the byte E9 but signs it as C3 A9.
   verified(requestOf("PUT", "/a", { ...headers, "x-amz-meta-a": "é", Authorization: authorization ?? "" }));
 });
 
@@ -124,7 +124,7 @@ const link =
   "&X-Amz-Date=20130524T000000Z&X-Amz-Expires=86400&X-Amz-SignedHeaders=host" +
   "&X-Amz-Signature=aeeed9bbccd4d02ee5c0109b86d86835f995330da4c265957d157751f604d404";
 
-test("S3 signature: a presigned link opens until it expires, and not for another file", () => {
+test("S3 signature: a presigned link is valid until it expires, and only for its object and method", () => {
   const host = { Host: "examplebucket.s3.amazonaws.com" };
   verified(requestOf("GET", link, host), nowMs + 86_000_000);
   assert.throws(() => verified(requestOf("GET", link, host), nowMs + 86_400_000), refusedWith("AccessDenied"));
@@ -133,7 +133,7 @@ test("S3 signature: a presigned link opens until it expires, and not for another
   assert.throws(() => verified(requestOf("PUT", link, host)), refusedWith("SignatureDoesNotMatch"));
 });
 
-test("S3 signature: a link may sign in a header field what the body is", () => {
+test("S3 signature: a presigned link may sign the payload hash as a header", () => {
   const [path = "", query = ""] =
     link.replace("=host&", "=host%3Bx-amz-content-sha256&").split("&X-Amz-Signature=")[0]?.split("?") ?? [];
   const headers = { Host: "h", "x-amz-content-sha256": noBytes };
@@ -151,7 +151,7 @@ test("S3 signature: a link may sign in a header field what the body is", () => {
   assert.equal(parseSignatureV4(signed, nowMs)?.payload, noBytes);
 });
 
-test("S3 signature: the time may be in the Date field, and what stands for the body need not be signed twice", () => {
+test("S3 signature: the time may be in the Date header, and the payload hash need not be a signed header", () => {
   const headers = { Host: "h", Date: "20130524T000000Z", "x-amz-content-sha256": noBytes };
   const rawHeaders = Object.entries(headers).flat();
   const parts = { method: "GET", target: requestTarget("/test.txt"), rawHeaders, payload: noBytes };
@@ -166,7 +166,7 @@ test("S3 signature: the time may be in the Date field, and what stands for the b
   assert.throws(() => verified(requestOf("GET", "/test.txt", other)), refusedWith("SignatureDoesNotMatch"));
 });
 
-test("S3 signature: a changed or added field, an old date and a second signature are refused", () => {
+test("S3 signature: a changed or added header, an old date and a second signature are refused", () => {
   const changed = { ...getWithRange, Range: "bytes=0-99" };
   assert.throws(() => verified(requestOf("GET", "/test.txt", changed)), refusedWith("SignatureDoesNotMatch"));
   const added = { ...getWithRange, "x-amz-acl": "public-read" };
@@ -176,16 +176,16 @@ test("S3 signature: a changed or added field, an old date and a second signature
   assert.throws(() => verified(requestOf("GET", link, getWithRange)), refusedWith("InvalidArgument"));
 });
 
-test("S3 signature: what CloudFront adds to each request need not be signed", () => {
+test("S3 signature: the header that CloudFront adds to each request need not be signed", () => {
   verified(requestOf("GET", "/test.txt", { ...getWithRange, "X-Amz-Cf-Id": "HqTyK0v1" }));
 });
 
-test("S3 signature: parameters of a link that begin with x- are for a log, and ask for nothing", () => {
+test("S3 signature: query parameters that start with x- are only for logging and do not affect routing", () => {
   const logged = requestOf("GET", "/photos/cat.jpg?x-user=johndoe&X-Trace=1", { Host: "h" });
   assert.equal(routeRequest({ ...logged, bucket: "photos", key: "cat.jpg" }).route, "s3 GET /{bucket}/{key}");
 });
 
-/** What an SDK signs, as it comes behind a proxy that writes `sent` in its place. */
+/** Builds a request that an SDK signed with the headers `signed`, and that a proxy forwards with `sent` instead. */
 function changed(signed: Readonly<Record<string, string>>, sent: Readonly<Record<string, string>>): SignedRequest {
   const headers = { host: "h", "x-amz-content-sha256": noBytes, "x-amz-date": "20130524T000000Z" };
   const all = { ...headers, ...signed };
@@ -208,13 +208,13 @@ function changed(signed: Readonly<Record<string, string>>, sent: Readonly<Record
   return { ...request, ...parseAddress(request.target, request.request.headers, domains) };
 }
 
-test("S3 signature: an Accept-Encoding that a proxy has changed or left out is taken for the one that SDKs sign", () => {
+test("S3 signature: a request verifies even if a proxy changed or removed the signed Accept-Encoding", () => {
   for (const signed of ["identity", "gzip"])
     for (const sent of [{}, { "accept-encoding": "" }, { "accept-encoding": "gzip, br" }] as const)
       verified(changed({ "accept-encoding": signed }, sent));
 });
 
-test("S3 signature: a Host that a proxy has changed is taken for a configured domain, or the one that it names", () => {
+test("S3 signature: if a proxy changed Host, a configured domain or the forwarded host is tried instead", () => {
   for (const [host, sent] of [
     ["s3.example.org", { host: "10.0.0.7:4201" }],
     ["s3.example.org:4201", { host: "10.0.0.7:4201" }],
@@ -228,7 +228,7 @@ test("S3 signature: a Host that a proxy has changed is taken for a configured do
     verified(changed({ host, "accept-encoding": "identity" }, sent));
 });
 
-test("S3 signature: another Host stands for none that names a bucket, and the refusal names it", () => {
+test("S3 signature: a signed Host that names a bucket cannot be swapped for another, and the error mentions Host", () => {
   const signed = { host: "photos.s3.example.org" };
   const forwarded = changed(signed, { host: "10.0.0.7:4201", "x-forwarded-host": "photos.s3.example.org" });
   assert.equal(forwarded.bucketOfHost, "photos");

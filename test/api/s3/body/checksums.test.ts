@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { createChecksum } from "../../../../node/api/s3/body/checksums.ts";
 import { checksumAlgorithms } from "../../../../node/catalog/model/types.ts";
 
-/** Of the digits 1 to 9: the check values of the CRC catalogue, and of the hash functions' standards. */
+/** Checksums of "123456789": the check values from the CRC catalogue and the standard hash functions. */
 const known = {
   crc32: "cbf43926",
   crc32c: "e3069283",
@@ -15,7 +15,7 @@ const known = {
   md5: "25f9e794323b453885f5181f1b624d0b",
 };
 
-test("S3 checksums: each has its check value, however the bytes are cut", () => {
+test("S3 checksums: each algorithm yields its check value, wherever the input is split", () => {
   const bytes = Buffer.from("123456789");
   for (const algorithm of checksumAlgorithms)
     for (let cut = 0; cut <= bytes.length; cut += 1) {

@@ -13,7 +13,7 @@ const signing: SigningKey = {
   seed: "0".repeat(64),
 };
 
-/** A body as an SDK would write it. */
+/** Encodes an aws-chunked body as an SDK does. */
 function wrap(chunks: readonly string[], { trailer = "", isSigned = true } = {}): string {
   let before = signing.seed;
   const head = (chunk: string): string => {
@@ -46,7 +46,7 @@ async function decode(
   return { text: Buffer.concat(read).toString(), trailer: Object.fromEntries(trailer) };
 }
 
-test("S3 chunks: the bytes come out, however the network cuts them", async () => {
+test("S3 chunks: a body decodes correctly however the network splits it", async () => {
   const body = wrap(["hello ", "wor\r\nld"]);
   for (const pieceBytes of [1, 2, 7, 64, 10_000]) {
     const { text } = await decode(body, { pieceBytes, decodedBytes: 13 });
@@ -54,7 +54,7 @@ test("S3 chunks: the bytes come out, however the network cuts them", async () =>
   }
 });
 
-test("S3 chunks: what follows the last chunk is told, signed or not", async () => {
+test("S3 chunks: the trailer is reported, signed or not", async () => {
   const trailer = "x-amz-checksum-crc32:NhCmhg==";
   for (const isSigned of [true, false]) {
     const options = { hasTrailer: true, signing: isSigned ? signing : undefined };
@@ -71,7 +71,7 @@ test("S3 chunks: a changed byte, a changed trailer and a chunk without its signa
   await assert.rejects(decode(signed, { hasTrailer: true }), refusedWith("SignatureDoesNotMatch"));
 });
 
-test("S3 chunks: a body that ends early, or is of another length than it says, is no file", async () => {
+test("S3 chunks: a body that is truncated or differs from its declared length is refused", async () => {
   const body = wrap(["hello", "world"]);
   const end = body.lastIndexOf("0;chunk-signature");
   for (const length of [10, 95, end, end + 5])
@@ -80,7 +80,7 @@ test("S3 chunks: a body that ends early, or is of another length than it says, i
     await assert.rejects(decode(body, { decodedBytes }), refusedWith("IncompleteBody"));
 });
 
-test("S3 chunks: fields without end behind the last chunk are refused, and not kept in memory", async () => {
+test("S3 chunks: an oversized trailer is refused instead of being buffered", async () => {
   const fields = Array.from({ length: 1000 }, (_, at) => `x-${at}:value`).join("\r\n");
   const body = wrap(["a cat"], { trailer: fields, isSigned: false });
   await assert.rejects(decode(body, { signing: undefined, hasTrailer: true }), refusedWith("InvalidRequest"));

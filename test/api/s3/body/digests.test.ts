@@ -9,7 +9,7 @@ await s3.request("PUT", "/photos");
 
 const hashed = (algorithm: string, text: string) => createHash(algorithm).update(text).digest("base64");
 
-test("S3: the digests of RFC 9530 are checked, of objects, parts and documents", async () => {
+test("S3: RFC 9530 digests are verified for objects, parts and XML documents", async () => {
   const tagging = "<Tagging><TagSet/></Tagging>";
   const id = uploadIdOf(await s3.request("POST", "/photos/film?uploads"));
   const part = `/photos/film?partNumber=1&uploadId=${id}`;
@@ -26,7 +26,7 @@ test("S3: the digests of RFC 9530 are checked, of objects, parts and documents",
     }
 });
 
-test("S3: every checksum that completes an upload is compared, or refused where nothing is there to compare it with", async () => {
+test("S3: CompleteMultipartUpload verifies every checksum, and refuses one that it cannot verify", async () => {
   const part = async (headers: Readonly<Record<string, string>>) => {
     const id = uploadIdOf(await s3.request("POST", "/photos/film?uploads"));
     const upload = `/photos/film?uploadId=${id}`;

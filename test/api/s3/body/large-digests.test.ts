@@ -28,7 +28,7 @@ test("S3: no digest of a large object or part is computed on the event loop", as
   assert.ok(hashedBytes() < 20_000, `${hashedBytes()} bytes were hashed`);
 });
 
-test("S3: a large object with a wrong checksum is refused and not stored, whatever the algorithm", async () => {
+test("S3: a large object with a wrong checksum is refused and not stored, for every algorithm", async () => {
   const fields = [
     ...checksumAlgorithms.map((each) => [`x-amz-checksum-${each}`, each] as const),
     ["content-md5", "md5"] as const,
@@ -48,7 +48,7 @@ test("S3: a large object with a wrong checksum is refused and not stored, whatev
   }
 });
 
-test("S3: the trailing checksum of a large object is compared", async () => {
+test("S3: the trailing checksum of a large object is verified", async () => {
   const put = (stated: Buffer) => {
     const trailer = `\r\n0\r\nx-amz-checksum-crc32:${digestOf("crc32", stated).toString("base64")}\r\n\r\n`;
     const headers = {

@@ -13,7 +13,7 @@ assert.equal((await s3.request("PUT", "/photos")).status, 200);
 
 const boundary = "a-boundary";
 
-/** Sends a form whose policy allows everything that is in it but `unspoken`, and what `conditions` says. */
+/** Posts a form whose policy has `conditions` and allows every field except those in `unspoken`. */
 function post(
   given: Readonly<Record<string, string>>,
   {
@@ -41,7 +41,7 @@ function post(
   return s3.request("POST", "/photos", { headers, body: body + end });
 }
 
-test("S3 form: a page brings a file, with what it says of it in any script", async () => {
+test("S3 form: a form uploads a file with non-ASCII metadata", async () => {
   const sent = await post({ key: "posted/${filename}", "x-amz-meta-title": "Férias 猫" }, { fileName: "$&.txt" });
   assert.equal(sent.status, 204, sent.text);
   const got = await s3.request("GET", "/photos/posted/%24%26.txt");
@@ -49,7 +49,7 @@ test("S3 form: a page brings a file, with what it says of it in any script", asy
   assert.equal(Buffer.from(String(got.headers["x-amz-meta-title"]), "latin1").toString(), "Férias 猫");
 });
 
-test("S3 form: each field may name the file, whose folder does not count", async () => {
+test("S3 form: the filename variable expands in any field, without the file's directory", async () => {
   const disposition = 'attachment; filename="${filename}"';
   for (const fileName of ["holidays/sea.txt", "C:\\holidays\\sea.txt"]) {
     const sent = await post({ key: "flat/${filename}", "content-disposition": disposition }, { fileName });
@@ -62,19 +62,19 @@ test("S3 form: each field may name the file, whose folder does not count", async
   assert.match(
     told.text,
     /<PostResponse><Location>.*<Key>flat\/told</,
-    "without a namespace, which programs do not expect",
+    "the response has no namespace, because programs do not expect one",
   );
   const many = { key: "flat/many", "x-amz-meta-a": "${filename}".repeat(5000) };
   assert.match((await post(many, { fileName: "a".repeat(10_000) })).text, /MalformedPOSTRequest/);
 });
 
-test("S3 form: the policy is held against the key that the file's name makes", async () => {
+test("S3 form: the policy is checked against the key after the filename variable is expanded", async () => {
   const conditions = [{ bucket: "photos" }, ["starts-with", "$key", "cat"]];
   assert.equal((await post({ key: "${filename}" }, { conditions })).status, 204);
   assert.equal((await post({ key: "${filename}" }, { conditions, fileName: "dog.txt" })).status, 403);
 });
 
-test("S3 form: a file is held against the checksum that its page says, of which no policy has to speak", async () => {
+test("S3 form: the file is verified against a checksum field, which the policy need not mention", async () => {
   const sum = createHash("sha256").update("a cat").digest("base64");
   const sent = (value: string) => post({ key: "summed" }, { unspoken: { "x-amz-checksum-sha256": value } });
   for (const wrong of ["sailorjerry", createHash("sha256").update("a dog").digest("base64")])
@@ -85,7 +85,7 @@ test("S3 form: a file is held against the checksum that its page says, of which 
   assert.equal(headers["x-amz-checksum-sha256"], sum);
 });
 
-test("S3 form: what no header field takes is refused, before it is kept with a file", async () => {
+test("S3 form: metadata that is not valid in a header is refused, and nothing is stored", async () => {
   for (const field of [{ "cache-control": "no-store\r\nx: y" }, { "x-amz-meta-my title": "a cat" }]) {
     const sent = await post({ key: "broken", ...field });
     assert.equal(sent.status, 400, sent.text);
@@ -93,23 +93,23 @@ test("S3 form: what no header field takes is refused, before it is kept with a f
   assert.equal((await s3.request("HEAD", "/photos/broken")).status, 404);
 });
 
-test("S3 form: one that ends early is refused, and makes no file", async () => {
+test("S3 form: a truncated form is refused and creates no file", async () => {
   const cut = await post({ key: "cut" }, { end: "" });
   assert.equal(cut.status, 400, cut.text);
   assert.equal((await s3.request("HEAD", "/photos/cut")).status, 404);
 });
 
-test("S3 form: a policy that names no bucket opens none", async () => {
+test("S3 form: a policy that names no bucket grants no access", async () => {
   assert.equal((await post({ key: "anywhere" }, { conditions: [] })).status, 403);
 });
 
-test("S3 form: one that ends early while its file is not read is refused all the same", async () => {
+test("S3 form: a truncated form is still refused when its file is never read", async () => {
   const headers = { "content-type": `multipart/form-data; boundary=${boundary}` };
   const body = `--${boundary}\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\na c`;
   assert.equal((await s3.request("POST", "/photos", { headers, body })).status, 403);
 });
 
-test("S3: a form and an upload in parts count among the deposits, and their bytes among those that came", async () => {
+test("S3: form and multipart uploads count in the deposit metrics, and form bytes count as received", async () => {
   const deposits = () => s3.tally.report().deposits.reduce((sum, count) => sum + count);
   const bytes = async () => Number(/file_bytes_total\{direction="in"\} (\d+)/.exec(await s3.metrics.metrics())?.[1]);
   await s3.request("PUT", "/photos/counted", { body: "a cat" });
@@ -123,7 +123,7 @@ test("S3: a form and an upload in parts count among the deposits, and their byte
   assert.equal(deposits(), depositsBefore + 2);
 });
 
-test("S3 form: one whose file does not begin is not read to its end, since its sender is not known yet", async () => {
+test("S3 form: reading stops if the file does not start early enough, because the sender is not yet authenticated", async () => {
   const headers = { "content-type": `multipart/form-data; boundary=${boundary}` };
   for (const begin of ["", `--${boundary}\r\nContent-Disposition: form-data; name="key"\r\n\r\n`]) {
     let pieces = 0;
@@ -136,20 +136,20 @@ test("S3 form: one whose file does not begin is not read to its end, since its s
   }
 });
 
-test("S3 form: its file may be longer than what may come before it", async () => {
+test("S3 form: the file may exceed the size limit for the fields before it", async () => {
   const answer = await post({ key: "long" }, { end: `${"a".repeat(3_000_000)}\r\n--${boundary}--\r\n` });
   assert.equal(answer.status, 204, answer.text);
   assert.ok(Number((await s3.request("HEAD", "/photos/long")).headers["content-length"]) > 3_000_000);
 });
 
-test("S3 form: a condition whose value is no text or number is refused", async () => {
+test("S3 form: a condition whose value is not a string or a number is refused", async () => {
   for (const value of [[], {}, { toString: 1 }]) {
     const { text } = await post({ key: "any" }, { conditions: [{ bucket: "photos" }, ["starts-with", "$key", value]] });
     assert.match(text, /InvalidPolicyDocument/, JSON.stringify(value));
   }
 });
 
-test("S3 form: of several ranges for the size, each holds", async () => {
+test("S3 form: every content-length-range condition is enforced", async () => {
   const conditions = [{ bucket: "photos" }, ["content-length-range", 0, 2], ["content-length-range", 0, 100]];
   assert.match((await post({ key: "ranges" }, { conditions })).text, /EntityTooLarge/);
 });

@@ -25,13 +25,13 @@ const rule = (prefix: string, does: string, id = prefix) =>
 const documentOf = (...rules: readonly string[]) =>
   `<LifecycleConfiguration>${rules.join("")}</LifecycleConfiguration>`;
 
-/** The rules of a client after a configuration was put; without rules it is taken away. */
+/** Returns a client's rules after putting a lifecycle configuration, or after deleting it if `rules` is empty. */
 function put(all: readonly FolderRules[], ...rules: readonly string[]): readonly FolderRules[] {
   if (rules.length === 0) return withConfiguration(all, "b/", undefined);
   const read = parseLifecycleRules(parseXml(documentOf(...rules), lifecycleDocument), "b/", settings);
   return withConfiguration(all, "b/", { rules: read });
 }
-/** Without the text of the configuration itself. */
+/** Returns the rules without the stored configuration. */
 function rulesIn(all: readonly FolderRules[]): readonly FolderRules[] {
   return all.map(({ lifecycle: _, ...rules }) => rules).filter((each) => Object.keys(each).length > 1);
 }
@@ -39,7 +39,7 @@ function idsOf(all: readonly FolderRules[]): readonly string[] {
   return toS3Rules(all, "b/").map(({ ID }) => ID);
 }
 
-test("S3: of several lifecycle rules for an object, the one that is due first acts, whichever folder it is for", () => {
+test("S3: if several lifecycle rules match an object, the earliest applies, regardless of its prefix", () => {
   const all = put(
     [],
     rule("", days(30)),
@@ -65,7 +65,7 @@ test("S3: of several lifecycle rules for an object, the one that is due first ac
   );
 });
 
-test("S3: a lifecycle takes the place of the former one, and leaves what it cannot say", () => {
+test("S3: a lifecycle configuration replaces the previous one and keeps the rules that S3 cannot express", () => {
   const standing: readonly FolderRules[] = [
     { folder: "", removeAfterMs: 400 * dayMs },
     { folder: "b/", removeAfterMs: 30 * dayMs, keepFormerMs: 7 * dayMs, replicas: one },
@@ -74,7 +74,7 @@ test("S3: a lifecycle takes the place of the former one, and leaves what it cann
     { folder: "b/short/", removeAfterMs: 10 * dayMs },
     { folder: "other/", removeAfterMs: dayMs },
   ];
-  assert.deepEqual(idsOf(standing), ["b/", "b/short/"], "what was ruled by others shows as far as S3 can say it");
+  assert.deepEqual(idsOf(standing), ["b/", "b/short/"], "rules set outside S3 are shown if S3 can express them");
   const all = put(standing, rule("logs/", days(5)));
   assert.deepEqual(rulesIn(all), [
     { folder: "", removeAfterMs: 400 * dayMs },
@@ -92,11 +92,11 @@ test("S3: a lifecycle takes the place of the former one, and leaves what it cann
       { folder: "b/kept/", removeAfterMs: 0 },
       { folder: "b/long/", removeAfterMs: 90 * dayMs },
     ],
-    "an exception to a rule that is still there stays",
+    "an exception is kept while the rule that it overrides exists",
   );
 });
 
-test("S3: a folder that others have excepted stays so when the lifecycle says something else of it, or of one in it", () => {
+test("S3: an expiry exception set outside S3 survives other lifecycle actions on its folder or a subfolder", () => {
   const standing: readonly FolderRules[] = [{ folder: "b/kept/", removeAfterMs: 0 }];
   const aborted =
     "<AbortIncompleteMultipartUpload><DaysAfterInitiation>2</DaysAfterInitiation></AbortIncompleteMultipartUpload>";
@@ -110,7 +110,7 @@ test("S3: a folder that others have excepted stays so when the lifecycle says so
   assert.deepEqual(rulesIn(put(all)), standing);
 });
 
-test("S3: a rule of a folder that is changed by others is told as it is now, and those that stay, as they were put", () => {
+test("S3: a rule changed outside S3 is returned with its new value, and unchanged rules as they were put", () => {
   const off =
     "<Rule><ID>off</ID><Prefix>x/</Prefix><Status>Disabled</Status><Expiration><Date>2030-01-01</Date></Expiration></Rule>";
   const all = put([], rule("a/", days(5), "mine"), rule("c/", days(6), "other"), off);
@@ -121,7 +121,7 @@ test("S3: a rule of a folder that is changed by others is told as it is now, and
   assert.deepEqual([last?.["Expiration"], last?.["Filter"]], [{ Days: 7 }, { Prefix: "c/" }]);
 });
 
-test("S3: a lifecycle that says nothing of former versions leaves their time, which is for ever where S3 has versions", () => {
+test("S3: a lifecycle without NoncurrentVersionExpiration leaves version retention unchanged, which is unlimited with versioning", () => {
   const former = "<NoncurrentVersionExpiration><NoncurrentDays>3</NoncurrentDays></NoncurrentVersionExpiration>";
   const keep = (all: readonly FolderRules[]) => all.find(({ folder }) => folder === "b/")?.keepFormerMs;
   const ruled = [{ folder: "b/", keepFormerMs: 9 * dayMs }];
@@ -135,7 +135,7 @@ test("S3: a lifecycle that says nothing of former versions leaves their time, wh
   assert.deepEqual([idsOf(versioned), keep(limited), keep(put(limited))], [[], 3 * dayMs, 36_500 * dayMs]);
 });
 
-test("S3: a lifecycle that asks for what is not there is refused, and one that is not one, too", () => {
+test("S3: an unsupported or invalid lifecycle configuration is refused", () => {
   const refused = (...rules: readonly string[]) => {
     try {
       put([], ...rules);
@@ -164,7 +164,7 @@ test("S3: a lifecycle that asks for what is not there is refused, and one that i
   assert.equal(
     refused(rule("", to("REPLICAS_2", 5)), rule("a/", to("GLACIER", 1))),
     "nothing",
-    "the sooner is the cheaper",
+    "the earlier transition has fewer replicas",
   );
   const wrong = [
     days(0),
@@ -182,11 +182,11 @@ test("S3: a lifecycle that asks for what is not there is refused, and one that i
   assert.equal(
     refused(`<Rule><Status>Enabled</Status>${days(1)}</Rule>`),
     "MalformedXML",
-    "a forgotten prefix is not all",
+    "a missing prefix does not mean all objects",
   );
 });
 
-test("S3: a lifecycle is read as it was put through every node, says when objects end, and ends with its bucket", async () => {
+test("S3: a lifecycle round-trips through another node, sets x-amz-expiration, and is deleted with its bucket", async () => {
   const { cluster, s3 } = await startS3Server(3);
   const other = await S3Client.open(cluster, 1);
   await s3.request("PUT", "/photos");
@@ -218,7 +218,7 @@ test("S3: a lifecycle is read as it was put through every node, says when object
   assert.equal((await s3.request("GET", lifecycle)).status, 404);
 });
 
-test("S3: with a bucket go the rules of its folders, whoever has set them", async () => {
+test("S3: deleting a bucket deletes the rules of its folders, including those set outside S3", async () => {
   const { cluster, s3 } = await startS3Server();
   const { rules } = cluster.node(0).service;
   const others = [
@@ -235,7 +235,7 @@ test("S3: with a bucket go the rules of its folders, whoever has set them", asyn
   assert.deepEqual(await rules.list(cluster.grant), others);
 });
 
-test("S3: an upload that is unfinished for longer than the lifecycle says is given up with its parts", async () => {
+test("S3: AbortIncompleteMultipartUpload aborts an old upload along with its parts", async () => {
   const { cluster, s3 } = await startS3Server();
   await s3.request("PUT", "/photos");
   const begin = async (key: string) => {
@@ -259,7 +259,7 @@ test("S3: an upload that is unfinished for longer than the lifecycle says is giv
   assert.deepEqual(await Promise.all(statuses), [404, 200]);
 });
 
-test("S3: a bucket stays with its settings when the lifecycle has ended all objects in it", async () => {
+test("S3: a bucket and its settings remain after the lifecycle has expired all its objects", async () => {
   const { cluster, s3 } = await startS3Server();
   await s3.request("PUT", "/cache");
   const tags = "<Tagging><TagSet><Tag><Key>team</Key><Value>web</Value></Tag></TagSet></Tagging>";
@@ -280,7 +280,7 @@ test("S3: a bucket stays with its settings when the lifecycle has ended all obje
     assert.equal((await s3.request("PUT", `/${bucket}/new`, { body: "2" })).status, 200, bucket);
 });
 
-test("S3: the HTTP API shows the rules of a lifecycle, and changes those for other prefixes than folders, too", async () => {
+test("S3: the HTTP API shows lifecycle rules and can change them, even for a prefix that is not a folder", async () => {
   const { cluster, s3 } = await startS3Server();
   const api = await HttpClient.open(cluster, 0);
   await s3.request("PUT", "/photos");
@@ -300,7 +300,7 @@ test("S3: the HTTP API shows the rules of a lifecycle, and changes those for oth
   assert.doesNotMatch((await s3.request("GET", "/photos?lifecycle")).text, /img-/);
 });
 
-test("S3: a rule that was cut short by a wider one tells the time that holds, once others have taken the wider one away", () => {
+test("S3: a rule shortened by a broader rule reports its effective days after the broader rule is removed outside S3", () => {
   const all = put([], rule("", days(30), "all"), rule("logs/", days(90), "logs"));
   const told = toS3Rules(patchRules(all, "b/", { removeAfterMs: null }), "b/");
   assert.deepEqual(
@@ -309,7 +309,7 @@ test("S3: a rule that was cut short by a wider one tells the time that holds, on
   );
 });
 
-test("S3: a rule of 36,500 days is read as it was put, and ends with its lifecycle", () => {
+test("S3: a rule of 36,500 days round-trips and is deleted with its lifecycle", () => {
   const former = "<NoncurrentVersionExpiration><NoncurrentDays>36500</NoncurrentDays></NoncurrentVersionExpiration>";
   for (const does of [days(36_500), former]) {
     const all = put([], rule("a/", does, "century"));
@@ -318,9 +318,9 @@ test("S3: a rule of 36,500 days is read as it was put, and ends with its lifecyc
   }
 });
 
-test("S3: the work of a lifecycle grows with the number of folders, not with its square", (t) => {
+test("S3: the cost of putting a lifecycle is not quadratic in the number of folders", (t) => {
   const comparisons = (count: number) => {
-    // Exceptions to the bucket's rule: they all go with it.
+    // These are exceptions to the bucket's rule, so they are all removed with it.
     const exceptions = Array.from({ length: count }, (_, at) => ({
       folder: `b/${1000 + at}/`,
       removeAfterMs: 9 * dayMs,

@@ -30,7 +30,7 @@ afterEach(() => {
 const textOf = (sizeBytes: number) => randomBytes(sizeBytes).toString("base64").slice(0, sizeBytes);
 const [first, second, last] = [textOf(5 * 2 ** 20 + 1), textOf(5 * 2 ** 20 + 70_000), textOf(1000)];
 
-/** An upload whose parts go through all nodes in turn. */
+/** A multipart upload that sends its parts to the nodes round-robin. */
 class Upload {
   readonly key: string;
   readonly id: string;
@@ -81,7 +81,7 @@ class Upload {
 const dataDirOf = (node: NodeId) => cluster.nodes.find(({ id }) => id === node)!.dataDir;
 const didSendBytes = () => cluster.calls.some(({ type }) => type === "write" || type === "pull");
 
-/** The object has these bytes and their sha256, and every holder has an intact replica. */
+/** Asserts that the object has these bytes and their SHA-256, and that every holder has an intact replica. */
 async function assertStored(key: string, text: string, replicas = 2): Promise<void> {
   const { blob, holders } = await cluster.record(0, `films/${key}`);
   assert.equal(blob.sha256, sha256Of(Buffer.from(text)));
@@ -98,7 +98,7 @@ async function linkFolders(): Promise<ReadonlySet<string>> {
   return new Set(files.flat().flatMap((path) => /^.*\.links/.exec(path) ?? []));
 }
 
-test("S3 parts: completion sends no bytes and needs no space for them, whichever nodes took the parts", async () => {
+test("S3 parts: completion transfers no bytes and needs no extra space, whichever nodes received the parts", async () => {
   const upload = await Upload.begin("linked", [first, last, "omitted", last]);
   await upload.put(2, { body: second });
   for (const id of cluster.ids) cluster.freeBytes.set(id, minFreeBytes + 100_000);
@@ -116,7 +116,7 @@ test("S3 parts: completion sends no bytes and needs no space for them, whichever
   for (const { dataDir } of cluster.nodes) assert.ok((await replicasIn(dataDir)).every(({ intact }) => intact));
 });
 
-test("S3 parts: a linked object is copied, and pulled by another node, like any other", async () => {
+test("S3 parts: a linked object can be copied, and pulled by another node", async () => {
   await (await Upload.begin("source", [first, last])).complete();
   await s3.request("PUT", "/films/copy", { headers: { "x-amz-copy-source": "films/source" } });
   await assertStored("copy", first + last);
@@ -126,7 +126,7 @@ test("S3 parts: a linked object is copied, and pulled by another node, like any 
   assert.ok((await replicasIn(other.dataDir)).some(({ blobId, intact }) => blobId === blob.blobId && intact));
 });
 
-test("S3 parts: parts that are copied ranges are linked, too", async () => {
+test("S3 parts: parts copied from ranges are linked too", async () => {
   await s3Clients[2]!.request("PUT", "/films/whole", { body: first });
   const upload = await Upload.begin("of-copies", []);
   const source = { "x-amz-copy-source": "films/whole" };
@@ -137,7 +137,7 @@ test("S3 parts: parts that are copied ranges are linked, too", async () => {
   await assertStored("of-copies", first.slice(1) + first.slice(0, 10));
 });
 
-test("S3 parts: a whole object that its own holders copy as a part is joined with parts on other nodes", async () => {
+test("S3 parts: a part copied from a whole object on that object's holders is joined with parts on other nodes", async () => {
   await s3Clients[2]!.request("PUT", "/films/single", {
     body: first,
     headers: { "x-amz-storage-class": "REPLICAS_1" },
@@ -150,7 +150,7 @@ test("S3 parts: a whole object that its own holders copy as a part is joined wit
 });
 
 for (const replicas of [1, 3])
-  test(`S3 parts: an object of ${replicas} replicas is linked`, async () => {
+  test(`S3 parts: an object with a replica count of ${replicas} is linked`, async () => {
     const upload = await Upload.begin(`count-${replicas}`, [first, last], {
       "x-amz-storage-class": `REPLICAS_${replicas}`,
     });
@@ -159,7 +159,7 @@ for (const replicas of [1, 3])
     await assertStored(upload.key, first + last, replicas);
   });
 
-test("S3 parts: an object whose count comes from its folder's rule is linked", async () => {
+test("S3 parts: an object whose replica count comes from a folder rule is linked", async () => {
   await cluster.node(0).service.rules.set(cluster.grant, "films/valuable/", { replicas: 3 as ReplicaCount });
   await (await Upload.begin("valuable/film", [first, last])).complete();
   assert.equal(didSendBytes(), false);
@@ -173,7 +173,7 @@ function checksumOf(algorithm: ChecksumAlgorithm, text: string): string {
 }
 
 for (const algorithm of ["crc32", "crc32c", "crc64nvme"] as const)
-  test(`S3 parts: the ${algorithm} of the whole object comes from those of its parts, and a wrong one is refused`, async () => {
+  test(`S3 parts: the full-object ${algorithm} is derived from the part checksums, and a wrong one is refused`, async () => {
     const headers = { "x-amz-checksum-algorithm": algorithm, "x-amz-checksum-type": "FULL_OBJECT" };
     const upload = await Upload.begin(algorithm, [first, last], headers);
     const field = `x-amz-checksum-${algorithm}`;
@@ -183,7 +183,7 @@ for (const algorithm of ["crc32", "crc32c", "crc64nvme"] as const)
     assert.equal(didSendBytes(), false);
   });
 
-test("S3 parts: a checksum that only the completion names is computed from the bytes", async () => {
+test("S3 parts: a checksum that is first specified at completion is computed from the bytes", async () => {
   const upload = await Upload.begin("late-checksum", [first, last]);
   assert.equal(codeOf(await upload.complete({ "x-amz-checksum-crc32": checksumOf("crc32", first) })), "BadDigest");
   assert.equal(codeOf(await upload.complete({ "x-amz-checksum-crc32": checksumOf("crc32", first + last) })), undefined);
@@ -191,7 +191,7 @@ test("S3 parts: a checksum that only the completion names is computed from the b
 });
 
 for (const which of [0, 1])
-  test(`S3 parts: where holder ${which} has a damaged part, every replica is written from the good one`, async () => {
+  test(`S3 parts: if holder ${which} has a damaged part, every replica is written from the intact copy`, async () => {
     const before = await linkFolders();
     const upload = await Upload.begin(`damaged-${which}`, [first, last]);
     const { blob, holders } = await upload.part(1);
@@ -201,7 +201,7 @@ for (const which of [0, 1])
     assert.deepEqual(await linkFolders(), before);
   });
 
-test("S3 parts: where a holder was down for a part, the object is written to as many nodes as usual", async () => {
+test("S3 parts: if a holder was down for one part, the object still gets its full replica count", async () => {
   const upload = await Upload.begin("interrupted", [first], {}, [s3]);
   const { holders } = await upload.part(1);
   const down = cluster.ids.indexOf(holders.find(({ node }) => node !== cluster.ids[0])!.node);
@@ -212,7 +212,7 @@ test("S3 parts: where a holder was down for a part, the object is written to as 
   await assertStored("interrupted", first + last);
 });
 
-test("S3 parts: where a holder fails its commit, another node pulls the object", async () => {
+test("S3 parts: if a holder fails to commit, another node pulls the object", async () => {
   const upload = await Upload.begin("failed-commit", [first, last]);
   const { holders } = await upload.part(1);
   cluster.onCall = ({ type, to }) => {
@@ -222,7 +222,7 @@ test("S3 parts: where a holder fails its commit, another node pulls the object",
   await assertStored("failed-commit", first + last);
 });
 
-test("S3 parts: an abort that overtakes the completion leaves no object and no links", async () => {
+test("S3 parts: an abort during completion leaves no object and no links", async () => {
   const before = await linkFolders();
   const upload = await Upload.begin("aborted", [first, last]);
   let aborted: Promise<S3Response> | undefined;
@@ -234,7 +234,7 @@ test("S3 parts: an abort that overtakes the completion leaves no object and no l
   assert.deepEqual(await linkFolders(), before);
 });
 
-test("S3 parts: below level 4 the object is a plain file, which the last release can read", async () => {
+test("S3 parts: below level 4 the object is a plain file, which the previous release can read", async () => {
   const older = await InProcessCluster.start({ nodes: 1, clusterSecret, level: 3 });
   const olderDoor = await S3Client.open(older, 0);
   await olderDoor.request("PUT", "/films");

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { uploadIdOf } from "../support/responses.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-test("S3: a depot of one node takes uploads in parts, and refuses a count that it cannot have before the first one", async () => {
+test("S3: a single-node cluster accepts multipart uploads, and refuses an impossible replica count before the first part", async () => {
   const { s3 } = await startS3Server();
   await s3.request("PUT", "/photos");
   const begun = await s3.request("POST", "/photos/film?uploads");

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { newUploadId } from "../../../../node/api/s3/multipart/upload-store.ts";
 import type { Grant } from "../../../../node/service/request/grant.ts";
 
-test("S3: the id of an upload never begins with a dash, which aws would take for an option", () => {
+test("S3: an upload id never starts with a dash, which the AWS CLI would parse as an option", () => {
   const id = newUploadId({ tag: "" } as Grant, { secret: (count) => Buffer.alloc(count, 0xf8) });
   assert.match(id, /^\w/);
 });

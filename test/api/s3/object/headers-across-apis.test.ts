@@ -12,7 +12,7 @@ const { cluster, s3 } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
 await s3.request("PUT", "/photos");
 
-/** What the HTTP API answers. */
+/** Sends a request to the HTTP API. */
 async function ask(method: string, path: string, fields: Readonly<Record<string, string>> = {}, body = "") {
   return await api.request(method, path, { headers: fields, body });
 }
@@ -26,7 +26,7 @@ const said = {
 };
 const alike = [...Object.keys(said), "repr-digest", "deposito-version", "deposito-replicas", "accept-ranges"];
 
-test("Door: a file says the same of itself by S3 and by the HTTP API", async () => {
+test("Both APIs: S3 and the HTTP API return the same headers for a file", async () => {
   await s3.request("PUT", "/photos/page.html", { headers: said, body: "<p>" });
   const [byS3, byHttp] = [
     await s3.request("HEAD", "/photos/page.html"),
@@ -35,12 +35,12 @@ test("Door: a file says the same of itself by S3 and by the HTTP API", async () 
   const told = (headers: IncomingMessage["headers"]) => Object.fromEntries(alike.map((name) => [name, headers[name]]));
   assert.deepEqual(told(byHttp.headers), told(byS3.headers));
   assert.deepEqual({ ...told(byHttp.headers), ...said }, told(byHttp.headers));
-  assert.match(byHttp.headers.vary ?? "", /Authorization/, "the same name is another file for another client");
+  assert.match(byHttp.headers.vary ?? "", /Authorization/, "the same name is a different file for each client");
   const saved = await ask("HEAD", "/v1/files/photos/page.html?download");
   assert.equal(saved.headers["content-disposition"], said["content-disposition"]);
 });
 
-test("Door: S3 tells caches that what they may keep is one client's, and for how long it goes on", async () => {
+test("Both APIs: S3 responses vary by Authorization, and a 304 includes the caching headers", async () => {
   await s3.request("PUT", "/photos/kept.html", { headers: said, body: "<p>" });
   const got = await s3.request("GET", "/photos/kept.html");
   const known = await s3.request("GET", "/photos/kept.html", {
@@ -53,7 +53,7 @@ test("Door: S3 tells caches that what they may keep is one client's, and for how
   assert.deepEqual([known.headers["cache-control"], known.headers.expires], [said["cache-control"], said.expires]);
 });
 
-test("Door: what was stored as gzip is called so to whoever can decode it, and others get the same bytes", async () => {
+test("Both APIs: a gzip file has Content-Encoding only if the request accepts gzip, and the bytes are the same either way", async () => {
   const gzipped = gzipSync("a page");
   const headers = { "content-encoding": "gzip", "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
   await s3.request("PUT", "/photos/page.gz", { headers, body: gzipped as unknown as string });
@@ -68,7 +68,7 @@ test("Door: what was stored as gzip is called so to whoever can decode it, and o
   }
 });
 
-test("Door: a page that is shared runs in an origin of its own, also where its link says what type it has", async () => {
+test("Both APIs: a shared page is sandboxed, even if the link overrides its content type", async () => {
   await s3.request("PUT", "/photos/cat.png", { headers: { "content-type": "image/png" }, body: "a cat" });
   const policy = async (url: string) => String((await s3.request("GET", url)).headers["content-security-policy"]);
   const isSandboxed = /^sandbox (?!.*same-origin)/;
@@ -78,7 +78,7 @@ test("Door: a page that is shared runs in an origin of its own, also where its l
   assert.equal(await policy("/photos/cat.png"), "undefined");
 });
 
-test("Door: other pages may embed a file by a link, and none with the stored login of a person", async () => {
+test("Both APIs: other sites may embed a file through an S3 link, but not with a user's stored login", async () => {
   const byLink = await s3.request("GET", "/photos/cat.png");
   assert.deepEqual(
     [byLink.headers["cross-origin-resource-policy"], byLink.headers["x-content-type-options"]],
@@ -88,10 +88,10 @@ test("Door: other pages may embed a file by a link, and none with the stored log
     assert.equal((await ask("GET", path)).headers["cross-origin-resource-policy"], "same-origin", path);
 });
 
-/** A date as some programs write it. */
+/** Formats an HTTP date with UTC instead of GMT, as some programs do. */
 const utc = (ms: number) => new Date(ms).toUTCString().replace("GMT", "UTC");
 
-test("Door: dates count in every condition, by either protocol, as clients write them", async () => {
+test("Both APIs: every If-Unmodified-Since condition is enforced, even if its date ends in UTC", async () => {
   const past = { "if-unmodified-since": utc(cluster.clock.wallMs() - 3_600_000) };
   const path = "/photos/plan";
   assert.equal((await s3.request("PUT", path, { body: "newer" })).status, 200);
@@ -106,7 +106,7 @@ test("Door: dates count in every condition, by either protocol, as clients write
   assert.equal((await s3.request("PUT", path, { headers: now, body: "other" })).status, 200);
 });
 
-test("Door: a condition that is no date is refused, and protects nothing in silence", async () => {
+test("Both APIs: a condition with an invalid date is refused instead of ignored", async () => {
   const headers = { "if-unmodified-since": "yesterday" };
   await s3.request("PUT", "/photos/kept", { body: "kept" });
   assert.equal((await s3.request("DELETE", "/photos/kept", { headers })).status, 400);
@@ -115,7 +115,7 @@ test("Door: a condition that is no date is refused, and protects nothing in sile
   assert.equal((await s3.request("GET", "/photos/kept")).text, "kept");
 });
 
-test("Door: a name with control characters is the same by either protocol, and breaks no header field and no list", async () => {
+test("Both APIs: a name with control characters is the same in both, and corrupts no header or listing", async () => {
   await s3.request("PUT", "/photos/odd/Icon%0D%0Ax:%20y", { body: "an icon" });
   const got = await ask("GET", "/v1/files/photos/odd/Icon%0D%0Ax:%20y?download");
   assert.deepEqual([got.status, got.bytes.toString(), got.headers["x"]], [200, "an icon", undefined]);
@@ -129,7 +129,7 @@ test("Door: a name with control characters is the same by either protocol, and b
   );
 });
 
-test("API: a key that comes with other conditions is not taken for a repetition", async () => {
+test("API: a request with the same Idempotency-Key but different preconditions is not treated as a retry", async () => {
   const json = { "content-type": "application/json" };
   const changes = [
     ["PUT", "/v1/files/photos/keyed", { "if-none-match": "*" }, "bytes"],
@@ -153,7 +153,7 @@ test("API: a key that comes with other conditions is not taken for a repetition"
   }
 });
 
-test("API: a key that came with a rename which may replace a file is not for one which may not", async () => {
+test("API: an Idempotency-Key used for a rename with overwrite cannot be reused for one without", async () => {
   for (const name of ["first", "second"]) await ask("PUT", `/v1/files/photos/${name}`, {}, name);
   const rename = (overwrite: boolean) => {
     const fields = { "content-type": "application/json", "idempotency-key": "one rename" };
@@ -163,14 +163,14 @@ test("API: a key that came with a rename which may replace a file is not for one
   assert.match((await rename(false)).bytes.toString(), /Idempotency-Key/);
 });
 
-test("Door: a type that S3 took with other letters than ASCII is given back as it came", async () => {
+test("Both APIs: a non-ASCII content type stored through S3 is returned unchanged", async () => {
   const type = Buffer.from('application/pdf; name="Müller.pdf"').toString("latin1");
   await s3.request("PUT", "/photos/letter", { headers: { "content-type": type }, body: "a letter" });
   for (const { headers } of [await s3.request("HEAD", "/photos/letter"), await ask("HEAD", "/v1/files/photos/letter")])
     assert.equal(headers["content-type"], type);
 });
 
-test("S3: a header field that is too long to be kept is refused by its name, before any part is sent", async () => {
+test("S3: a header that is too long to store is refused before any part is sent, and the error names it", async () => {
   for (const field of ["Content-Type", "Content-Disposition"])
     for (const [method, url] of [
       ["PUT", "/photos/long"],
@@ -183,7 +183,7 @@ test("S3: a header field that is too long to be kept is refused by its name, bef
     }
 });
 
-test("S3: metadata that a former release kept under a name that no header field has does not keep the object from being read", async () => {
+test("S3: an object is readable even if an earlier release stored metadata under an invalid header name", async () => {
   await s3.request("PUT", "/photos/named", { body: "bytes" });
   const metadata = { attributes: { metadata: { "my title": "lost", title: "kept" } } };
   const name = parseFileName("photos/named");
@@ -192,7 +192,7 @@ test("S3: metadata that a former release kept under a name that no header field 
   assert.deepEqual([status, headers["x-amz-meta-title"], headers["x-amz-missing-meta"]], [200, "kept", "1"]);
 });
 
-test("Door: the tag that a browser was shown is a condition wherever a file is changed", async () => {
+test("Both APIs: the ETag that a browser received works as a precondition for changes", async () => {
   const shownTag = async () => {
     await ask("PUT", "/v1/files/photos/shown", {}, "shown");
     return String((await ask("HEAD", "/v1/files/photos/shown", { "sec-fetch-dest": "document" })).headers.etag);
@@ -206,7 +206,7 @@ test("Door: the tag that a browser was shown is a condition wherever a file is c
   );
 });
 
-test("S3: an unfinished upload is listed with the class that it began with", async () => {
+test("S3: an unfinished upload is listed with the storage class that it was created with", async () => {
   const begun = await s3.request("POST", "/photos/classed?uploads", {
     headers: { "x-amz-storage-class": "REPLICAS_1" },
   });

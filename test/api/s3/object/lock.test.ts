@@ -26,14 +26,14 @@ async function newBucket(name: string): Promise<string> {
   assert.equal((await ask("PUT", `/${name}`, { headers })).status, 200);
   return `/${name}`;
 }
-/** The path of the new version. */
+/** Uploads an object and returns the path of the new version. */
 async function put(path: string, body: string, headers = {}): Promise<string> {
   const answer = await ask("PUT", path, { body, headers });
   assert.equal(answer.status, 200, answer.text);
   return `${path}?versionId=${idOf(answer)}`;
 }
 
-test("S3's locks: a bucket that was made for them has versions, which cannot be suspended", async () => {
+test("S3 object lock: a bucket created with object lock has versioning, which cannot be suspended", async () => {
   const bucket = await newBucket("made");
   assert.match((await ask("GET", `${bucket}?versioning`)).text, /<Status>Enabled/);
   const body = "<VersioningConfiguration><Status>Suspended</Status></VersioningConfiguration>";
@@ -42,7 +42,7 @@ test("S3's locks: a bucket that was made for them has versions, which cannot be 
   assert.match(told.text, /<ObjectLockEnabled>Enabled<\/ObjectLockEnabled><\/ObjectLockConfiguration>$/);
 });
 
-test("S3's locks: the usual retention of a bucket is told as it was said, and is that of new objects", async () => {
+test("S3 object lock: a bucket's default retention round-trips and applies to new objects", async () => {
   const bucket = await newBucket("usual");
   for (const period of ["<Years>1</Years>", "<Days>365</Days>", "<Days>2</Days>"]) {
     assert.equal((await ask("PUT", `${bucket}?object-lock`, { body: usual(period) })).status, 200);
@@ -60,7 +60,7 @@ test("S3's locks: the usual retention of a bucket is told as it was said, and is
   assert.equal((await ask("DELETE", await put(`${bucket}/a`, "two"))).status, 204);
 });
 
-test("S3's locks: what cannot be a lock is refused in S3's words, and nothing is kept", async () => {
+test("S3 object lock: an invalid lock is refused with S3's error code, and nothing is stored", async () => {
   const bucket = await newBucket("wrong");
   await put(`${bucket}/a`, "one");
   await ask("PUT", "/plain");
@@ -90,7 +90,7 @@ test("S3's locks: what cannot be a lock is refused in S3's words, and nothing is
   assert.equal(codeOf(await ask("GET", `${bucket}/a?retention`)), "NoSuchObjectLockConfiguration");
 });
 
-test("S3's locks: a retention becomes shorter only in governance, and only where the request says so", async () => {
+test("S3 object lock: a retention can be shortened only in governance mode, and only with the bypass header", async () => {
   const bucket = await newBucket("shorter");
   const version = await put(`${bucket}/a`, "one");
   await put(`${bucket}/a`, "two");
@@ -110,10 +110,10 @@ test("S3's locks: a retention becomes shorter only in governance, and only where
   assert.match(told.text, new RegExp(`<Mode>COMPLIANCE</Mode><RetainUntilDate>${inDays(2)}`));
 });
 
-test("S3's locks: a held version stays until its hold ends, and a copy has none of its source's locks", async () => {
+test("S3 object lock: a version cannot be deleted until its legal hold is released, and a copy inherits no locks", async () => {
   const bucket = await newBucket("held");
   const version = await put(`${bucket}/a`, "one", { "x-amz-object-lock-legal-hold": "ON" });
-  assert.equal((await ask("DELETE", `${bucket}/a`)).status, 204, "behind a marker");
+  assert.equal((await ask("DELETE", `${bucket}/a`)).status, 204, "this only adds a delete marker");
   assert.equal((await ask("DELETE", version, { headers: bypass })).status, 403);
   assert.equal((await ask("HEAD", version)).headers["x-amz-object-lock-legal-hold"], "ON");
   const copied = await ask("PUT", `${bucket}/b`, { headers: { "x-amz-copy-source": version } });
@@ -126,7 +126,7 @@ test("S3's locks: a held version stays until its hold ends, and a copy has none 
   assert.equal((await ask("DELETE", version)).status, 204);
 });
 
-test("S3's locks: among many that are deleted, locked ones stay, and a key that only adds shortens nothing", async () => {
+test("S3 object lock: DeleteObjects keeps locked versions, and an add-only key cannot bypass a retention", async () => {
   const bucket = await newBucket("many");
   const lock = { "x-amz-object-lock-mode": "GOVERNANCE", "x-amz-object-lock-retain-until-date": inDays(1) };
   const [locked, free] = [await put(`${bucket}/a`, "one", lock), await put(`${bucket}/b`, "two")];
@@ -151,7 +151,7 @@ test("S3's locks: among many that are deleted, locked ones stay, and a key that 
   assert.match((await ask("POST", `${bucket}?delete`, { ...many, headers: bypass })).text, /<Deleted><Key>a</);
 });
 
-test("S3's locks: an upload in parts is locked as it said when it began", async () => {
+test("S3 object lock: a multipart upload gets the lock that was requested when it was created", async () => {
   const bucket = await newBucket("parts");
   const headers = { "x-amz-object-lock-legal-hold": "ON" };
   const begun = await ask("POST", `${bucket}/a?uploads`, { headers });

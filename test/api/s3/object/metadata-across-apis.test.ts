@@ -21,7 +21,7 @@ import { HttpClient } from "../support/http-client.ts";
 import { S3Client } from "../support/s3-client.ts";
 import { startS3Nodes } from "../support/start-server.ts";
 
-/** One value of each; what is added to the terms needs one here, and is held against every door. */
+/** One value for each metadata field. A new field needs a value here, and is then tested through every API. */
 const said: { readonly [Name in MetadataField]: NonNullable<FileMetadata[Name]> } = {
   replicas: 1,
   contentType: "text/x-said",
@@ -67,7 +67,7 @@ const library = () =>
     secret: cluster.secret,
   });
 
-/** How a file comes to have its terms, by its name. */
+/** The ways to set a file's metadata. Each key is also the name of the file. */
 const depositByApi: Readonly<Record<string, (name: string) => Promise<void>>> = {
   deposit: (name) => does(() => http.request("PUT", `/v1/files/said/${name}`, { headers: fields, body: name })),
   "same-bytes": (name) =>
@@ -98,7 +98,7 @@ const depositByApi: Readonly<Record<string, (name: string) => Promise<void>>> = 
   },
   "s3-put": (name) => does(() => s3.request("PUT", `/said/${name}`, { headers: fields, body: name })),
   "s3-copy": (name) => {
-    // A copy has the usual count where its request says none.
+    // A copy gets the default replica count unless its request specifies one.
     const headers = { "x-amz-copy-source": "/said/copied", "deposito-replicas": String(said.replicas) };
     return does(
       () => s3.request("PUT", "/said/copied", { headers: fields, body: name }),
@@ -142,7 +142,7 @@ const termsIn = (record: Partial<FileRecordJson>) =>
   Object.fromEntries(metadataFields.map((name) => [name, record[name]])) as typeof said;
 
 for (const [name, bringTo] of Object.entries(depositByApi))
-  test(`Said of a file: ${name} passes on each term, and every answer has it`, async () => {
+  test(`File metadata: ${name} stores every field, and every response includes it`, async () => {
     await bringTo(name);
     const record = JSON.parse((await http.request("GET", `/v1/records/said/${name}`)).text) as FileRecordJson;
     assert.deepEqual(termsIn(record), said);
@@ -155,7 +155,7 @@ for (const [name, bringTo] of Object.entries(depositByApi))
       assert.deepEqual({ ...headers, ...fields }, headers);
   });
 
-test("Said of a file: a repeated deposit gets the first answer, and none that says something else", async () => {
+test("File metadata: a retried deposit returns the stored response, and one with different metadata is refused", async () => {
   const path = "/v1/files/said/again";
   const ask = (more: Partial<typeof fields>) =>
     http.request("PUT", path, { headers: { ...fields, "idempotency-key": "first", ...more }, body: "again" });
@@ -163,20 +163,20 @@ test("Said of a file: a repeated deposit gets the first answer, and none that sa
   await does(() => http.request("PUT", path, { body: "other bytes" }));
   assert.deepEqual(termsIn(JSON.parse((await ask({})).text) as FileRecordJson), said);
   for (const [field, value] of Object.entries(fields)) {
-    // Of a number or a time another one.
+    // Increments the last digit of a number or a time, so that the value stays valid.
     const other = /\dZ?$/.test(value) ? value.replace(/\d(?=Z?$)/, (digit) => String(Number(digit) + 1)) : `${value}x`;
     assert.deepEqual([first.status, (await ask({ [field]: other })).status], [201, 412], field);
   }
 });
 
-test("Said of a file: a text of several lines is refused with the cause", async () => {
+test("File metadata: a multi-line description is refused with the reason", async () => {
   const description = "two\nlines";
   await assert.rejects(library().put("said/lines", "text", { description }), /description: must be one line of text/);
   const answer = await inParts("lines", { [tusMetadataKeys.description]: description });
   assert.deepEqual([answer.status, /Description must be one line of text/.test(answer.text)], [400, true]);
 });
 
-test("Said of a file: an empty description removes it, whether the same bytes come whole or in parts", async () => {
+test("File metadata: an empty description removes the existing one when the same bytes are uploaded, whole or in parts", async () => {
   for (const inParts of [false, true]) {
     await library().put("said/emptied", "same", { description: "a cat" });
     const { description } = await library().put("said/emptied", "same", { description: "", inParts });
@@ -184,13 +184,13 @@ test("Said of a file: an empty description removes it, whether the same bytes co
   }
 });
 
-test("Said of a file: a day that there is not is refused, and not taken for one of the next month", async () => {
+test("File metadata: a date that does not exist is refused instead of rolling over to the next month", async () => {
   const headers = { [metadataHeaderNames.sourceModifiedAt]: "2026-02-30T12:00:00Z" };
   assert.equal((await http.request("PUT", "/v1/files/said/day", { headers, body: "a day" })).status, 400);
-  assert.equal(parseIsoTime("2096-02-30T12:00:00Z"), undefined, "the end of a lock");
+  assert.equal(parseIsoTime("2096-02-30T12:00:00Z"), undefined, "the same applies to a retention date");
 });
 
-test("Said of a file: a backup has it", async () => {
+test("File metadata: a backup includes it", async () => {
   const { catalog } = await contentOf(await backupOf(cluster.node(0).replication.catalog));
   for (const name of Object.keys(depositByApi)) {
     const file = readFile(catalog, cluster.client, parseFileName(`said/${name}`));
@@ -199,14 +199,14 @@ test("Said of a file: a backup has it", async () => {
   }
 });
 
-test("Said of a file: a group that does not know a term yet takes no bytes with it, and takes what S3 leaves out", async () => {
+test("File metadata: a cluster whose level lacks a field refuses it before storing bytes, and accepts uploads that can omit it", async () => {
   const [former, formerHttp, formerS3] = [cluster, http, s3];
   cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: "another secret", level: 2 });
   [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 0)];
   try {
     assert.equal((await inParts("parts", { [tusMetadataKeys.description]: "a cat" })).status, 503);
     assert.equal((await http.request("PUT", "/v1/files/whole", { headers: fields, body: "a cat" })).status, 503);
-    assert.deepEqual(await cluster.blobsOn(0), [], "no bytes were taken in vain");
+    assert.deepEqual(await cluster.blobsOn(0), [], "no bytes were stored");
     const own = Object.entries(fields).filter(([name]) => name.includes("-source-"));
     const headers = { ...Object.fromEntries(own), "idempotency-key": "own" };
     for (const _ of ["first", "again"])

@@ -18,7 +18,7 @@ function versioning(status: "Enabled" | "Suspended"): string {
   return `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
 }
 
-/** A bucket of its own, with versions switched on. */
+/** Creates a bucket with versioning enabled. */
 async function newBucket(name: string): Promise<string> {
   assert.equal((await ask("PUT", `/${name}`)).status, 200);
   assert.equal((await ask("PUT", `/${name}?versioning`, { body: versioning("Enabled") })).status, 200);
@@ -31,7 +31,7 @@ async function put(path: string, body: string): Promise<string> {
   return String(idOf(answer));
 }
 
-test("S3's versions: a bucket tells whether they are on, and nothing where it never had them", async () => {
+test("S3 versioning: a bucket reports its status, or none if versioning was never configured", async () => {
   const told = async () => /<Status>(\w+)/.exec((await ask("GET", "/plain?versioning")).text)?.[1];
   await ask("PUT", "/plain");
   assert.equal(await told(), undefined);
@@ -44,7 +44,7 @@ test("S3's versions: a bucket tells whether they are on, and nothing where it ne
   assert.equal((await ask("PUT", "/plain?versioning", { body: "<VersioningConfiguration/>" })).status, 400);
 });
 
-test("S3's versions: each deposit has an id, and is read by it, also after the next one", async () => {
+test("S3 versioning: each upload gets a version id and stays readable by that id after it is replaced", async () => {
   const bucket = await newBucket("each");
   const ids = [await put(`${bucket}/a`, "one"), await put(`${bucket}/a`, "one"), await put(`${bucket}/a`, "two")];
   assert.equal(new Set(ids).size, 3);
@@ -66,7 +66,7 @@ test("S3's versions: each deposit has an id, and is read by it, also after the n
   );
 });
 
-test("S3's versions: a deletion leaves a marker, and the object is back once that is deleted", async () => {
+test("S3 versioning: a deletion leaves a delete marker, and deleting the marker restores the object", async () => {
   const bucket = await newBucket("markers");
   const id = await put(`${bucket}/a`, "one");
   const deleted = await ask("DELETE", `${bucket}/a`);
@@ -83,7 +83,7 @@ test("S3's versions: a deletion leaves a marker, and the object is back once tha
   assert.deepEqual([back.text, idOf(back)], ["one", id]);
 });
 
-test("S3's versions: without the present one the object is the version before it, or stays deleted", async () => {
+test("S3 versioning: deleting the current version makes the previous version or delete marker current", async () => {
   const bucket = await newBucket("present");
   const remove = async (id: string) => assert.equal((await ask("DELETE", `${bucket}/a?versionId=${id}`)).status, 204);
   const now = async () => {
@@ -102,14 +102,14 @@ test("S3's versions: without the present one the object is the version before it
   const again = await put(`${bucket}/a`, "five");
   await remove(marker);
   await remove(again);
-  assert.equal(await now(), "one", "the marker between both was deleted");
+  assert.equal(await now(), "one", "the marker between the two versions was deleted");
   await remove(ids[0] ?? "");
   const nothing = await ask("GET", `${bucket}/a`);
   assert.deepEqual([nothing.status, nothing.headers["x-amz-delete-marker"]], [404, undefined]);
   await remove(ids[0] ?? "");
 });
 
-test("S3's versions: what was there before, and what comes once they are off again, is the version null", async () => {
+test("S3 versioning: an object written before versioning is enabled or while it is suspended is the null version", async () => {
   await ask("PUT", "/nulls");
   await put("/nulls/a", "before");
   await newBucket("nulls");
@@ -121,11 +121,11 @@ test("S3's versions: what was there before, and what comes once they are off aga
   assert.equal((await ask("GET", "/nulls/a?versionId=null")).text, "three");
   assert.equal((await ask("GET", `/nulls/a?versionId=${id}`)).text, "one");
   await ask("DELETE", "/nulls/a?versionId=null");
-  assert.equal((await ask("GET", "/nulls/a?versionId=null")).status, 404, "the one before it is over");
+  assert.equal((await ask("GET", "/nulls/a?versionId=null")).status, 404, "the earlier null version was overwritten");
   assert.equal((await ask("GET", "/nulls/a")).text, "one");
 });
 
-test("S3's versions: a deletion while they are off ends the version null, whatever has followed that", async () => {
+test("S3 versioning: while suspended, a deletion removes the null version, even if it is noncurrent", async () => {
   const deletions = {
     one: (path: string) => ask("DELETE", path),
     many: (path: string) => {
@@ -148,7 +148,7 @@ test("S3's versions: a deletion while they are off ends the version null, whatev
       Promise.all(keys.map(async (key) => (await ask("GET", `${bucket}/${key}?versionId=null`)).status));
     assert.deepEqual(await statuses(), [200, 200, 200, 200]);
     for (const key of keys) await remove(`${bucket}/${key}`);
-    assert.deepEqual(await statuses(), [405, 405, 405, 405], `${name}: null is the delete marker now`);
+    assert.deepEqual(await statuses(), [405, 405, 405, 405], `${name}: the null version is the delete marker`);
     const { text } = await ask("GET", `${bucket}?versions`);
     assert.deepEqual(linesIn(text), [
       "DeleteMarker back null now",
@@ -169,7 +169,7 @@ function linesIn(xml: string): string[] {
   );
 }
 
-test("S3's versions: what has no id and ends while they are off can be had back, and S3 does not show it", async (t) => {
+test("S3 versioning: a null version removed while suspended can be restored from the undo history, which S3 does not list", async (t) => {
   const { rules, versions } = cluster.node(0).service;
   await rules.set(cluster.grant, "", { keepFormerMs: 1e9 });
   t.after(() => rules.set(cluster.grant, "", { keepFormerMs: null }));
@@ -185,7 +185,7 @@ test("S3's versions: what has no id and ends while they are off can be had back,
   assert.equal(
     folders.find(({ folder }) => folder === "undo/"),
     undefined,
-    "what is deleted next is kept as all others are",
+    "the bucket has no rule of its own, so the client's rule applies to later deletions",
   );
   const name = parseFileName("undo/a");
   const request = { grant: cluster.grant, of: { name }, onlyRemoved: false, after: undefined, limit: 9 };
@@ -196,7 +196,7 @@ test("S3's versions: what has no id and ends while they are off can be had back,
   assert.deepEqual([back.text, idOf(back)], ["three", "null"]);
 });
 
-test("S3's versions: a list has versions and markers in their order, in pages of any size", async () => {
+test("S3 versioning: a listing has versions and delete markers in order, for any page size", async () => {
   const bucket = await newBucket("listed");
   const [a1, b1] = [await put(`${bucket}/a`, "1"), await put(`${bucket}/b`, "1")];
   const a = String(idOf(await ask("DELETE", `${bucket}/a`)));
@@ -229,13 +229,13 @@ test("S3's versions: a list has versions and markers in their order, in pages of
       more = `&key-marker=${next("NextKeyMarker")}&version-id-marker=${next("NextVersionIdMarker")}`;
       isLast = page.includes("<IsTruncated>false");
     }
-    assert.deepEqual([found, groups], [all, ["folder/"]], `${size} at once`);
+    assert.deepEqual([found, groups], [all, ["folder/"]], `page size ${size}`);
   }
   const behind = await ask("GET", `${bucket}?versions&delimiter=%2F&key-marker=b&version-id-marker=${b2}`);
   assert.deepEqual(linesIn(behind.text), all.slice(5));
 });
 
-test("S3's versions: a bucket with versions is not empty; without them it goes, and deposito's own are no hindrance", async () => {
+test("S3 versioning: S3 versions prevent deleting a bucket, but the undo history does not", async () => {
   await ask("PUT", "/ends");
   const rule = { keepFormerMs: 1000 };
   const grant = cluster.grant;
@@ -252,7 +252,7 @@ test("S3's versions: a bucket with versions is not empty; without them it goes, 
   assert.deepEqual(rules, [], "a new bucket of that name inherits nothing");
 });
 
-test("S3's versions: those of many objects are deleted by one request, in any order, and by few entries of the log", async () => {
+test("S3 versioning: DeleteObjects deletes many versions in any order, using few log entries", async () => {
   const bucket = await newBucket("many");
   const names = Array.from({ length: 20 }, (_, at) => `o${at}`);
   const fill = async (name: string) => {
@@ -278,7 +278,7 @@ test("S3's versions: those of many objects are deleted by one request, in any or
   assert.deepEqual(linesIn((await ask("GET", `${bucket}?versions`)).text), []);
 });
 
-test("S3's versions: a plain deletion of many tells the markers that it leaves", async () => {
+test("S3 versioning: DeleteObjects without version ids reports the delete markers that it creates", async () => {
   const bucket = await newBucket("marked");
   await put(`${bucket}/a`, "1");
   const body = "<Delete><Object><Key>a</Key></Object><Object><Key>never</Key></Object></Delete>";
@@ -289,7 +289,7 @@ test("S3's versions: a plain deletion of many tells the markers that it leaves",
   assert.equal((await ask("GET", `${bucket}/a?versionId=${marker}`)).status, 405);
 });
 
-test("S3's versions: one is copied, and brought back by a copy, and a copy onto itself is the next one", async () => {
+test("S3 versioning: CopyObject copies or restores a version, and copying an object onto itself creates a new version", async () => {
   const bucket = await newBucket("copied");
   const [one] = [await put(`${bucket}/a`, "one"), await put(`${bucket}/a`, "two")];
   const copy = async (to: string, source: string, more = {}) =>
@@ -307,7 +307,7 @@ test("S3's versions: one is copied, and brought back by a copy, and a copy onto 
   assert.equal(linesIn((await ask("GET", `${bucket}?versions&prefix=a`)).text).length, 4);
 });
 
-test("S3's versions: each has tags and an ACL of its own", async () => {
+test("S3 versioning: each version has its own tags and ACL", async () => {
   const bucket = await newBucket("tagged");
   const [one, two] = [await put(`${bucket}/a`, "one"), await put(`${bucket}/a`, "two")];
   const tagging = (value: string) =>
@@ -337,7 +337,7 @@ test("S3's versions: each has tags and an ACL of its own", async () => {
   assert.deepEqual([size.status, idOf(size)], [200, one]);
 });
 
-test("S3's versions: a key ends and reads them only as far as it may do that with the object", async () => {
+test("S3 versioning: a key can read or delete a version only if it can do so with the object", async () => {
   const bucket = await newBucket("guarded");
   const id = await put(`${bucket}/in/a`, "one");
   const marker = String(idOf(await ask("DELETE", `${bucket}/in/a`)));
@@ -365,7 +365,7 @@ test("S3's versions: a key ends and reads them only as far as it may do that wit
   assert.equal(versioned.status, 403);
 });
 
-test("S3's versions: a repeated request gets the id of the first time, whatever has followed", async () => {
+test("S3 versioning: a retry returns the version id of the first attempt, even after later writes", async () => {
   const bucket = await newBucket("repeated");
   const attempt = (method: string, number: number) => {
     const headers = { "amz-sdk-invocation-id": `the ${method}`, "amz-sdk-request": `attempt=${number}; max=3` };
@@ -380,7 +380,7 @@ test("S3's versions: a repeated request gets the id of the first time, whatever 
   assert.equal((await ask("GET", `${bucket}/a`)).text, "three");
 });
 
-test("S3's versions: a repeated deletion by id ends nothing that came since, and brings nothing back again", async () => {
+test("S3 versioning: a retried deletion by version id neither deletes a newer version nor restores the object again", async () => {
   const bucket = await newBucket("again");
   const remove = async (id: string, attempt: number) => {
     const headers = { "amz-sdk-invocation-id": id, "amz-sdk-request": `attempt=${attempt}; max=3` };
@@ -413,7 +413,7 @@ test("S3's versions: a repeated deletion by id ends nothing that came since, and
   assert.deepEqual([await removeMany(2), await present()], [true, "four"]);
 });
 
-test("S3's versions: a deletion of the version null on conditions ends no other that takes its place meanwhile", async (t) => {
+test("S3 versioning: a conditional deletion of the null version does not delete one that is written concurrently", async (t) => {
   const bucket = await newBucket("overtaken");
   await ask("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
   const verbs = cluster.node(0).service.versions.s3;
@@ -435,7 +435,7 @@ test("S3's versions: a deletion of the version null on conditions ends no other 
   }
 });
 
-test("S3's versions: a deletion on conditions is refused where a delete marker stands, and where another version does", async () => {
+test("S3 versioning: a deletion with If-Match is refused if it hits a delete marker or a different version", async () => {
   const bucket = await newBucket("conditions");
   const id = await put(`${bucket}/a`, "one");
   const remove = async (query: string, tag: string) =>

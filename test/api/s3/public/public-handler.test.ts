@@ -10,7 +10,7 @@ import { startS3Server } from "../support/start-server.ts";
 
 const { cluster, s3 } = await startS3Server();
 
-/** Without a signature. */
+/** Sends an unsigned request. */
 async function read(
   path: string,
   { method = "GET", headers = {}, port = s3.port }: Pick<RequestOptions, "method" | "headers" | "port"> = {},
@@ -31,7 +31,7 @@ const everyoneMay = (action: string, resource: string) =>
     Statement: [{ Effect: "Allow", Principal: "*", Action: action, Resource: `arn:aws:s3:::${resource}` }],
   });
 
-test("Published: what is not public looks to everyone like what is not there", async () => {
+test("Public access: anonymous requests cannot distinguish a private object from a missing one", async () => {
   assert.deepEqual([await put("/private"), await put("/private/cat.jpg", "cat")], [200, 200]);
   const [hidden, missing, nowhere] = await Promise.all(
     ["/private/cat.jpg", "/private/dog.jpg", "/none/cat.jpg"].map((path) => read(path)),
@@ -46,7 +46,7 @@ test("Published: what is not public looks to everyone like what is not there", a
   assert.deepEqual(await statuses("/private", "/private?list-type=2", "/none", "/"), [403, 403, 403, 403]);
 });
 
-test("Published: a bucket policy lets everyone read, with ranges and conditions, and no more than it says", async () => {
+test("Public access: a bucket policy allows anonymous reads, including ranges and conditions, and nothing else", async () => {
   const meta = {
     "content-type": "image/jpeg",
     "cache-control": "max-age=60",
@@ -63,7 +63,7 @@ test("Published: a bucket policy lets everyone read, with ranges and conditions,
     [200, "a cat", "image/jpeg", "max-age=60"],
   );
   const told = Object.keys(headers).filter((name) => /^(?:x-amz-(?!request-id)|deposito-)/.test(name));
-  assert.deepEqual(told, [], "metadata, tags and counts are for the client");
+  assert.deepEqual(told, [], "only the client sees metadata, tags and replica counts");
   const part = await read("/policed/cat.jpg", { headers: { range: "bytes=2-4" } });
   assert.deepEqual([part.status, part.text], [206, "cat"]);
   const tag = String(headers.etag);
@@ -84,7 +84,7 @@ test("Published: a bucket policy lets everyone read, with ranges and conditions,
   assert.deepEqual(await statuses("/policed/cat.jpg"), [403]);
 });
 
-test("Published: a page runs in an origin of its own, unless the host is that of its bucket alone", async () => {
+test("Public access: a page is sandboxed unless it is served from its bucket's own host", async () => {
   assert.deepEqual(
     [await put("/paged"), await put("/paged/a.html", "<p>", { "content-type": "text/html" })],
     [200, 200],
@@ -98,17 +98,21 @@ test("Published: a page runs in an origin of its own, unless the host is that of
   assert.deepEqual([own.status, own.headers["content-security-policy"]], [200, undefined]);
 });
 
-test("Published: a picture that a browser keeps can be read by a page of another origin later", async () => {
+test("Public access: an image in the browser cache can later be read cross-origin", async () => {
   const kept = { "x-amz-acl": "public-read", "cache-control": "public, max-age=31536000, immutable" };
   assert.deepEqual([await put("/media"), await put("/media/a.png", "png", kept)], [200, 200]);
   const origin = "https://social.example";
   const shown = await read("/media/a.png");
-  assert.match(shown.headers.vary ?? "", /Origin/, "or the answer to an element of a page is given to its script");
+  assert.match(
+    shown.headers.vary ?? "",
+    /Origin/,
+    "otherwise a script gets the response that was cached for an element",
+  );
   const asked = await read("/media/a.png", { headers: { origin } });
   assert.equal(asked.headers["access-control-allow-origin"], "*");
 });
 
-test("Published: a cache gives nothing that everyone got to a client, whose bucket may have the same name, nor the reverse", async () => {
+test("Public access: responses vary by Authorization, because a client's bucket may have the same name as a public one", async () => {
   assert.deepEqual([await put("/cached"), await put("/cached/a.txt", "a")], [200, 200]);
   await put("/cached?policy", everyoneMay("s3:GetObject", "cached/*"));
   await put("/cached?acl", "", { "x-amz-acl": "public-read" });
@@ -127,7 +131,7 @@ test("Published: a cache gives nothing that everyone got to a client, whose buck
   );
 });
 
-test("Published: an ACL makes one object public, and lets everyone list a bucket", async () => {
+test("Public access: an ACL makes a single object public or lets anyone list a bucket", async () => {
   const isPublic = { "x-amz-acl": "public-read" };
   assert.deepEqual(
     [await put("/shown"), await put("/shown/one", "1", isPublic), await put("/shown/two", "2")],
@@ -146,13 +150,17 @@ test("Published: an ACL makes one object public, and lets everyone list a bucket
   assert.equal(await put("/shown?acl", "", isPublic), 200);
   const list = await read("/shown?list-type=2");
   assert.deepEqual([list.status, /<Key>copy<.*<Key>one<.*<Key>two</.test(list.text)], [200, true]);
-  assert.deepEqual(await statuses("/shown/one", "/shown/none"), [403, 404], "a listed name is no secret");
-  assert.doesNotMatch((await read("/shown")).text, new RegExp(cluster.client), "it does not say whose the files are");
+  assert.deepEqual(
+    await statuses("/shown/one", "/shown/none"),
+    [403, 404],
+    "a listable bucket reveals which keys are missing",
+  );
+  assert.doesNotMatch((await read("/shown")).text, new RegExp(cluster.client), "the listing does not reveal the owner");
   assert.equal(await put("/shown?acl", "", { "x-amz-acl": "private" }), 200);
   assert.deepEqual(await statuses("/shown?list-type=2", "/shown/two"), [403, 200]);
 });
 
-test("Published: blocks of public access refuse what would be public, and shut what is", async () => {
+test("Public access: a public access block refuses new public ACLs and policies and disables existing ones", async () => {
   const isPublic = { "x-amz-acl": "public-read" };
   await put("/blocked");
   await put("/blocked/one", "1", isPublic);
@@ -175,7 +183,7 @@ test("Published: blocks of public access refuse what would be public, and shut w
   );
 });
 
-test("Published: what is blocked stays so for a key that may not publish, and when a file with the name of the bucket is deleted", async () => {
+test("Public access: a limited key cannot remove a public access block, even by deleting a file with the bucket's name", async () => {
   const { service } = cluster.node(0);
   const block =
     "<PublicAccessBlockConfiguration><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>";
@@ -196,14 +204,14 @@ test("Published: what is blocked stays so for a key that may not publish, and wh
   assert.deepEqual(await statuses("/shut/one"), [200]);
 });
 
-test("Published: a website shows its index page for folders, and its error page for what is missing", async () => {
+test("Public access: a website serves its index page for folders and its error page for missing objects", async () => {
   await put("/site");
   for (const page of ["index.html", "docs/index.html", "404.html"]) await put(`/site/${page}`, page);
   const website =
     "<WebsiteConfiguration><IndexDocument><Suffix>index.html</Suffix></IndexDocument><ErrorDocument><Key>404.html</Key></ErrorDocument></WebsiteConfiguration>";
   assert.equal(await put("/site?website", website), 200);
   assert.match((await s3.request("GET", "/site?website")).text, /<Suffix>index.html<.*<Key>404.html</);
-  assert.deepEqual(await statuses("/site/"), [403], "it is no more public than before");
+  assert.deepEqual(await statuses("/site/"), [403], "a website configuration does not make the bucket public");
   await put("/site?policy", everyoneMay("s3:GetObject", "site/*"));
   const shown = await Promise.all(["/site/", "/site/docs/", "/site/docs/?v=2", "/site/none"].map((path) => read(path)));
   assert.deepEqual(
@@ -228,7 +236,7 @@ test("Published: a website shows its index page for folders, and its error page 
   assert.equal(await put("/site?website", redirecting), 501);
 });
 
-test("Published: only one client has a public name, and a deleted bucket leaves it to others", async () => {
+test("Public access: a public name belongs to one client, and deleting the bucket releases it", async () => {
   const { client, secret } = await cluster.node(0).service.registerClient("another");
   const other = { clientId: client.clientId, secret };
   await put("/wanted");
@@ -241,7 +249,7 @@ test("Published: only one client has a public name, and a deleted bucket leaves 
   assert.equal(await publish(), 204);
 });
 
-test("Published: a key that may not do all makes nothing public, but may say of a file what is so", async () => {
+test("Public access: a limited key cannot publish, but may send public-read for an object that is public anyway", async () => {
   const { service } = cluster.node(0);
   const terms = { label: undefined, can: "write", folder: "shared/", endsAt: undefined } as const;
   await put("/shared");
@@ -255,7 +263,7 @@ test("Published: a key that may not do all makes nothing public, but may say of 
   assert.deepEqual(await statuses("/shared/cat.jpg"), [200]);
 });
 
-test("Published: the HTTP API publishes a folder under a name, and S3 shows the same", async () => {
+test("Public access: a folder published under a name through the HTTP API is public in S3 too", async () => {
   const api = await HttpClient.open(cluster, 0);
   await put("/albums");
   await put("/albums/2026/cat.jpg", "cat");
@@ -267,7 +275,7 @@ test("Published: the HTTP API publishes a folder under a name, and S3 shows the 
     });
     return { status, json: JSON.parse(json) as PublicFolderJson };
   };
-  assert.equal((await publish("albums/2026/", {})).status, 400, "it needs a name");
+  assert.equal((await publish("albums/2026/", {})).status, 400, "a subfolder needs a public name");
   assert.equal((await publish("albums/2026/", { name: "cats", list: true })).status, 200);
   assert.deepEqual(await statuses("/cats/cat.jpg", "/cats/dog.jpg", "/albums/2026/cat.jpg"), [200, 404, 403]);
   assert.match((await read("/cats?list-type=2")).text, /<Name>cats<.*<Key>cat.jpg</);
@@ -289,7 +297,7 @@ test("Published: the HTTP API publishes a folder under a name, and S3 shows the 
   );
   await publish("albums/", { list: true, indexPage: "index.html" });
   const listing = /"Action":\["s3:GetBucketLocation","s3:ListBucket"\],"Resource":"arn:aws:s3:::albums"/;
-  assert.match((await s3.request("GET", "/albums?policy")).text, listing, "mc anonymous wants both");
+  assert.match((await s3.request("GET", "/albums?policy")).text, listing, "mc anonymous needs both actions");
   await s3.request("DELETE", "/albums?policy");
   const [closed] = (await foldersNow()).filter(({ folder }) => folder === "albums/");
   assert.deepEqual([closed?.files, closed?.list, closed?.indexPage], ["none", false, "index.html"]);
@@ -302,7 +310,7 @@ test("Published: the HTTP API publishes a folder under a name, and S3 shows the 
   assert.deepEqual(await statuses("/cats/cat.jpg", "/albums/2026/cat.jpg"), [403, 403]);
 });
 
-test("Published: one address may ask so often in a minute, and its signed requests go on", async () => {
+test("Public access: anonymous requests are rate-limited per address, and signed requests are unaffected", async () => {
   const limited = await S3Client.open(cluster, 0, { publicReadsPerMinute: 2 });
   const { port } = limited;
   const answers = [await read("/none", { port }), await read("/none", { port }), await read("/none", { port })];

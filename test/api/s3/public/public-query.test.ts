@@ -17,7 +17,7 @@ for (const [bucket, list] of [
   await api.request("PUT", `/v1/public-folders/${bucket}/`, { headers: { "content-type": "application/json" }, body });
 }
 
-test("Public pages: a page is shown whatever its own parameters are", async () => {
+test("Public pages: a page is served regardless of its own query parameters", async () => {
   const queries = [
     "location=Lisbon",
     "policy=privacy",
@@ -45,7 +45,7 @@ test("Public pages: the redirect to a folder keeps the query", async () => {
   assert.deepEqual([status, headers.location], [302, "./shop/?brand=a%20b&tag=1&tag=2"]);
 });
 
-test("Public pages: an S3 client never gets a page in place of what it requests", async () => {
+test("Public pages: an S3 API request never gets the index page as its response", async () => {
   for (const url of [
     "/site?list-type=2",
     "/site?delimiter=%2F&prefix=",

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseAddress } from "../../../../node/api/s3/request/address.ts";
 
-test("S3: of two domains, one below the other, the longer one ends the name of the bucket", () => {
+test("S3: if one domain is a subdomain of another, the longer match determines the bucket name", () => {
   for (const domains of [
     ["s3.test", "eu.s3.test"],
     ["eu.s3.test", "s3.test"],

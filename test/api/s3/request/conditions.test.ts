@@ -7,7 +7,10 @@ import { startS3Server } from "../support/start-server.ts";
 const { s3 } = await startS3Server();
 await s3.request("PUT", "/photos");
 
-/** Uploads one part, with conditions where the upload begins, as minio-go has them. Returns how its completion ended. */
+/**
+ * Uploads one part, with the conditions on CreateMultipartUpload as minio-go sends them. Returns the status of the
+ * completion.
+ */
 async function uploaded(key: string, headers: Readonly<Record<string, string>>, meanwhile?: string): Promise<number> {
   const id = uploadIdOf(await s3.request("POST", `/photos/${key}?uploads`, { headers }));
   const part = await s3.request("PUT", `/photos/${key}?partNumber=1&uploadId=${id}`, { body: "in parts" });
@@ -17,7 +20,7 @@ async function uploaded(key: string, headers: Readonly<Record<string, string>>, 
   return (await s3.request("POST", `/photos/${key}?uploadId=${id}`, { body })).status;
 }
 
-test("S3: the conditions that an upload in parts began with count when it is completed", async () => {
+test("S3: conditions given to CreateMultipartUpload are enforced at completion", async () => {
   const onlyNew = { "if-none-match": "*" };
   assert.equal(await uploaded("free", onlyNew), 200);
   assert.equal(await uploaded("taken", onlyNew, "another program's"), 412);
@@ -27,7 +30,7 @@ test("S3: the conditions that an upload in parts began with count when it is com
   assert.equal((await s3.request("GET", "/photos/taken")).text, "newer");
 });
 
-test("S3: the tags of an object are changed only where the conditions of the request hold", async () => {
+test("S3: PutObjectTagging changes tags only if the request's conditions hold", async () => {
   const { etag } = (await s3.request("PUT", "/photos/tagged", { body: "one" })).headers;
   const body = "<Tagging><TagSet><Tag><Key>k</Key><Value>v</Value></Tag></TagSet></Tagging>";
   const tag = async (field: string, value: string) =>
@@ -38,7 +41,7 @@ test("S3: the tags of an object are changed only where the conditions of the req
   assert.match((await s3.request("GET", "/photos/tagged?tagging")).text, /<Key>k</);
 });
 
-test("S3: a download goes on by either tag of its object, as every other condition holds by either", async () => {
+test("S3: If-Range accepts either ETag of an object, like every other condition", async () => {
   const { etag } = (await s3.request("PUT", "/photos/resumed", { body: "the bytes" })).headers;
   const ofBytes = `"${sha256Of("the bytes")}"`;
   const rest = async (tag: string) =>

@@ -11,13 +11,13 @@ function copy(source: string, target: string): Promise<S3Response> {
   return s3.request("PUT", target, { headers: { "x-amz-copy-source": source } });
 }
 
-/** The bytes of the copy, or the code of the refusal. */
+/** Returns the content of the copy, or the error code. */
 async function copied(source: string): Promise<string | undefined> {
   const answer = await copy(source, "/plain/copy");
   return answer.status === 200 ? (await s3.request("GET", "/plain/copy")).text : codeOf(answer);
 }
 
-test("CopyObject: the current version can be restored by its id, as any other", async () => {
+test("CopyObject: the current version can be restored by its id, like any other version", async () => {
   await s3.request("PUT", "/kept/before", { body: "before" });
   const body = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
   await s3.request("PUT", "/kept?versioning", { body });
@@ -53,7 +53,7 @@ test("CopyObject: + in the source is a space or a plus, whichever object exists"
   assert.equal((await copy("plain/a+b", `/plain/large?partNumber=1&uploadId=${uploadId}`)).status, 200);
 });
 
-test("CopyObject: a source that could be either of two objects is refused, since a move would delete the other", async () => {
+test("CopyObject: a source that matches two objects is refused, because a move could delete the wrong one", async () => {
   await s3.request("PUT", "/plain/x%201", { body: "space" });
   await s3.request("PUT", "/plain/x%2B1", { body: "plus" });
   assert.match((await copy("plain/x+1", "/plain/copy")).text, /InvalidArgument.*%20.*%2B/);

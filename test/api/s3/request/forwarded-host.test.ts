@@ -13,7 +13,7 @@ await stranger.request("PUT", "/site/page", { body: "of site", headers: publicPa
 await stranger.request("PUT", "/other/site/page", { body: "of other", headers: publicPage });
 const forwarded = { "x-forwarded-host": "other.s3.test" };
 
-test("Forwarded host: an untrusted peer cannot choose the site that an address shows", async () => {
+test("Forwarded host: an untrusted peer cannot choose which site a URL serves", async () => {
   const { text, headers } = await stranger.send("GET", "/site/page", { headers: forwarded });
   assert.equal(text, "of site");
   assert.match(String(headers["content-security-policy"]), /^sandbox /);
@@ -28,23 +28,23 @@ test("Forwarded host: an untrusted peer cannot choose the CORS rules of a prefli
   assert.equal((await proxy.send("OPTIONS", "/site/page", { headers })).status, 403);
 });
 
-test("Forwarded host: a trusted proxy chooses the site, and caches learn that the field matters", async () => {
+test("Forwarded host: a trusted proxy chooses the site, and responses vary by X-Forwarded-Host", async () => {
   const named = await proxy.send("GET", "/site/page", { headers: forwarded });
   assert.deepEqual([named.text, named.headers["content-security-policy"]], ["of other", undefined]);
   const plain = await proxy.send("GET", "/site/page");
   for (const { headers } of [named, plain]) assert.match(String(headers.vary), /X-Forwarded-Host/);
 });
 
-test("Forwarded host: a signature proves it, also behind a proxy that is not trusted", async () => {
+test("Forwarded host: a signed host is honored even behind an untrusted proxy", async () => {
   const signed = stranger.sign("GET", "/site/page", { headers: { host: "other.s3.test" } });
   const headers = { ...signed, ...forwarded, host: "10.0.0.7:4201" };
   assert.equal((await stranger.send("GET", "/site/page", { headers })).text, "of other");
 });
 
-test("Forwarded fields: code reads them through Express, which knows the trusted proxies", () => {
+test("Forwarded headers: the code reads them only through Express, which knows the trusted proxies", () => {
   const exceptions = [
-    "admission/attempt-limit.ts", // only to notice that the cached address is out of date
-    "http/cors-policy.ts", // a page cannot set the field without a preflight
+    "admission/attempt-limit.ts", // only to detect that the cached address is stale
+    "http/cors-policy.ts", // a page cannot set the header without a preflight
     "s3/request/address.ts", // the signature covers the host
   ];
   const folder = new URL("../../../../node/api/", import.meta.url);

@@ -17,7 +17,7 @@ async function ask(at: 0 | 1, ...asked: Parameters<S3Client["request"]>) {
   return answer;
 }
 
-/** The next attempt of a call, as an SDK marks it. */
+/** Marks a request as a second attempt, as an SDK does. */
 function retried<T extends { readonly headers: Readonly<Record<string, string>> }>(asked: T): T {
   return { ...asked, headers: { ...asked.headers, "amz-sdk-request": "ttl=20261220T101500Z; attempt=2; max=3" } };
 }
@@ -26,7 +26,7 @@ for (const [size, bytes] of [
   ["small", "first"],
   ["large", "first ".repeat(20_000)],
 ] as const)
-  test(`S3: a ${size} object that an SDK sends again after a lost response does not undo what came in between`, async () => {
+  test(`S3: an SDK retry of a ${size} PutObject after a lost response does not undo a later write`, async () => {
     const headers = { "amz-sdk-invocation-id": randomUUID(), "x-amz-checksum-algorithm": "CRC32" };
     const first = await ask(0, "PUT", `/photos/${size}`, { headers, body: bytes });
     await ask(0, "PUT", `/photos/${size}`, { body: "newer" });
@@ -35,7 +35,7 @@ for (const [size, bytes] of [
     assert.equal((await ask(1, "GET", `/photos/${size}`)).text, "newer");
   });
 
-test("S3: a copy that an SDK asks for again does not undo what came in between", async () => {
+test("S3: an SDK retry of CopyObject does not undo a later write", async () => {
   await ask(0, "PUT", "/photos/source", { body: "source" });
   const headers = { "amz-sdk-invocation-id": randomUUID(), "x-amz-copy-source": "/photos/source" };
   await ask(0, "PUT", "/photos/copy", { headers });
@@ -44,7 +44,7 @@ test("S3: a copy that an SDK asks for again does not undo what came in between",
   assert.equal((await ask(1, "GET", "/photos/copy")).text, "newer");
 });
 
-test("S3: a deletion that an SDK asks for again does not delete what came in between", async () => {
+test("S3: an SDK retry of DeleteObject does not delete a later write", async () => {
   const asked = { headers: { "amz-sdk-invocation-id": randomUUID() } };
   await ask(0, "PUT", "/photos/gone", { body: "first" });
   assert.equal((await s3Clients[0].request("DELETE", "/photos/gone", asked)).status, 204);
@@ -53,7 +53,7 @@ test("S3: a deletion that an SDK asks for again does not delete what came in bet
   assert.equal((await ask(1, "GET", "/photos/gone")).text, "newer");
 });
 
-test("S3: a copy that an SDK asks for again is the one that was made, whatever its source has become", async () => {
+test("S3: an SDK retry of CopyObject keeps the first copy, even if the source has changed", async () => {
   await ask(0, "PUT", "/photos/changing", { body: "source" });
   const headers = { "amz-sdk-invocation-id": randomUUID(), "x-amz-copy-source": "/photos/changing" };
   await ask(0, "PUT", "/photos/early-copy", { headers });
@@ -62,7 +62,7 @@ test("S3: a copy that an SDK asks for again is the one that was made, whatever i
   assert.equal((await ask(1, "GET", "/photos/early-copy")).text, "source");
 });
 
-test("S3: an object that was taken away, and its bucket with it, was deposited all the same", async () => {
+test("S3: a retried PutObject returns the stored response, even if the object and its bucket are gone", async () => {
   await cluster.deposit(0, "queue/first", Buffer.from("first"));
   const asked = { headers: { "amz-sdk-invocation-id": randomUUID() }, body: "job" };
   const first = await ask(0, "PUT", "/queue/job", asked);
@@ -71,11 +71,11 @@ test("S3: an object that was taken away, and its bucket with it, was deposited a
   assert.equal(
     (await s3Clients[1].request("PUT", "/queue/job", { body: "job" })).status,
     404,
-    "there is no such bucket",
+    "the bucket does not exist",
   );
 });
 
-test("S3: the deletion of a bucket's last object may be asked for again", async () => {
+test("S3: deleting a bucket's last object can be retried", async () => {
   const body = "<Delete><Object><Key>last</Key></Object></Delete>";
   for (const [method, url, status] of [
     ["DELETE", "/unmarked/last", 204],
@@ -86,12 +86,12 @@ test("S3: the deletion of a bucket's last object may be asked for again", async 
     for (const [at, each] of [asked, retried(asked)].entries())
       assert.equal((await s3Clients[at]?.request(method, url, each))?.status, status, method);
     const anew = await s3Clients[1].request(method, url, method === "POST" ? { body } : {});
-    assert.equal(anew?.status, 404, "there is no such bucket");
+    assert.equal(anew?.status, 404, "the bucket does not exist");
   }
 });
 
 for (const condition of [{}, { "if-none-match": "*" }] as readonly Record<string, string>[])
-  test(`S3: an upload whose completion broke off behind its deposit is completed once (${JSON.stringify(condition)})`, async (t) => {
+  test(`S3: a completion that failed after storing the object is idempotent (${JSON.stringify(condition)})`, async (t) => {
     const url = `/photos/parts${Object.keys(condition).length}`;
     const id = uploadIdOf(await ask(0, "POST", `${url}?uploads`));
     const part = await ask(0, "PUT", `${url}?partNumber=1&uploadId=${id}`, { body: "part" });
@@ -110,7 +110,7 @@ for (const condition of [{}, { "if-none-match": "*" }] as readonly Record<string
     assert.doesNotMatch((await ask(1, "GET", "/photos?uploads")).text, /<UploadId>./);
   });
 
-test("S3: an upload that was refused over another object may be completed once that has gone", async () => {
+test("S3: a completion refused because of an existing object succeeds once that object is deleted", async () => {
   const id = uploadIdOf(await ask(0, "POST", "/photos/refused?uploads"));
   const part = await ask(0, "PUT", `/photos/refused?partNumber=1&uploadId=${id}`, { body: "part" });
   const named = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;
@@ -124,15 +124,15 @@ test("S3: an upload that was refused over another object may be completed once t
   assert.equal((await ask(1, "GET", "/photos/refused")).text, "part");
 });
 
-// Forked processes draw the same ids: the AWS SDK for C++ copies the state of its generator.
+// Forked processes generate the same invocation ids, because they inherit the AWS SDK for C++'s generator state.
 
-/** Bytes that are named in no header field, as SDKs send them through TLS. */
+/** No header identifies the body, which is how SDKs send it over TLS. */
 const unsigned = { "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
 const sizes = [10, 100_000];
 
 for (const attempt of [{}, { "amz-sdk-request": "attempt=1" }] as readonly Record<string, string>[])
   for (const sent of [{}, unsigned] as readonly Record<string, string>[])
-    test(`S3: a write counts that another process made with the same invocation id (${JSON.stringify({ ...attempt, ...sent })})`, async () => {
+    test(`S3: a write by another process with the same invocation id takes effect (${JSON.stringify({ ...attempt, ...sent })})`, async () => {
       const headers = { "amz-sdk-invocation-id": randomUUID(), ...attempt, ...sent };
       for (const size of sizes)
         for (const body of ["a", "b", "a"].map((letter) => letter.repeat(size))) {
@@ -142,7 +142,7 @@ for (const attempt of [{}, { "amz-sdk-request": "attempt=1" }] as readonly Recor
     });
 
 for (const sizeBytes of sizes)
-  test(`S3: other bytes count though they come as a later attempt (${sizeBytes} bytes)`, async () => {
+  test(`S3: a different body takes effect even if it is marked as a retry (${sizeBytes} bytes)`, async () => {
     for (const sent of [{}, unsigned] as readonly Record<string, string>[]) {
       const headers = { "amz-sdk-invocation-id": randomUUID(), ...sent };
       await ask(0, "PUT", "/photos/later", { headers, body: "a".repeat(sizeBytes) });
@@ -153,7 +153,7 @@ for (const sizeBytes of sizes)
   });
 
 for (const sizeBytes of sizes)
-  test(`S3: an upload whose bytes are not signed is known again by them (${sizeBytes} bytes)`, async () => {
+  test(`S3: a retry with an unsigned payload is recognized by its content (${sizeBytes} bytes)`, async () => {
     const headers = { "amz-sdk-invocation-id": randomUUID(), ...unsigned, "if-none-match": "*" };
     const asked = { headers, body: "a".repeat(sizeBytes) };
     const first = await ask(0, "PUT", `/photos/unsigned-${sizeBytes}`, asked);
@@ -166,7 +166,7 @@ for (const sizeBytes of sizes)
     assert.equal((await s3Clients[1].request("PUT", `/photos/unsigned-${sizeBytes}`, other)).status, 412);
   });
 
-test("S3: deletions, copies and tags count that another process made with the same invocation id", async () => {
+test("S3: deletions, copies and tags by another process with the same invocation id take effect", async () => {
   const headers = { "amz-sdk-invocation-id": randomUUID(), "amz-sdk-request": "attempt=1" };
   const body = "<Delete><Object><Key>lock</Key></Object></Delete>";
   for (const [method, url, asked] of [
@@ -190,7 +190,7 @@ test("S3: deletions, copies and tags count that another process made with the sa
   }
 });
 
-test("S3: each of seventy equal deletions counts, though all have one invocation id", async () => {
+test("S3: each of 70 identical deletions takes effect, although they share one invocation id", async () => {
   const asked = { headers: { "amz-sdk-invocation-id": "of a program that never changes it" } };
   for (let at = 0; at < 70; at++) {
     await ask(0, "PUT", "/photos/same", { body: String(at) });
@@ -199,7 +199,7 @@ test("S3: each of seventy equal deletions counts, though all have one invocation
   }
 });
 
-test("S3: a completion that names other parts than the one before is no repetition of it", async () => {
+test("S3: a completion that lists different parts is not treated as a retry", async () => {
   const url = "/photos/other-parts";
   const id = uploadIdOf(await ask(0, "POST", `${url}?uploads`));
   const put = (number: number) => ask(0, "PUT", `${url}?partNumber=${number}&uploadId=${id}`, { body: `${number}` });
@@ -214,7 +214,7 @@ test("S3: a completion that names other parts than the one before is no repetiti
   assert.deepEqual([other.status, codeOf(other)], [404, "NoSuchUpload"]);
 });
 
-test("S3: a part that arrives after its upload was aborted leaves nothing, even if its node is cut off then", async (t) => {
+test("S3: a part that arrives after its upload was aborted leaves nothing behind, even if its node then loses quorum", async (t) => {
   const id = uploadIdOf(await ask(0, "POST", "/photos/aborted?uploads"));
   const [arrived, goesOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   cluster.onCall = async ({ type }) => {
@@ -237,7 +237,7 @@ test("S3: a part that arrives after its upload was aborted leaves nothing, even 
   assert.deepEqual((await cluster.node(1).service.list(all)).records, []);
 });
 
-test("S3: what an SDK asks again to be said of a version does not undo what was said in between", async () => {
+test("S3: an SDK retry of a version's legal hold or tags does not undo a later change", async () => {
   await ask(0, "PUT", "/locked", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
   const made = await ask(0, "PUT", "/locked/file", { body: "held" });
   const version = `/locked/file?versionId=${String(made.headers["x-amz-version-id"])}`;
@@ -255,7 +255,7 @@ test("S3: what an SDK asks again to be said of a version does not undo what was 
   }
 });
 
-test("S3: what an SDK asks again to be set of a bucket does not undo what was set in between", async () => {
+test("S3: an SDK retry of a bucket setting does not undo a later change", async () => {
   const versioning = (status: string) =>
     `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
   const days = (count: number) =>
@@ -281,7 +281,7 @@ test("S3: what an SDK asks again to be set of a bucket does not undo what was se
   }
 });
 
-test("S3: a deletion of a bucket that an SDK asks for again leaves the one that was made in between", async () => {
+test("S3: an SDK retry of DeleteBucket does not delete a recreated bucket", async () => {
   const asked = { headers: { "amz-sdk-invocation-id": randomUUID() } };
   await ask(0, "PUT", "/again");
   assert.equal((await s3Clients[0].request("DELETE", "/again", asked)).status, 204);

@@ -34,7 +34,7 @@ test("S3: each 412 names the condition that failed", async () => {
   }
 });
 
-test("S3: the 412 of a multipart upload names the condition with which it began", async () => {
+test("S3: the 412 of a multipart upload names the condition that the upload was created with", async () => {
   const uploadId = uploadIdOf(await s3.request("POST", "/photos/new?uploads", { headers: { "if-none-match": "*" } }));
   const part = await s3.request("PUT", `/photos/new?partNumber=1&uploadId=${uploadId}`, { body: "part" });
   await s3.request("PUT", "/photos/new", { body: "faster" });
@@ -43,7 +43,7 @@ test("S3: the 412 of a multipart upload names the condition with which it began"
   assert.deepEqual(elements(text, "Condition"), ["If-None-Match"]);
 });
 
-test("S3: a call of STS is refused in the format of STS, with the next step", async () => {
+test("S3: an STS call is refused in the STS error format, and the message says what to do instead", async () => {
   const form = { "content-type": "application/x-www-form-urlencoded; charset=utf-8" };
   const query = "Action=GetCallerIdentity&Version=2011-06-15";
   for (const answer of [
@@ -61,7 +61,7 @@ test("S3: a call of STS is refused in the format of STS, with the next step", as
   assert.equal(codeOf(ofBucket), "AccessDenied");
 });
 
-test("GetObject: a range beside a part number, and a key to decrypt with, are refused and not ignored", async () => {
+test("GetObject: a range combined with a part number, and a decryption key, are refused instead of ignored", async () => {
   const ranged = await s3.request("GET", "/photos/cat?partNumber=1", { headers: { range: "bytes=0-0" } });
   assert.deepEqual([ranged.status, codeOf(ranged)], [400, "InvalidRequest"]);
   const headers = { "x-amz-server-side-encryption-customer-algorithm": "AES256" };

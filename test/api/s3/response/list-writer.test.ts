@@ -12,7 +12,7 @@ import { listedFile } from "../../../../node/catalog/tables/listed-file.ts";
 import { encodeFile } from "../../../../node/catalog/tables/row-codec.ts";
 import { anyFile } from "../../../catalog/support/arbitraries.ts";
 
-/** Times have a date, and tags no more than hexadecimal digits. */
+/** Any file, with its times limited to valid dates and its ETag to hexadecimal digits. */
 const anyObject = anyFile.map((file) => {
   const [updatedAt = 0, modifiedAt] = [file.updatedAt, file.modifiedAt].map((at) => at && at % 8.64e15);
   const { s3Tag, ...attributes } = file.attributes ?? {};
@@ -32,7 +32,7 @@ const columns = ["Key", "LastModified", "ETag", "ChecksumAlgorithm", "Size"];
 const contents = group(Object.fromEntries([...columns, "ChecksumType", "StorageClass"].map((name) => [name, text()])));
 const listShape = documentShape("List", { Contents: list(contents, 8) });
 
-test("S3: a list tells of each object what an answer to its reader says", () => {
+test("S3: a listing reports the same metadata for each object as GetObject", () => {
   fc.assert(
     fc.property(fc.array(anyObject, { maxLength: 8 }), fc.boolean(), (files, areRows) => {
       const rowOf = (file: (typeof files)[number]) =>
@@ -55,7 +55,7 @@ test("S3: a list tells of each object what an answer to its reader says", () => 
   );
 });
 
-test("S3: names in a list are escaped as in the rest of the document", () => {
+test("S3: keys in a listing are encoded like the rest of the document", () => {
   const { encode, escaping } = parseEncodingType(new Map([["encoding-type", "url"]]));
   fc.assert(
     fc.property(anyObject, (file) => {

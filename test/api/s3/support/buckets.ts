@@ -1,4 +1,4 @@
-/** Requests and documents for the tests of buckets. */
+/** Request helpers and XML documents for the bucket tests. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
@@ -30,7 +30,7 @@ export function versioning(status: "Enabled" | "Suspended"): string {
   return `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
 }
 
-/** A cluster with both APIs at its first node. */
+/** Starts a cluster that serves both APIs on its first node. */
 export async function openBuckets(level?: number, nodes = 1) {
   const cluster = await InProcessCluster.start({ nodes, clusterSecret: "the secret", ...(level && { level }) });
   const [s3, api] = [await S3Client.open(cluster, 0), await HttpClient.open(cluster, 0)];
@@ -44,7 +44,7 @@ export async function openBuckets(level?: number, nodes = 1) {
     s3,
     api,
     status,
-    /** A request that must succeed. */
+    /** Sends a request and asserts that it succeeds. */
     async requestOk(method: string, path: string, options?: S3RequestOptions) {
       const response = await s3.request(method, path, options);
       assert.ok(response.status < 300, `${method} ${path}: ${response.status} ${response.text}`);
@@ -60,7 +60,7 @@ export async function openBuckets(level?: number, nodes = 1) {
       return { clientId: key.keyId, secret };
     },
     listBuckets: async () => elements((await s3.request("GET", "/")).text, "Name"),
-    /** Those of `documents` that the bucket has. */
+    /** Returns the names in `documents` that are set on the bucket. */
     async settings(bucket: string) {
       const found: string[] = [];
       for (const name of Object.keys(documents))

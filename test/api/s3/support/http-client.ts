@@ -1,3 +1,5 @@
+/** A test client for the HTTP API, for tests that combine it with S3. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
@@ -15,7 +17,7 @@ export const operatorToken = "the token of an operator, for tests";
 export interface HttpRequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** Whose request it is; left out: the cluster's client. */
+  /** The credentials to use. Defaults to the cluster's client. */
   readonly as?: { readonly clientId: string; readonly secret: string };
 }
 
@@ -26,7 +28,7 @@ export interface HttpResponse {
   readonly text: string;
 }
 
-/** The HTTP API of one node beside its S3 door, and a client of it. */
+/** Serves the HTTP API of one node and sends requests to it. */
 export class HttpClient {
   readonly #cluster: InProcessCluster;
   readonly port: number;
@@ -36,11 +38,11 @@ export class HttpClient {
     this.port = port;
   }
 
-  /** Closed after the test, suite or file that called this. */
+  /** The server is closed after the calling test, suite or file. */
   static async open(cluster: InProcessCluster, at: number): Promise<HttpClient> {
     const { id, service, replication } = cluster.node(at);
     const { clock } = cluster;
-    const unused = () => assert.fail("it is not asked for");
+    const unused = () => assert.fail("unexpected call");
     const { server } = createApi({
       service,
       replication,
@@ -63,7 +65,7 @@ export class HttpClient {
     return new HttpClient(cluster, await listenOnFreePort(server));
   }
 
-  /** The answer before its body, for one that does not end by itself. */
+  /** Returns the response without reading its body, for a stream that does not end by itself. */
   async openResponse(
     method: string,
     path: string,
@@ -73,7 +75,7 @@ export class HttpClient {
     const { clientId, secret } = as ?? { clientId: this.#cluster.client, secret: this.#cluster.secret };
     const fields = { authorization: `Basic ${btoa(`${clientId}:${secret}`)}`, ...headers };
     const sent = request({ host: "127.0.0.1", port, method, path, headers: fields, agent: false });
-    sent.end(Buffer.from(body)); // with text, the header fields would be sent as UTF-8, too
+    sent.end(Buffer.from(body)); // with a string, the headers would be sent as UTF-8 too
     const [response] = (await once(sent, "response")) as [IncomingMessage];
     return response;
   }

@@ -1,8 +1,10 @@
+/** Helpers for inspecting S3 responses and errors. */
+
 import assert from "node:assert/strict";
 import { S3Error } from "../../../../node/api/s3/errors.ts";
 import type { S3Response } from "./s3-client.ts";
 
-/** The texts of all elements of that name, as they are written. */
+/** Returns the text of every element with this name, without unescaping it. */
 export function elements(xml: string, name: string): string[] {
   return [...xml.matchAll(new RegExp(`<${name}>([^<]*)</${name}>`, "g"))].map(([, text]) => text ?? "");
 }
@@ -11,12 +13,12 @@ export function codeOf({ text }: S3Response): string | undefined {
   return elements(text, "Code")[0];
 }
 
-/** Of the answer that began an upload in parts. */
+/** Extracts the upload id from a CreateMultipartUpload response. */
 export function uploadIdOf({ text }: S3Response): string {
-  return elements(text, "UploadId")[0] ?? assert.fail(`no upload was begun: ${text}`);
+  return elements(text, "UploadId")[0] ?? assert.fail(`the response has no UploadId: ${text}`);
 }
 
-/** For `assert.throws` and `assert.rejects`. */
+/** Matches an S3 error code in `assert.throws` and `assert.rejects`. */
 export function refusedWith(code: string): (error: unknown) => boolean {
   return (error) => error instanceof S3Error && error.code === code;
 }

@@ -1,3 +1,5 @@
+/** A test client for the S3 API of an in-process node. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type IncomingHttpHeaders, type IncomingMessage, request, type Server } from "node:http";
@@ -24,11 +26,11 @@ export interface S3Response {
 export interface S3RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Buffer;
-  /** Whose request it is; left out: the cluster's client. */
+  /** The credentials to use. Defaults to the cluster's client. */
   readonly as?: { readonly clientId: string; readonly secret: string };
 }
 
-/** The S3 door of one node, and a client that signs what it asks there. */
+/** Serves the S3 API of one node and sends signed requests to it. */
 export class S3Client {
   readonly #cluster: InProcessCluster;
   readonly #server: Server;
@@ -47,7 +49,7 @@ export class S3Client {
   ) {
     const { id, service, replication } = cluster.node(at);
     const unused = () => {
-      throw new Error("S3 has no use for it");
+      throw new Error("unexpected call from the S3 server");
     };
     const { clock } = cluster;
     this.#cluster = cluster;
@@ -79,7 +81,7 @@ export class S3Client {
     });
   }
 
-  /** Closed after the test, suite or file that called this. */
+  /** The server is closed after the calling test, suite or file. */
   static async open(
     cluster: InProcessCluster,
     at: number,
@@ -90,7 +92,7 @@ export class S3Client {
     return await S3Client.#listen(new S3Client(cluster, at, limits, admission, audit));
   }
 
-  /** The same for a node that takes this client for a trusted proxy. */
+  /** Like `open`, but the node treats this client as a trusted proxy. */
   static async openAsProxy(cluster: InProcessCluster, at: number): Promise<S3Client> {
     return await S3Client.#listen(new S3Client(cluster, at, {}, undefined, undefined, ["loopback"]));
   }
@@ -101,12 +103,12 @@ export class S3Client {
     return client;
   }
 
-  /** `url` is sent as it is. */
+  /** Sends a signed request. `url` is sent verbatim. */
   async request(method: string, url: string, options: S3RequestOptions = {}): Promise<S3Response> {
     return await this.send(method, url, { ...options, headers: this.sign(method, url, options) });
   }
 
-  /** The same without adding a signature. */
+  /** Like `request`, but adds no signature. */
   async send(
     method: string,
     url: string,
@@ -114,12 +116,12 @@ export class S3Client {
   ): Promise<S3Response> {
     const { port } = this;
     const sent = request({ host: "127.0.0.1", port, method, path: url, headers, agent: false });
-    sent.end(Buffer.from(options.body ?? "")); // with text, the header fields would be sent as UTF-8, too
+    sent.end(Buffer.from(options.body ?? "")); // with a string, the headers would be sent as UTF-8 too
     const [response] = (await once(sent, "response")) as [IncomingMessage];
     return { status: response.statusCode ?? 0, headers: response.headers, text: await text(response) };
   }
 
-  /** The header fields of a request, with its signature. */
+  /** Returns the headers of a request, including its signature. */
   sign(method: string, url: string, { as, ...options }: S3RequestOptions = {}): Readonly<Record<string, string>> {
     const { clientId, secret } = as ?? { clientId: this.#cluster.client, secret: this.#cluster.secret };
     return signRequest({

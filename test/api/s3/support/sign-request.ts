@@ -1,3 +1,5 @@
+/** Signs test requests with AWS Signature Version 4. */
+
 import { createHmac } from "node:crypto";
 import { requestTarget } from "../../../../node/api/request-target.ts";
 import { canonicalRequest, sha256Hex } from "../../../../node/api/s3/auth/canonical-request.ts";
@@ -5,18 +7,18 @@ import { signingKey } from "../../../../node/api/s3/auth/signature-v4.ts";
 
 export interface UnsignedRequest {
   readonly method: string;
-  /** Path and query, as they are sent. */
+  /** The path and query, exactly as sent. */
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array;
-  /** On this machine. */
+  /** A port on 127.0.0.1. */
   readonly port: number;
   readonly clientId: string;
   readonly secret: string;
   readonly nowMs: number;
 }
 
-/** The header fields of a request to S3, with its signature. */
+/** Returns the headers of an S3 request, including its signature. */
 export function signRequest(request: UnsignedRequest): Readonly<Record<string, string>> {
   const { method, url, headers = {}, body = "", port, clientId, secret, nowMs } = request;
   const signedAt = new Date(nowMs).toISOString().replace(/[-:]|\.\d{3}/g, "");

@@ -1,13 +1,15 @@
+/** Starts in-process clusters for the S3 tests. */
+
 import type { ApiLimits } from "../../../../node/api/options.ts";
 import { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { S3Client } from "./s3-client.ts";
 
-/** Nodes of a test's or a file's own that can check signatures. */
+/** Starts nodes for one test or file, with the cluster secret that they need to verify signatures. */
 export function startS3Nodes(nodes = 1): Promise<InProcessCluster> {
   return InProcessCluster.start({ nodes, clusterSecret: "the secret of the cluster" });
 }
 
-/** Such nodes, and a client at the S3 door of the first one. */
+/** Starts such nodes and opens an S3 client on the first one. */
 export async function startS3Server(
   nodes = 1,
   limits: Partial<ApiLimits> = {},

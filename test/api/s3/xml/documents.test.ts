@@ -16,7 +16,7 @@ async function makeKey(key: NewKey): Promise<NonNullable<S3RequestOptions["as"]>
   return { clientId: keyId, secret };
 }
 
-/** The code of the error, or else the status. */
+/** Returns the error code, or the status if there is none. */
 async function outcome(method: string, url: string, asked: S3RequestOptions = {}): Promise<string | number> {
   const answer = await s3.request(method, url, asked);
   return codeOf(answer) ?? answer.status;
@@ -75,20 +75,20 @@ const documents: readonly (readonly [method: string, url: string, body: string])
   ["PUT", "/vault?notification", xml("NotificationConfiguration")],
 ];
 
-/** One copy of `body` for each match of `where`, with that match replaced. */
+/** Returns one copy of `body` for each match of `where`, with that match replaced. */
 function variants(body: string, where: RegExp, replace: (match: string) => string): readonly string[] {
   return [...body.matchAll(where)].map(
     ({ 0: match, index }) => body.slice(0, index) + replace(match) + body.slice(index + match.length),
   );
 }
 
-test("S3 documents: a key without the right is refused before its document is parsed", async () => {
+test("S3 documents: a key that lacks permission is refused before its document is parsed", async () => {
   const as = await makeKey({ can: "read" });
   for (const [method, url] of [...documents, ["PUT", "/vault?policy"] as const])
     assert.equal(await outcome(method, url, { as, body: "neither XML nor JSON" }), "AccessDenied", url);
 });
 
-test("S3 documents: unknown elements, repeated single ones and stray text are refused at every depth", async () => {
+test("S3 documents: unknown elements, duplicate elements and stray text are refused at every depth", async () => {
   for (const [method, url, valid] of documents) {
     const wrong = [
       ...variants(valid, /<\w+>/g, (open) => `${open}<Unknown>1</Unknown>`),
@@ -102,7 +102,7 @@ test("S3 documents: unknown elements, repeated single ones and stray text are re
   }
 });
 
-test("S3 documents: a list is refused at its first element too many, before the rest is parsed", async () => {
+test("S3 documents: a list is refused as soon as it exceeds its limit, before the rest is parsed", async () => {
   const cases = [
     ["PUT", "/vault?lifecycle", "<LifecycleConfiguration>", "<Rule/>", 1000],
     ["PUT", "/vault?cors", "<CORSConfiguration>", "<CORSRule/>", 100],
@@ -140,7 +140,7 @@ test("S3 documents: event holds and MinIO's exceptions to versioning are refused
   for (const [url, body, expected] of cases) assert.equal(await outcome("PUT", url, { body }), expected, body);
 });
 
-test("S3 headers: protections and conditions that are not supported are refused by every change", async () => {
+test("S3 headers: every write refuses unsupported protections and conditions", async () => {
   const id = uploadIdOf(await s3.request("POST", "/vault/b?uploads"));
   const cases = [
     ["PUT", "/vault/b", "x-amz-object-lock-event-hold"],
@@ -156,7 +156,7 @@ test("S3 headers: protections and conditions that are not supported are refused 
   assert.equal(await outcome("PUT", "/vault/b", { headers: { "x-amz-object-lock-event-hold": "OFF" } }), 200);
 });
 
-test("S3 ACL: one that is given in two ways, or names another owner, is refused", async () => {
+test("S3 ACL: an ACL that is specified in two ways or names another owner is refused", async () => {
   const headers = { "x-amz-acl": "public-read" };
   const grants = xml("AccessControlList", ownerGrant);
   const both = { ...headers, "x-amz-grant-full-control": `id=${cluster.client}` };
@@ -174,7 +174,7 @@ test("S3 ACL: a grant with thousands of spaces is refused without backtracking o
   assert.equal(await outcome("PUT", "/vault/a?acl", { headers }), "NotImplemented");
 });
 
-test("S3 CORS: text that no header can carry is refused, and is left out where it is already stored", async () => {
+test("S3 CORS: text that is not valid in a header is refused, and is omitted if already stored", async () => {
   for (const more of [xml("ExposeHeader", "a\nb"), xml("MaxAgeSeconds", "1\n2")]) {
     const body = xml("CORSConfiguration/CORSRule", corsRule + more);
     assert.equal((await s3.request("PUT", "/vault?cors", { body })).status, 400, more);
@@ -185,7 +185,7 @@ test("S3 CORS: text that no header can carry is refused, and is left out where i
   assert.deepEqual([status, headers["access-control-expose-headers"]], [200, "ETag"]);
 });
 
-test("S3 lifecycle: a prefix may end in the dots with which a name begins", async () => {
+test("S3 lifecycle: a prefix may end in . or .. to match names that start with dots", async () => {
   const body = xml("LifecycleConfiguration", [".", "tmp/.", "logs/.."].map(lifecycleRule).join(""));
   assert.equal(await outcome("PUT", "/vault?lifecycle", { body }), 200);
   const expires = async (key: string) => "x-amz-expiration" in (await s3.request("PUT", `/vault/${key}`)).headers;
@@ -195,7 +195,7 @@ test("S3 lifecycle: a prefix may end in the dots with which a name begins", asyn
 const allow = { Effect: "Allow", Principal: "*", Action: "s3:ListBucket", Resource: "arn:aws:s3:::guarded" };
 const policyOf = (...Statement: readonly object[]) => JSON.stringify({ Version: "2012-10-17", Statement });
 
-test("S3 policy: one that names nobody, nothing, or a field twice is refused, and publishes nothing", async () => {
+test("S3 policy: a policy with no valid principal, an empty list or a duplicate field is refused and publishes nothing", async () => {
   await s3.request("PUT", "/guarded");
   const changes = [
     ...[{}, { AWS: [] }, { Service: "*" }, { Federated: "*" }, { AWS: "*", Service: [] }].map((Principal) => ({
@@ -217,7 +217,7 @@ test("S3 policy: one that names nobody, nothing, or a field twice is refused, an
   assert.equal(await outcome("PUT", "/guarded?policy", { body }), 204);
 });
 
-test("S3 policy: the refusal of a restriction warns against removing it", async () => {
+test("S3 policy: the error for an unsupported restriction warns against simply removing it", async () => {
   const restrictions = [
     { ...allow, Effect: "Deny" },
     { Effect: "Deny", Principal: "*", Action: "s3:*", NotResource: "arn:aws:s3:::guarded/public/*" },
@@ -237,7 +237,7 @@ test("S3 CreateBucket: a new bucket gets the tags of the request", async () => {
   assert.equal(await outcome("PUT", "/labelled", { body }), 200);
 });
 
-test("S3 CreateBucket: an existing bucket stays as it is, and 409 says where that is not as requested", async () => {
+test("S3 CreateBucket: an existing bucket is unchanged, and the response is 409 if its settings differ from the request", async () => {
   await s3.request("PUT", "/existing");
   const settings = () =>
     Promise.all(
@@ -262,7 +262,7 @@ test("S3 CreateBucket: an existing bucket stays as it is, and 409 says where tha
   assert.equal(await outcome("PUT", "/vault", { headers: withLocks }), 200);
 });
 
-test("S3 CreateBucket: a key that may not give a bucket its settings leaves no bucket without them", async () => {
+test("S3 CreateBucket: no bucket is created if the key may not apply the requested settings", async () => {
   const as = await makeKey({ can: "add" });
   for (const headers of [withLocks, { "x-amz-acl": "public-read" }]) {
     assert.equal(await outcome("PUT", "/half-made", { as, headers }), "AccessDenied");
@@ -270,7 +270,7 @@ test("S3 CreateBucket: a key that may not give a bucket its settings leaves no b
   }
 });
 
-test("S3 CreateBucket: the retry of an SDK succeeds only where its first attempt created the bucket", async () => {
+test("S3 CreateBucket: an SDK retry succeeds only if its first attempt created the bucket", async () => {
   const attempt = (id: string, number: number) => ({
     headers: { ...withLocks, "amz-sdk-invocation-id": id, "amz-sdk-request": `attempt=${number}` },
   });

@@ -11,7 +11,7 @@ function isMalformed(error: unknown): boolean {
   return error instanceof S3Error && error.code === "MalformedXML";
 }
 
-test("S3 XML: names stay text on the way out and back", () => {
+test("S3 XML: keys with special characters round-trip", () => {
   const key = `a&b<c>"d"]]>é\r\n\t'`;
   const document = xmlDocument("List", { Contents: [{ Key: key }, { Key: "b" }], Left: undefined });
   for (const length of [1, 2, 7, document.length]) {
@@ -21,7 +21,7 @@ test("S3 XML: names stay text on the way out and back", () => {
   }
 });
 
-test("S3 XML: what no XML may have is a reference in a list, never another name, and is replaced in an error", () => {
+test("S3 XML: characters that XML forbids become character references in a listing, and are replaced in an error", () => {
   const without = ["\uffff", "\ufffe", "\u0000", "\u0001", "\u001f"];
   const Key = `a${without.join("b")}`;
   assert.match(xmlDocument("List", { Key }), /<Key>a&#xffff;b&#xfffe;b&#x0;b&#x1;b&#x1f;<\/Key>/);
@@ -32,7 +32,7 @@ test("S3 XML: what no XML may have is a reference in a list, never another name,
   );
 });
 
-test("S3 XML: a DOCTYPE, unknown entities, another root, and depth or length without end are refused", () => {
+test("S3 XML: a DOCTYPE, unknown entities, a wrong root, and excessive depth or length are refused", () => {
   const deep = `${"<a>".repeat(100)}${"</a>".repeat(100)}`;
   const long = `<a>${"<b/>".repeat(100_000)}</a>`;
   const bombs = ['<!DOCTYPE a [<!ENTITY b "c">]><a>&b;</a>', "<a>&b;</a>", "<b/>", "<a>", "", deep, long];

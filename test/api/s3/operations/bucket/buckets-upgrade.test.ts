@@ -23,7 +23,7 @@ const stages = {
 } as const;
 
 for (const [stage, steps] of Object.entries(stages)) {
-  test(`Upgrade: buckets of level 3 are read, changed and deleted ${stage}`, async () => {
+  test(`Upgrade: level 3 buckets can be read, changed and deleted ${stage}`, async () => {
     const buckets = await openBuckets(3);
     const { requestOk, status, settings, anonymousStatus, listBuckets, s3 } = buckets;
     for (const name of ["plain", "full", "open"]) await requestOk("PUT", `/${name}`);
@@ -59,7 +59,7 @@ for (const [stage, steps] of Object.entries(stages)) {
   });
 }
 
-test("Upgrade: level 3 stores settings as released nodes read them", async () => {
+test("Upgrade: level 3 stores settings in the format that released nodes read", async () => {
   const { requestOk, cluster, api, anonymousStatus } = await openBuckets(3);
   await requestOk("PUT", "/marked");
   await requestOk("PUT", "/marked/logo", { headers: publicRead, body: "x" });
@@ -78,10 +78,10 @@ test("Upgrade: level 3 stores settings as released nodes read them", async () =>
     },
   );
   assert.equal((await api.request("DELETE", "/v1/files/marked/")).status, 204);
-  assert.equal(await anonymousStatus("/marked/logo"), 403, "the publication has a copy of the blocks");
+  assert.equal(await anonymousStatus("/marked/logo"), 403, "the publication has a copy of the public access block");
 });
 
-test("Upgrade: ExpiredObjectDeleteMarker of level 3 becomes a rule", async () => {
+test("Upgrade: a level 3 ExpiredObjectDeleteMarker is migrated to a rule", async () => {
   const buckets = await openBuckets(3);
   const body = lifecycle("<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>");
   await buckets.requestOk("PUT", "/tidy");
@@ -92,7 +92,7 @@ test("Upgrade: ExpiredObjectDeleteMarker of level 3 becomes a rule", async () =>
   assert.deepEqual(rules.at(-1), { folder: "tidy/logs/", expiresLoneMarkers: true });
 });
 
-/** The level is raised, and the migration finished, just before the request's first command. */
+/** Raises the level and finishes the migration just before the next request's first command. */
 function upgradeFirst(buckets: Buckets): void {
   const { replication } = buckets;
   replication.intercept = async (_, order) => {
@@ -106,7 +106,7 @@ function upgradeFirst(buckets: Buckets): void {
 const invocation = { "amz-sdk-invocation-id": "one", "amz-sdk-request": "attempt=1" };
 
 for (const [name, body] of Object.entries(documents))
-  test(`Upgrade: ${name} is set though the level is raised during the request`, async () => {
+  test(`Upgrade: ${name} is set even if the level is raised during the request`, async () => {
     const buckets = await openBuckets(3);
     await buckets.requestOk("PUT", "/raced");
     upgradeFirst(buckets);
@@ -114,7 +114,7 @@ for (const [name, body] of Object.entries(documents))
     assert.deepEqual(await buckets.settings("raced"), [name]);
   });
 
-test("Upgrade: a bucket is created though the level is raised during the request", async () => {
+test("Upgrade: a bucket is created even if the level is raised during the request", async () => {
   const buckets = await openBuckets(3);
   upgradeFirst(buckets);
   const headers = { ...invocation, ...withLocks, "x-amz-object-ownership": "ObjectWriter" };
@@ -124,7 +124,7 @@ test("Upgrade: a bucket is created though the level is raised during the request
 });
 
 for (const setting of ["tagging", "lifecycle", "website"] as const)
-  test(`Upgrade: a bucket with ${setting} is deleted though the level is raised during the request`, async () => {
+  test(`Upgrade: a bucket with ${setting} is deleted even if the level is raised during the request`, async () => {
     const buckets = await openBuckets(3);
     await buckets.requestOk("PUT", "/raced");
     await buckets.requestOk("PUT", `/raced?${setting}`, { body: documents[setting] });
@@ -134,7 +134,7 @@ for (const setting of ["tagging", "lifecycle", "website"] as const)
   });
 
 for (const level of [3, 4])
-  test(`Upgrade: at level ${level}, a retried CreateBucket does not undo what was set in between`, async () => {
+  test(`Upgrade: at level ${level}, a retried CreateBucket does not undo a later change`, async () => {
     const { requestOk, anonymousStatus } = await openBuckets(level);
     await requestOk("PUT", "/again", { headers: { ...invocation, ...publicRead } });
     await requestOk("PUT", "/again?acl", { headers: { "x-amz-acl": "private" } });
@@ -142,7 +142,7 @@ for (const level of [3, 4])
     assert.equal(await anonymousStatus("/again"), 403);
   });
 
-test("Upgrade: a marker file that an add-only key writes during the migration sets nothing", async () => {
+test("Upgrade: a marker file that an add-only key writes during the migration changes no bucket settings", async () => {
   const buckets = await openBuckets(3);
   const as = await buckets.key("add");
   await buckets.requestOk("PUT", "/all-files/files/one", { body: "x" });

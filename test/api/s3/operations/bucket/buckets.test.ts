@@ -12,7 +12,7 @@ import { codeOf, elements, uploadIdOf } from "../../support/responses.ts";
 
 const json = { "content-type": "application/json" };
 
-test("Buckets: each setting is one command, and no file is made for it", async () => {
+test("Buckets: each setting takes one command and creates no file", async () => {
   const { requestOk, replication, service, cluster } = await openBuckets();
   const commandsOf = async (path: string, asked: Parameters<typeof requestOk>[2]) => {
     replication.proposed.length = 0;
@@ -26,7 +26,7 @@ test("Buckets: each setting is one command, and no file is made for it", async (
   assert.equal((await service.client(cluster.client)).files, 0);
 });
 
-test("Buckets: those with rows and those with files are listed together, a page at a time", async () => {
+test("Buckets: a paginated listing merges buckets that have a folder row with those that only have files", async () => {
   const { requestOk, listBuckets, api, service, cluster, key } = await openBuckets();
   for (const name of ["bbb", "ddd", "fff"]) await requestOk("PUT", `/${name}`);
   for (const name of ["aaa/1", "ccc", "ddd/1", "eee/1"]) await api.request("PUT", `/v1/files/${name}`, { body: "x" });
@@ -46,7 +46,7 @@ test("Buckets: those with rows and those with files are listed together, a page 
   assert.deepEqual(await pages(await service.authenticate(await key("read", "bbb/")), "", 1), ["bbb/"]);
 });
 
-test("Buckets: a new one inherits nothing from a deleted one of its name", async () => {
+test("Buckets: a new bucket inherits nothing from a deleted bucket with the same name", async () => {
   const { requestOk, settings, anonymousStatus, api, service, cluster, status, s3 } = await openBuckets();
   await requestOk("PUT", "/again");
   await api.request("PUT", "/v1/public-folders/again/inner/", { headers: json, body: '{"name":"inner"}' });
@@ -62,7 +62,7 @@ test("Buckets: a new one inherits nothing from a deleted one of its name", async
   assert.equal(codeOf(await s3.request("GET", `/again/large?uploadId=${upload}`)), "NoSuchUpload");
 });
 
-test("Buckets: a delete marker keeps one from being deleted", async () => {
+test("Buckets: a delete marker prevents deleting the bucket", async () => {
   const { requestOk, s3 } = await openBuckets();
   await requestOk("PUT", "/marked");
   await requestOk("PUT", "/marked?versioning", { body: versioning("Enabled") });
@@ -73,7 +73,7 @@ test("Buckets: a delete marker keeps one from being deleted", async () => {
 });
 
 for (const step of [1, 2])
-  test(`Buckets: a deposit that comes just before command ${step} of a deletion keeps the bucket and its settings`, async () => {
+  test(`Buckets: a deposit just before command ${step} of DeleteBucket keeps the bucket and its settings`, async () => {
     const { requestOk, s3, replication, settings, cluster } = await openBuckets();
     await requestOk("PUT", "/raced");
     await requestOk("PUT", "/raced?tagging", { body: documents.tagging });
@@ -86,7 +86,7 @@ for (const step of [1, 2])
     assert.deepEqual(await settings("raced"), ["tagging"]);
   });
 
-test("Buckets: a limited key does not delete rules or publications, also those that come during its request", async () => {
+test("Buckets: a limited key cannot delete a bucket with rules or publications, even if they are added during its request", async () => {
   const { requestOk, status, key, replication, service, cluster } = await openBuckets();
   const as = await key("write");
   for (const name of ["lifecycle", "website"] as const) {
@@ -105,7 +105,7 @@ test("Buckets: a limited key does not delete rules or publications, also those t
   assert.equal((await service.rules.list(cluster.grant)).length, 1);
 });
 
-test("Buckets: an add-only key creates one, and changes no setting, not even by writing a marker file", async () => {
+test("Buckets: an add-only key can create a bucket but cannot change its settings, even by writing a marker file", async () => {
   const { requestOk, status, key, settings, api } = await openBuckets();
   const as = await key("add");
   await requestOk("PUT", "/added", { as });
@@ -121,7 +121,7 @@ test("Buckets: an add-only key creates one, and changes no setting, not even by 
   }
 });
 
-test("Buckets: a key for a bucket changes its blocks and ownership only while nothing in it is published", async () => {
+test("Buckets: a key for a bucket can change its public access block and ownership controls only while nothing in it is published", async () => {
   const { requestOk, status, key, api } = await openBuckets();
   await requestOk("PUT", "/keyed");
   const [as, inner] = [await key("write", "keyed/"), await key("write", "keyed/inner/")];
@@ -153,7 +153,7 @@ test("Buckets: BucketOwnerEnforced turns ACLs off", async () => {
   assert.deepEqual([await status("PUT", "/both", { headers: both }), await status("HEAD", "/both")], [400, 404]);
 });
 
-test("Buckets: an ACL that unpublish has ended stays private until it is set again", async () => {
+test("Buckets: after unpublishing, an object stays private until its public ACL is set again", async () => {
   const { requestOk, anonymousStatus, api } = await openBuckets();
   await requestOk("PUT", "/site");
   await requestOk("PUT", "/site/wages", { headers: publicRead, body: "x" });
@@ -165,7 +165,7 @@ test("Buckets: an ACL that unpublish has ended stays private until it is set aga
   assert.equal(await anonymousStatus("/site/wages"), 200);
 });
 
-test("Buckets: a folder is unpublished unless a file in it is public by its ACL", async () => {
+test("Buckets: a folder cannot be unpublished while a file in it is public by its ACL", async () => {
   const { requestOk, anonymousStatus, api } = await openBuckets();
   await requestOk("PUT", "/mixed");
   for (const key of ["logo", "inner/open"]) await requestOk("PUT", `/mixed/${key}`, { headers: publicRead, body: "x" });
@@ -178,7 +178,7 @@ test("Buckets: a folder is unpublished unless a file in it is public by its ACL"
   assert.deepEqual([await anonymousStatus("/inner/open"), await anonymousStatus("/mixed/logo")], [403, 200]);
 });
 
-test("Buckets: a public upload to a missing bucket or an invalid key publishes nothing, nor does a deletion", async () => {
+test("Buckets: public-read publishes nothing on a deletion, or on an upload to a missing bucket or an invalid key", async () => {
   const { requestOk, status, service, cluster, listBuckets } = await openBuckets();
   await requestOk("PUT", "/there");
   assert.equal(await status("PUT", "/missing/logo", { headers: publicRead }), 404);
@@ -187,7 +187,7 @@ test("Buckets: a public upload to a missing bucket or an invalid key publishes n
   assert.deepEqual([await service.publications.list(cluster.grant), await listBuckets()], [[], ["there"]]);
 });
 
-test("Buckets: of object lock and the suspension of versioning, the one that the log decides second is refused", async () => {
+test("Buckets: if enabling object lock races with suspending versioning, the second to commit is refused", async () => {
   const lock = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>";
   const requests = [
     ["object-lock", lock],
@@ -206,7 +206,7 @@ test("Buckets: of object lock and the suspension of versioning, the one that the
   }
 });
 
-test("Buckets: ExpiredObjectDeleteMarker is a rule of its prefix, and ends with its lifecycle", async () => {
+test("Buckets: ExpiredObjectDeleteMarker becomes a rule for its prefix, and is removed with its lifecycle rule", async () => {
   const { requestOk, status, service, cluster } = await openBuckets();
   const body = (value: string) =>
     lifecycle(`<Expiration><ExpiredObjectDeleteMarker>${value}</ExpiredObjectDeleteMarker></Expiration>`);
@@ -221,7 +221,7 @@ test("Buckets: ExpiredObjectDeleteMarker is a rule of its prefix, and ends with 
   assert.deepEqual(await folders(), []);
 });
 
-test("Buckets: the dry run of a rule counts no lower count of a locked version", async () => {
+test("Buckets: the dry run of a rule does not count a locked version as losing replicas", async () => {
   const { cluster } = await openBuckets(undefined, 2);
   const { rules } = cluster.node(0).service;
   await rules.set(cluster.grant, "vault/", { replicas: 2 as ReplicaCount, s3Versions: "enabled", hasLocks: true });
@@ -231,7 +231,7 @@ test("Buckets: the dry run of a rule counts no lower count of a locked version",
   assert.deepEqual([recounted.files, kept], [1, 1]);
 });
 
-test("Buckets: the limits on folders with rules and on public ones count over all buckets", async () => {
+test("Buckets: the limits on folders with rules and on public folders apply across all buckets", async () => {
   const { service, cluster, status } = await openBuckets();
   const { grant } = cluster;
   const many = Array.from({ length: 1000 }, (_, at) => ({ folder: `many/${1000 + at}/`, removeAfterMs: 1000 }));
@@ -243,7 +243,7 @@ test("Buckets: the limits on folders with rules and on public ones count over al
   assert.equal(await status("PUT", "/more"), 200);
 });
 
-test("Buckets: their changes are reported for the audit log", async () => {
+test("Buckets: changes are reported to the audit log", async () => {
   const { service, cluster } = await openBuckets();
   const { grant } = cluster;
   const changes: unknown[] = [];
@@ -260,7 +260,7 @@ test("Buckets: their changes are reported for the audit log", async () => {
   ]);
 });
 
-test("Buckets: a client is removed with its folders, public names, delete markers and moves", async () => {
+test("Buckets: removing a client removes its folders, public names, delete markers and moves", async () => {
   const { requestOk, service, cluster, replication } = await openBuckets();
   const { client, grant } = cluster;
   await service.rules.set(grant, "", { keepFormerMs: 86_400_000 });

@@ -4,7 +4,7 @@ import { startS3Server } from "../../support/start-server.ts";
 
 const { s3 } = await startS3Server();
 
-test("S3: metadata that a client writes to the file that marks a bucket is no setting of the bucket", async () => {
+test("S3: metadata that a client writes to a bucket's marker file does not become a bucket setting", async () => {
   for (const value of ["{", "null", '"text"', '{"<a>":true}', "[1]"]) {
     const headers = { "x-amz-meta-setting-publicaccessblock": value, "x-amz-meta-setting-ownershipcontrols": value };
     assert.equal((await s3.request("PUT", "/all-files/photos/", { headers })).status, 200);
@@ -13,7 +13,7 @@ test("S3: metadata that a client writes to the file that marks a bucket is no se
   }
 });
 
-test("S3: the ownership of objects that a bucket is made with is told like one that is put", async () => {
+test("S3: the object ownership given to CreateBucket is returned by GetBucketOwnershipControls", async () => {
   const make = async (ownership: string) =>
     (await s3.request("PUT", "/owned", { headers: { "x-amz-object-ownership": ownership } })).status;
   assert.deepEqual([await make("Nobody"), (await s3.request("HEAD", "/owned")).status], [400, 404]);

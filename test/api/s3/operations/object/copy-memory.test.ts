@@ -6,7 +6,7 @@ import { readSource } from "../../../../../node/api/transfer/copy-source.ts";
 import { freeTransient } from "../../../../../node/base/transient-buffers.ts";
 import type { Retrieval } from "../../../../../node/service/types.ts";
 
-test("S3: the memory of what is copied is given back piece by piece, and the source keeps its own", async () => {
+test("S3: a copy frees its buffers piece by piece and leaves the source's buffers intact", async () => {
   const piece = Buffer.alloc(64 * 1024, 7);
   const source = {
     async *read() {

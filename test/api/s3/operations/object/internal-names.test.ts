@@ -14,7 +14,7 @@ for (const body of ["first", "second"]) await s3.request("PUT", "/kept/file", { 
 const uploadId = uploadIdOf(await s3.request("POST", "/kept/large?uploads"));
 await s3.request("PUT", `/kept/large?partNumber=1&uploadId=${uploadId}`, { body: "part" });
 
-/** Each list, and the parameter with which it goes on. */
+/** Each listing, with its cursor parameter. */
 const lists = [
   [s3, "/?max-buckets=9", undefined],
   [s3, "/all-files?max-keys=9", "marker"],
@@ -28,7 +28,7 @@ const lists = [
   [api, "/v1/archive?format=tar", undefined],
 ] as const;
 
-test("Internal names: no prefix, delimiter or cursor of any list shows one", async () => {
+test("Internal names: no prefix, delimiter or cursor makes a listing reveal an internal name", async () => {
   const shown: string[] = [];
   for (const [client, list, cursor] of lists) {
     assert.equal((await client.request("GET", list)).status, 200, list);

@@ -7,7 +7,7 @@ import { startS3Server } from "../../support/start-server.ts";
 const { cluster, s3 } = await startS3Server(1);
 const on = { body: "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>" };
 
-/** Each page is asked for when the one before it has been dealt with. */
+/** Requests each page only after the caller has processed the previous one. */
 async function* pages(url: string) {
   for (let more = ""; ; ) {
     const { text } = await s3.request("GET", url + more);
@@ -18,7 +18,7 @@ async function* pages(url: string) {
   }
 }
 
-test("S3's versions: a folder is listed also where a page ends before it, and it begins with what S3 does not show", async () => {
+test("S3 versioning: a common prefix at a page boundary is listed even if its first entry is hidden from S3", async () => {
   const api = await HttpClient.open(cluster, 0);
   await s3.request("PUT", "/plain");
   const keep = JSON.stringify({ folder: "plain/", keepVersionsDays: 7 });
@@ -32,7 +32,7 @@ test("S3's versions: a folder is listed also where a page ends before it, and it
   assert.deepEqual(found, ["a", "dir/"]);
 });
 
-test("S3's versions: a bucket is empty when each page of its list was deleted before the next was asked for", async () => {
+test("S3 versioning: deleting each page of versions before requesting the next empties the bucket", async () => {
   await s3.request("PUT", "/purge");
   await s3.request("PUT", "/purge?versioning", on);
   for (const body of "12345") await s3.request("PUT", "/purge/a", { body });
@@ -41,7 +41,7 @@ test("S3's versions: a bucket is empty when each page of its list was deleted be
   assert.deepEqual(elements((await s3.request("GET", "/purge?versions")).text, "VersionId"), []);
 });
 
-test("S3's versions: so it is with delete markers among them, whatever the size of the pages", async () => {
+test("S3 versioning: deleting page by page also empties a bucket with delete markers, for any page size", async () => {
   await s3.request("PUT", "/marked");
   await s3.request("PUT", "/marked?versioning", on);
   for (const steps of ["ppdpp", "pppd", "pdpdp"])
@@ -54,7 +54,7 @@ test("S3's versions: so it is with delete markers among them, whatever the size 
           listed.push(id);
           await s3.request("DELETE", `/marked/a?versionId=${id}`);
         }
-      assert.equal(new Set(listed).size, steps.length, `${steps} by ${size}`);
+      assert.equal(new Set(listed).size, steps.length, `${steps}, page size ${size}`);
       assert.deepEqual(elements((await s3.request("GET", "/marked?versions")).text, "VersionId"), []);
     }
 });

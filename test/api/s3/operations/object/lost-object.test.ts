@@ -4,7 +4,7 @@ import { someBytes } from "../../../../support/in-process-cluster.ts";
 import { S3Client } from "../../support/s3-client.ts";
 import { startS3Nodes } from "../../support/start-server.ts";
 
-test("S3: HEAD answers for a lost object as GET does", async () => {
+test("S3: HEAD and GET return the same status for a lost object", async () => {
   const cluster = await startS3Nodes(3);
   const { record } = await cluster.deposit(0, "only", someBytes(400_000), { replicas: 1 });
   const holder = cluster.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));

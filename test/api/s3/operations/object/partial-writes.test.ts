@@ -9,12 +9,12 @@ await s3.request("PUT", "/photos/film", { body: "the whole film" });
 
 const textOf = async (key: string) => (await s3.request("GET", `/photos/${key}`)).text;
 
-/** The id of a new upload in parts. */
+/** Creates a multipart upload and returns its id. */
 async function begun(key: string): Promise<string> {
   return uploadIdOf(await s3.request("POST", `/photos/${key}?uploads`));
 }
 
-test("S3: a piece never takes the place of the whole: Content-Range is refused, for parts too", async () => {
+test("S3: Content-Range is refused for objects and parts, so a fragment never replaces the whole", async () => {
   const headers = { "content-range": "bytes 10-13/14" };
   assert.equal((await s3.request("PUT", "/photos/film", { headers, body: "film" })).status, 400);
   assert.equal(await textOf("film"), "the whole film");
@@ -22,7 +22,7 @@ test("S3: a piece never takes the place of the whole: Content-Range is refused, 
   assert.equal((await s3.request("PUT", part, { headers, body: "film" })).status, 400);
 });
 
-test("S3: a copy of a part of an object is refused where the whole would be copied", async () => {
+test("S3: CopyObject with a source range is refused instead of copying the whole object", async () => {
   const headers = { "x-amz-copy-source": "photos/film", "x-amz-copy-source-range": "bytes=0-2" };
   const copy = await s3.request("PUT", "/photos/copy", { headers });
   assert.deepEqual([copy.status, (await s3.request("HEAD", "/photos/copy")).status], [501, 404]);
@@ -35,14 +35,14 @@ const framed: readonly (readonly [string, Readonly<Record<string, string>>])[] =
   ["Content-Encoding, among others", { "content-encoding": "gzip, AWS-chunked" }],
   ["x-amz-decoded-content-length", { "x-amz-decoded-content-length": "5" }],
 ];
-test("S3: frames are taken off whatever else their heads say", async () => {
+test("S3: chunk framing is removed even if a chunk has unknown extensions", async () => {
   const headers = { "content-encoding": "aws-chunked", ...unsigned };
   await s3.request("PUT", "/photos/extended", { headers, body: "5;of=a-proxy\r\nhello\r\n0\r\n\r\n" });
   assert.equal(await textOf("extended"), "hello");
 });
 
 for (const [field, headers] of framed)
-  test(`S3: a body that ${field} calls framed is kept without its frames, though its signature does not say so`, async () => {
+  test(`S3: a body marked as chunked by ${field} is stored without its framing, even if the payload hash is not STREAMING`, async () => {
     assert.equal(
       (await s3.request("PUT", "/photos/a", { headers: { ...headers, ...unsigned }, body: frames })).status,
       200,
@@ -57,7 +57,7 @@ for (const [field, headers] of framed)
     assert.equal(await textOf("b"), "hello");
   });
 
-test("S3: a body that was signed with its frames is refused, and one that has none is kept as it is", async () => {
+test("S3: an aws-chunked body signed with its framing is refused, and one without framing is stored unchanged", async () => {
   const headers = { "content-encoding": "aws-chunked" };
   assert.equal((await s3.request("PUT", "/photos/c", { headers, body: frames })).status, 400);
   assert.equal((await s3.request("HEAD", "/photos/c")).status, 404);
@@ -68,7 +68,7 @@ test("S3: a body that was signed with its frames is refused, and one that has no
     }
 });
 
-test("S3: parts in a wrong order are told as that, also where the last one is small", async () => {
+test("S3: parts in the wrong order cause InvalidPartOrder, even if they are also too small", async () => {
   const upload = `/photos/ordered?uploadId=${await begun("ordered")}`;
   const parts: string[] = [];
   for (const number of [1, 2]) {

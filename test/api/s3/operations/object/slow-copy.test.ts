@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { DepositoError } from "../../../../../node/base/errors.ts";
 import { startS3Server } from "../../support/start-server.ts";
 
-/** A copy fails after it. */
+/** A failing copy waits for this promise before it fails. */
 let whenSeen: Promise<unknown> = Promise.resolve();
 const copying = { headers: { "x-amz-copy-source": "photos/source" } };
 
@@ -15,7 +15,7 @@ await s3.request("PUT", "/photos");
 await s3.request("PUT", "/photos/source", { body: "the source" });
 const { service } = cluster.node(0);
 const { deposit } = service;
-// After a second the answer to a copy has begun, though it is not made.
+// After one second, the response to a copy starts even though the copy has not finished.
 service.deposit = async (request) => {
   cluster.clock.advance(1000);
   if (request.name === "photos/moved") return deposit(request);
@@ -23,12 +23,12 @@ service.deposit = async (request) => {
   throw new DepositoError("no-quorum", "the node was cut off");
 };
 
-test("S3: a copy that fails when its answer has begun is taken by no program for one that was made", async () => {
+test("S3: a copy that fails after its response has started resets the connection, so it cannot look successful", async () => {
   const copy = s3.request("PUT", "/photos/lost", copying);
-  await assert.rejects(copy, { code: "ECONNRESET" }, "its status was 200 already");
+  await assert.rejects(copy, { code: "ECONNRESET" }, "status 200 was already sent");
 });
 
-test("S3: a proxy that asks by HTTP/1.0 sees, too, that such an answer is not whole", async () => {
+test("S3: an HTTP/1.0 proxy can also detect that the response to a failed copy is truncated", async () => {
   const fields = Object.entries(s3.sign("PUT", "/photos/lost", copying)).map(([name, value]) => `${name}: ${value}`);
   const socket = connect(s3.port, "127.0.0.1");
   whenSeen = once(socket, "readable");
@@ -38,13 +38,13 @@ test("S3: a proxy that asks by HTTP/1.0 sees, too, that such an answer is not wh
   assert.ok(body.length < Number(/^content-length: (\d+)$/im.exec(head)?.[1]), head);
 });
 
-test("S3: an answer that begins before its copy is made ends with what came of it", async () => {
+test("S3: a response that starts before the copy finishes ends with the result", async () => {
   const answer = await s3.request("PUT", "/photos/moved", copying);
   assert.match(answer.text, /^<\?xml [^>]*>\s+<CopyObjectResult [^]*<\/CopyObjectResult> +$/);
   assert.equal(answer.text.length, Number(answer.headers["content-length"]));
 });
 
-test("S3: so does the deletion of many objects, however long their names are", async () => {
+test("S3: a slow DeleteObjects response ends with the full result, even with long keys", async () => {
   const { service } = cluster.node(0);
   const { changeBatch } = service;
   service.changeBatch = async (...asked) => {
