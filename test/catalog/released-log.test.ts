@@ -1,7 +1,8 @@
 /**
- * What the releases decided. `released-log/` has for each level logs of random entries that its release applied, as JSON compressed by
- * Brotli: of each the entries, `+` before the bytes of a command and `=` before those of a configuration, and its digest and meta row.
- * Both are of the rows as that release wrote them.
+ * Checks that this build decides logs exactly as the releases did. For each level, `released-log/` has random logs that
+ * the level's release applied, as Brotli-compressed JSON. Each log has its entries (`+` precedes the bytes of a
+ * command, `=` those of a configuration), the catalog's digest, and the hash of the meta row. Both were computed from
+ * the rows as that release wrote them.
  */
 import assert from "node:assert/strict";
 import { createHash, hash } from "node:crypto";
@@ -34,7 +35,7 @@ function entryOf(text: string, at: number): Entry {
   return { index: logIndex(at + 2), term: term(1), kind, data: Buffer.from(text.slice(1), "latin1") };
 }
 
-test("Level: a log of the first release comes to the same catalog, to the last bit", () => {
+test("Level: a log of the first release produces a bit-identical catalog", () => {
   const logs = logsOf(1);
   assert.equal(logs.length, 200);
   for (const { entries, digest, meta } of logs) {
@@ -46,7 +47,7 @@ test("Level: a log of the first release comes to the same catalog, to the last b
   }
 });
 
-test("Level: so does a log of the second release, with attributes, hidden files, quotas and zones", () => {
+test("Level: a log of the second release, with attributes, hidden files, quotas and zones, produces an identical catalog", () => {
   const logs = logsOf(2);
   assert.equal(logs.length, 150);
   const founders = founding(walkMembers);
@@ -64,7 +65,7 @@ test("Level: so does a log of the second release, with attributes, hidden files,
   }
 });
 
-test("Level: so does a log of the third release, with rules, versions, locks, public files and batches", () => {
+test("Level: a log of the third release, with rules, versions, locks, public files and batches, produces an identical catalog", () => {
   const logs = logsOf(3);
   assert.equal(logs.length, 100);
   for (const { entries, digest, meta } of logs) {

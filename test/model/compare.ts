@@ -1,4 +1,4 @@
-/** Reads everything that a server shows, and compares it with the model. */
+/** Reads all observable state of a server and compares it with the reference model. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import type { FileVersion, VersionPage } from "../../client/versions-wire.ts";
@@ -20,7 +20,7 @@ import {
 import { bucketOf, type Version } from "./store.ts";
 
 export class Difference extends Error {
-  /** What differs, without names and values: failures of one topic shrink together. */
+  /** The kind of difference, without names and values. Shrinking keeps only failures with the same topic. */
   readonly topic: string;
 
   constructor(topic: string, detail: string) {
@@ -43,7 +43,7 @@ const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0);
 export class Comparison {
   readonly #server: Server;
   readonly #model: Model;
-  /** Parts of the model, as they were when they were last compared. */
+  /** The state of each part of the model at its last comparison. */
   readonly #compared = new Map<string | number, string>();
 
   constructor(server: Server, model: Model) {
@@ -66,7 +66,10 @@ export class Comparison {
     return this.#server.isS3Only ? [] : (await this.#json<VersionPage>("versions")).versions;
   }
 
-  /** Unless it `readsAll`, it leaves out what the step does not name and the model has not changed. */
+  /**
+   * Compares after a step. Unless `readsAll` is set, it skips parts that the step does not name and that have not
+   * changed in the model.
+   */
   async after(step: Step, noncurrent: readonly FileVersion[], readsAll: boolean): Promise<void> {
     const model = this.#model;
     const { entries, buckets: settings, published, rules } = model.state;
@@ -203,7 +206,7 @@ export class Comparison {
     const trash = names.flatMap((name) => {
       const last = model.pick("http", name, 0);
       if (last?.kind !== "version" || model.current(name) !== undefined) return [];
-      // The manual leaves open whether a version is in the trash whose successor is gone for good.
+      // The manual does not specify whether a version is in the trash if its successor was permanently deleted.
       return last.ended === "deleted" || shown.some((each) => each.name === name) ? [last] : [];
     });
     assertSame("trash", "name, number", listed(shown), expected(trash));

@@ -1,4 +1,4 @@
-/** Shrunk sequences on which a node once differed from the reference model. */
+/** Regression tests: shrunk sequences that exposed a difference between a node and the reference model. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { describe, run } from "./run.ts";
@@ -12,18 +12,18 @@ const suspended: readonly Step[] = [
 ];
 
 const faults: Readonly<Record<string, readonly Step[]>> = {
-  "a moved file does not keep the count that a rule gave it for its age": [
+  "a moved file does not keep the replica count that an age rule gave it": [
     { operation: "rule", folder: "alpha/", rules: { later: { afterDays: 1, replicas: 1 } } },
     { operation: "put", name: "alpha/a", size: 20 },
     { operation: "wait", hours: 49 },
     { operation: "move", name: "alpha/a", to: "beta/a" },
   ],
-  "a public object elsewhere in the bucket does not keep a folder from being unpublished": [
+  "a public object elsewhere in the bucket does not prevent unpublishing a folder": [
     { operation: "publish", folder: "alpha/d/" },
     { operation: "s3Put", name: "alpha/a", size: 10, public: true },
     { operation: "unpublish", folder: "alpha/d/" },
   ],
-  "a deleted file stays in the trash when its marker null is deleted by id": [
+  "a deleted file stays in the trash when its null delete marker is deleted by id": [
     { operation: "rule", folder: "", rules: { keepVersionsDays: 30 } },
     { operation: "createBucket", bucket: "alpha" },
     { operation: "versioning", bucket: "alpha", status: "Enabled" },
@@ -32,7 +32,7 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { operation: "revertFolder", folder: "alpha/", back: 6 },
     { operation: "s3Delete", name: "alpha/d/b", version: 3 },
   ],
-  "a moved file leaves its expired retention behind": [
+  "a moved file does not keep its expired retention": [
     { operation: "createBucket", bucket: "alpha", lock: true },
     { operation: "lockBucket", bucket: "alpha", retain: { mode: "COMPLIANCE", days: 1 } },
     { operation: "put", name: "alpha/d/b", size: 40 },
@@ -45,7 +45,7 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { operation: "rule", folder: "alpha/", rules: { deleteAfterDays: 1 } },
     { operation: "wait", hours: 49 },
   ],
-  "an ACL that its bucket has turned off does not make a moved file public": [
+  "an ACL that its bucket has disabled does not make a moved file public": [
     { operation: "createBucket", bucket: "alpha" },
     { operation: "createBucket", bucket: "beta" },
     { operation: "s3Put", name: "alpha/d/b", size: 20, public: true },
@@ -60,21 +60,21 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { operation: "versioning", bucket: "alpha", status: "Enabled" },
     { operation: "revertFolder", folder: "", back: 1 },
   ],
-  "a revert reports content as lost whose delete marker null was replaced": [
+  "a revert reports content as lost if its null delete marker was replaced by a version": [
     ...suspended,
     { operation: "s3Put", name: "alpha/d/b", size: 10 },
     { operation: "delete", name: "alpha/d/b" },
     { operation: "s3Put", name: "alpha/d/b", size: 40 },
     { operation: "revertFile", name: "alpha/d/b", back: 2 },
   ],
-  "a revert reports content as lost whose delete marker null was replaced by another": [
+  "a revert reports content as lost if its null delete marker was replaced by another marker": [
     ...suspended,
     { operation: "s3Put", name: "alpha/d/b", size: 10 },
     { operation: "s3Delete", name: "alpha/d/b" },
     { operation: "s3Delete", name: "alpha/d/b" },
     { operation: "revertFolder", folder: "alpha/", back: 1 },
   ],
-  "while versioning is suspended the history is complete only as far as the undo history": [
+  "while versioning is suspended, the history is complete only as far back as the undo history": [
     { operation: "rule", folder: "", rules: { keepVersionsDays: 2 } },
     ...suspended,
     { operation: "s3Put", name: "alpha/d/b", size: 10 },
@@ -91,14 +91,14 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { operation: "quota", bytes: 80 },
     { operation: "s3Put", name: "alpha/d/b", size: 40 },
   ],
-  "a moved S3 version stays under its old name, and a revert brings it back after its copy was deleted by id": [
+  "a moved S3 version stays under its old name, and can be restored after its copy was deleted by id": [
     { operation: "createBucket", bucket: "alpha", lock: true },
     { operation: "s3Put", name: "alpha/d/b", size: 30, public: true, tag: "blue" },
     { operation: "move", name: "alpha/d/b", to: "alpha/a" },
     { operation: "s3Delete", name: "alpha/a", version: 0 },
     { operation: "restore", name: "alpha/d/b", version: 0 },
   ],
-  "an undeleted version comes before newer entries of the undo history": [
+  "an undeleted version is listed before newer entries of the undo history": [
     { operation: "rule", folder: "", rules: { keepVersionsDays: 2 } },
     { operation: "createBucket", bucket: "alpha" },
     { operation: "versioning", bucket: "alpha", status: "Enabled" },
@@ -108,14 +108,14 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { operation: "s3Put", name: "alpha/a", size: 20 },
     { operation: "s3Delete", name: "alpha/a", version: 0 },
   ],
-  "a revert takes no file from a name that it reports as lost": [
+  "a revert does not move a file away from a name that it reports as lost": [
     { operation: "rule", folder: "", rules: { keepVersionsDays: 2 } },
     { operation: "put", name: "alpha/a", size: 10 },
     { operation: "move", name: "alpha/a", to: "alpha/d/b" },
     { operation: "rule", folder: "alpha/d/", rules: { keepVersionsDays: 0 } },
     { operation: "revertFolder", folder: "alpha/", back: 1 },
   ],
-  "a revert takes no file from a name that it reports as unchanged": [
+  "a revert does not move a file away from a name that it reports as unchanged": [
     { operation: "rule", folder: "", rules: { keepVersionsDays: 2 } },
     { operation: "put", name: "alpha/a", size: 10 },
     { operation: "put", name: "alpha/d/b", size: 10 },

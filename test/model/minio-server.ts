@@ -1,4 +1,4 @@
-/** A real MinIO as the server of sequences, which checks the model itself. */
+/** Runs sequences against a real MinIO, to validate the reference model itself. */
 import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -12,28 +12,28 @@ import type { Model } from "./model.ts";
 import { Connection, type Request, type Server } from "./server.ts";
 import type { Step } from "./steps.ts";
 
-/** Where MinIO RELEASE.2025-01-20 differs from deposito; docs/s3.md lists these. */
+/** Whether MinIO RELEASE.2025-01-20 is known to differ from deposito on this step. docs/s3.md lists the differences. */
 export function differsAtMinio(step: Step, model: Model): boolean {
-  // It answers 409.
+  // MinIO responds with 409.
   if (step.operation === "createBucket") return model.exists(step.bucket);
-  // It accepts settings for a bucket that was deleted, and adds delete markers where versioning was only ever suspended.
+  // MinIO accepts settings for a deleted bucket, and adds delete markers if versioning was only ever suspended.
   if (step.operation === "versioning")
     return !model.exists(step.bucket) || (step.status === "Suspended" && !model.bucket(step.bucket).versioned);
-  // It gives no default retention to an object that comes with a legal hold.
+  // MinIO does not apply the default retention to an object that is uploaded with a legal hold.
   if (step.operation === "s3Put")
     return step.hold === true && step.retain === undefined && model.bucket(step.name).retain !== undefined;
-  // It turns object lock on only when a bucket is created.
+  // MinIO enables object lock only when a bucket is created.
   if (step.operation === "lockBucket") return model.bucket(step.bucket).lock !== true;
-  // It keeps the delete marker `null` that is deleted by its id while versioning is enabled.
+  // MinIO keeps a `null` delete marker that is deleted by id while versioning is enabled.
   if (step.operation === "s3Delete" && step.version !== undefined) {
     const entry = model.pick("s3", step.name, step.version);
     return entry?.kind === "marker" && entry.s3 === "null" && model.bucket(step.name).status === "Enabled";
   }
-  // It adds a delete marker only to a name that has a current version.
+  // MinIO adds a delete marker only to a name that has a current version.
   return step.operation === "s3Delete" && model.current(step.name) === undefined;
 }
 
-/** Returns a function that gives each sequence buckets of its own. MinIO ends with the test. */
+/** Starts MinIO until the test ends. Returns a function that gives each sequence its own buckets. */
 export async function startMinio(t: TestContext): Promise<() => Promise<Server>> {
   const folder = await mkdtemp(join(tmpdir(), "deposito-minio-"));
   const [port = 0] = await freePorts(1);

@@ -1,4 +1,4 @@
-/** What each step does to the reference model, or why it is refused. */
+/** The operations of the reference model: what each step changes, or why it is refused. */
 import { type RevertResponse, restore, revert, type Snapshot, snapshotOf } from "./revert.ts";
 import {
   type Actor,
@@ -26,14 +26,16 @@ import {
 export class Model extends Store {
   /** The files after each step that changed one, the newest first. */
   readonly #snapshots: Snapshot[] = [];
-  /** `idle`: there is nothing to do, and the manuals leave open whether that is an error. */
+  /** `idle` means that there is nothing to do, and the manuals do not specify whether that is an error. */
   #outcome: "ok" | "idle" | "partly locked" = "ok";
 
   snapshot(back: number): Snapshot {
     return this.#snapshots[Math.min(back, this.#snapshots.length - 1)] as Snapshot;
   }
 
-  /** The revert of a folder stops at the first file for which the quota has no room. Which files are done by then is not defined. */
+  /**
+   * A folder revert stops at the first file that exceeds the quota. Which files it has reverted by then is undefined.
+   */
   isUndefined(step: Step): boolean {
     if (step.operation !== "revertFolder") return false;
     const { files } = this.snapshot(step.back);
@@ -50,7 +52,10 @@ export class Model extends Store {
     if (!isSame) this.#snapshots.unshift(snapshot);
   }
 
-  /** Returns `ok`, `idle`, or why the step is refused. A refusal changes nothing, but a purge removes what is not locked. */
+  /**
+   * Returns `ok`, `idle`, or the reason for a refusal. A refused step changes nothing, except that a purge still
+   * removes unlocked entries.
+   */
   apply(step: Step, response?: RevertResponse): string {
     const by = step.operation === "quota" ? "owner" : (step.by ?? "owner");
     const before = structuredClone(this.state);
@@ -63,7 +68,7 @@ export class Model extends Store {
       refuseIf(this.usedBytes(by !== "owner") > Math.max(usedBytes, this.state.quota), "quota");
       const erases =
         step.operation.startsWith("purge") || (step.operation === "s3Delete" && step.version !== undefined);
-      // What is deleted for good is erased from the past too, so the snapshots do not describe that any more.
+      // A permanent deletion also erases history, which invalidates the snapshots.
       if (erases && this.state.entries.length < before.entries.length) this.#snapshots.length = 0;
       return this.#outcome;
     } catch (error) {
@@ -75,7 +80,7 @@ export class Model extends Store {
 
   #authorize(step: Step, by: Actor): void {
     if (by === "owner") return;
-    // Programs create their bucket at every start. What is outside a key's folder looks as if it did not exist.
+    // Programs create their bucket at every start. To a folder key, anything outside its folder appears not to exist.
     const isIdle =
       step.operation === "createBucket"
         ? this.exists(step.bucket) || (by === "folder" && bucketOf(keyFolder) === step.bucket)
@@ -86,7 +91,7 @@ export class Model extends Store {
     if (step.operation === "createBucket" && by === "adder") return refuseIf(step.lock, "rights");
     const isFileOperation = "name" in step || step.operation === "revertFolder" || step.operation === "purgeFolder";
     refuseIf(by === "anonymous" || !isFileOperation, "rights");
-    // Programs ask for a public ACL also where a policy makes the object public already. Such a key sets none.
+    // Programs request a public ACL even if a policy already makes the object public. A limited key then sets no ACL.
     if ("public" in step && step.public) refuseIf(!this.isPublished(`${bucketOf(step.name)}/`, step.name), "rights");
     refuseIf(("name" in step && !canAccess(by, step.name)) || ("to" in step && !canAccess(by, step.to)), "rights");
     if (by !== "adder") return;
@@ -96,7 +101,7 @@ export class Model extends Store {
     );
   }
 
-  /** An add-only key changes no file. A request of it that would change nothing may be accepted. */
+  /** An add-only key may not change a file. A request that would change nothing may be accepted. */
   #refuseChange(before: readonly Entry[]): void {
     const fingerprint = (entry: Entry | undefined) =>
       JSON.stringify({
@@ -244,7 +249,7 @@ export class Model extends Store {
     }
   }
 
-  /** For a folder's key, the bucket of that folder always exists. */
+  /** Returns the bucket, which must exist. For a folder key, the bucket of its folder always exists. */
   #existing(path: string, by: Actor = "owner") {
     refuseIf(by !== "folder" && !this.exists(bucketOf(path)), "no such bucket");
     return this.bucket(path);
@@ -266,7 +271,7 @@ export class Model extends Store {
     version.publicIn = isPublic && (this.#epoch(version.name, by) ?? version.publicIn);
   }
 
-  /** For a public ACL that is being set. */
+  /** Returns the ACL epoch for a public ACL that is being set, and starts one if needed. */
   #epoch(name: Name, by: Actor): number | undefined {
     const bucket = this.bucket(name);
     refuseIf(bucket.ownership === "BucketOwnerEnforced", "ACLs are off");
@@ -284,7 +289,7 @@ export class Model extends Store {
     return file.s3 === "id" || this.bucket(file.name).status === "Enabled";
   }
 
-  /** By S3: a new object. The same bytes add nothing to the undo history. */
+  /** An S3 upload creates a new object. Identical bytes add nothing to the undo history. */
   #upload(name: Name, content: Content, by: Actor): void {
     const file = this.current(name);
     if (file?.size !== content.size || this.#isS3Version(file))
@@ -293,7 +298,10 @@ export class Model extends Store {
     file.modifiedAt = this.now;
   }
 
-  /** By the HTTP API: the same bytes edit the version, unless that would change an S3 version or weaken a locked one. */
+  /**
+   * A deposit via the HTTP API. Identical bytes edit the current version, unless that would change an S3 version or
+   * weaken a locked one.
+   */
   #deposit(name: Name, content: Content, by: Actor): void {
     const file = this.current(name);
     if (file?.size !== content.size) return void this.addVersion(name, content, by === "adder");
@@ -313,7 +321,7 @@ export class Model extends Store {
     if (file.name === to) return;
     refuseIf(this.isLocked(file), "locked");
     const publicIn = this.hasPublicAcl(file) && this.hasAclsOn(to) ? this.bucket(to).epoch : undefined;
-    // As a move by S3 does, it leaves an S3 version under a delete marker, and the new name gets a copy.
+    // As with a move via S3, an S3 version stays under a delete marker, and the new name gets a copy.
     const pointer = this.#isS3Version(file) ? undefined : this.moveOut(file);
     this.remove(file.name);
     const content = { ...file, publicIn, retention: undefined, hold: undefined };
@@ -336,7 +344,7 @@ export class Model extends Store {
   #purge(name: Name): void {
     const noncurrent = this.history(name).filter(({ endedAt }) => endedAt !== undefined);
     const locked = noncurrent.filter((entry) => entry.kind === "version" && this.isLocked(entry));
-    // Without its delete markers a locked version would be the file again.
+    // Without its delete markers, a locked version would become current again.
     for (const entry of noncurrent)
       if (entry.kind === "marker" ? locked.length === 0 : !locked.includes(entry)) this.destroy(entry);
   }
@@ -355,7 +363,7 @@ export class Model extends Store {
     const top = `${bucketOf(folder)}/` as const;
     if (folder === top) this.bucket(folder).epoch = undefined;
     else {
-      // An ACL counts also while the ownership setting turns it off, since that can be taken back.
+      // An ACL counts even while the ownership setting disables it, because that setting can be reverted.
       const { epoch } = this.bucket(folder);
       const hasAcl =
         epoch !== undefined && names.some((name) => name.startsWith(folder) && this.current(name)?.publicIn === epoch);

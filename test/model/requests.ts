@@ -1,4 +1,4 @@
-/** The request for each step. */
+/** Translates each step into an S3 or HTTP API request. */
 import { createHash } from "node:crypto";
 import type { Model } from "./model.ts";
 import type { Request } from "./server.ts";

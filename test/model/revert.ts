@@ -1,4 +1,4 @@
-/** Reverts in the reference model. The oracle is a snapshot of the files as they really were, not the history. */
+/** Implements reverts in the reference model. The oracle is a snapshot of the files at that time, not the history. */
 import assert from "node:assert/strict";
 import { type Actor, type Name, names, type Step } from "./steps.ts";
 import { canAccess, hasSameContent, Refusal, refuseIf, type Store, type Version } from "./store.ts";
@@ -48,7 +48,8 @@ export function revert(
     const isGone = then !== undefined && source === undefined;
     const isSame = !isGone && hasSameContent(source, file);
     if (response?.lostNames?.includes(name) === true) {
-      // Beyond the history, a name without a file cannot be told from one whose file left no trace.
+      // Where the history is incomplete, a name that had no file is indistinguishable from one whose file left no
+      // trace.
       const isUnknown = then === undefined && (!isComplete || store.state.forgotten.has(name));
       assert.ok(
         isGone || isUnknown || (!isSame && wouldDestroy(store, name)),
@@ -65,7 +66,7 @@ export function revert(
 
 interface Change {
   readonly name: Name;
-  /** Undefined: the name had no file. */
+  /** Undefined if the name had no file. */
   readonly source: Version | undefined;
 }
 
@@ -73,7 +74,7 @@ function wouldDestroy(store: Store, name: Name): boolean {
   return store.current(name) !== undefined && !store.bucket(name).versioned && !store.keepsUndo(name);
 }
 
-/** All changes happen at once, so files can swap their names. */
+/** Applies all changes atomically, so files can swap names. */
 function applyChanges(store: Store, changes: readonly Change[], isInside: (name: Name) => boolean): void {
   const planned = changes.map(({ name, source }) => {
     if (source === undefined) return { name };

@@ -13,14 +13,17 @@ export type Outcomes = Map<string, number>;
 
 export interface RunOptions {
   readonly outcomes?: Outcomes;
-  /** Everything is read after every so many steps, and after the last. In between: the lists, and what a step names or changes. */
+  /**
+   * Compares the full state every this many steps and after the last. Other steps compare only the listings and what
+   * they name or change.
+   */
   readonly readAllEvery?: number;
   /** Steps to leave out, because the server is known to differ. */
   readonly skips?: (step: Step, model: Model) => boolean;
 }
 
 export interface Failure {
-  /** Up to the step after which they differ. */
+  /** The steps up to and including the one after which server and model differ. */
   readonly steps: readonly Step[];
   readonly difference: Difference;
 }
@@ -61,7 +64,7 @@ export async function run(
   }
 }
 
-/** Returns the outcome on which both agree. */
+/** Performs a step on the server and the model, and returns the outcome on which both agree. */
 async function perform(step: Step, server: Server, model: Model): Promise<string> {
   if (step.operation === "wait") return "ok";
   const { status, text } = await server.send({ by: step.by ?? "owner", ...requestFor(step, model, server.clientId) });
@@ -70,10 +73,10 @@ async function perform(step: Step, server: Server, model: Model): Promise<string
   const reason = model.apply(step, isRevert && isAccepted ? (JSON.parse(text) as RevertResponse) : undefined);
   const isRefused = (status >= 400 && status < 500) || status === 507;
   if ((isAccepted && ["ok", "idle"].includes(reason)) || (isRefused && reason !== "ok")) return reason;
-  throw new Difference(`${step.operation} is answered ${status}, the model says ${reason}`, text);
+  throw new Difference(`${step.operation} returned ${status}, but the model expects ${reason}`, text);
 }
 
-/** Leaves out steps, and then their optional fields, for as long as the same kind of difference remains. */
+/** Removes steps, and then their optional fields, as long as the same kind of difference remains. */
 export async function shrink(start: () => Promise<Server>, failure: Failure, { skips }: RunOptions): Promise<Failure> {
   let smallest = failure;
   const attempt = async (steps: readonly Step[]) => {
@@ -109,7 +112,7 @@ export interface Seeds extends RunOptions {
   readonly first: number;
   readonly last: number;
   readonly operations: readonly Operation[];
-  /** Leaves out what the server does not support. */
+  /** Removes what the server does not support. */
   readonly adapt?: (steps: readonly Step[]) => readonly Step[];
 }
 

@@ -1,4 +1,4 @@
-/** A server that sequences run against, and the in-process cluster as one. */
+/** The interface of a server that sequences run against, and its implementation by an in-process cluster. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
@@ -39,11 +39,11 @@ export interface Response {
 }
 
 export interface Server {
-  /** It has neither the HTTP API nor a test clock. */
+  /** The server has neither the HTTP API nor a test clock. */
   readonly isS3Only: boolean;
   readonly clientId: string;
   send(request: Request): Promise<Response>;
-  /** Lets time pass, and returns the new time. */
+  /** Advances the clock and returns the new time. */
   advance(ms: number): number;
   /** Resolves when the leader has applied all rules. */
   maintain(): Promise<void>;
@@ -55,13 +55,13 @@ export interface Credentials {
   readonly secret: string;
 }
 
-/** One connection to a port of this machine. */
+/** A connection to a local port. */
 export class Connection {
   readonly #client: Client;
   readonly #port: number;
   readonly #reset: boolean;
 
-  /** `reset`: each request gets a connection of its own. */
+  /** If `reset` is set, each request uses a new connection. */
   constructor(port: number, reset = false) {
     this.#reset = reset;
     this.#port = port;
@@ -95,14 +95,14 @@ export class Connection {
 
 const adminToken = "the token of an operator, for tests";
 
-/** Three new nodes with one client, its limited keys, and both ports of the first node. */
+/** Starts three nodes with one client and its limited keys. The first node serves the HTTP API and S3. */
 export async function startNodes(): Promise<Server> {
-  // The time jumps by days, and no timer fires: some would do so millions of times.
+  // Time jumps by days without firing timers, because some would fire millions of times.
   const startMs = Date.parse("2030-01-01T12:00:00Z");
   let wallMs = startMs;
   const clock: Clock = Object.assign(new ManualClock(), { wallMs: () => wallMs, monotonicMs: () => wallMs - startMs });
   const options = { nodes: 3, clusterSecret: "the secret of the cluster", clock, newLocation: simulatedLocation };
-  // `close` stops them: a hook of the test would keep thousands of clusters in memory.
+  // `close` stops the nodes. A test hook would keep thousands of clusters in memory.
   const cluster = await InProcessCluster.start(options, { after: () => undefined } as unknown as TestContext);
   const { id: self, service, replication } = cluster.node(0);
   const unused = () => assert.fail("no step uses it");
@@ -161,7 +161,7 @@ export async function startNodes(): Promise<Server> {
     send,
     advance: (ms) => (wallMs += ms),
     async maintain() {
-      // New walks have nothing to rest from. One round may make work for the next.
+      // New scanners start without a pause. One pass may create work for the next.
       for (let applied = -1; applied !== replication.applied; ) {
         applied = replication.applied;
         for (const walk of [new LifecycleScanner(leader), new VersionExpiry(leader)]) while (await walk.step());

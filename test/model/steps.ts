@@ -1,4 +1,6 @@
-/** What a sequence consists of. Steps are plain data, so that a failing sequence can be pasted into a test. */
+/**
+ * Defines and generates the steps of a sequence. Steps are plain data, so a failing sequence can be pasted into a test.
+ */
 import fc from "fast-check";
 
 export const buckets = ["alpha", "beta"] as const;
@@ -6,7 +8,7 @@ export const names = ["alpha/a", "alpha/d/b", "alpha/d/c", "beta/a"] as const;
 export const folders = ["", "alpha/", "alpha/d/", "beta/"] as const;
 /** The folders that can be published, and their public names. */
 export const publicNames = { "alpha/": "alpha", "alpha/d/": "gamma", "beta/": "beta" } as const;
-/** The key `folder` may write here. */
+/** The folder in which the `folder` key may write. */
 export const keyFolder = "alpha/d/";
 
 export type BucketName = (typeof buckets)[number];
@@ -63,7 +65,7 @@ interface Operations {
   delete: { name: Name };
   edit: { name: Name; replicas?: number; html?: true };
   restore: { name: Name; version: number };
-  /** To the state `back` changes ago. */
+  /** Reverts to the state `back` changes ago. */
   revertFile: { name: Name; back: number };
   revertFolder: { folder: Folder; back: number };
   purgeFile: Target;
@@ -80,7 +82,7 @@ export type Step<V extends Operation = Operation> = {
   [K in V]: Readonly<{ operation: K; by?: Actor } & Operations[K]>;
 }[V];
 
-/** A value in one of `times` cases. */
+/** Generates `value` in one of `times` cases, and undefined otherwise. */
 function sometimes<T>(times: number, value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> {
   return fc.oneof({ arbitrary: fc.constant(undefined), weight: times - 1 }, { arbitrary: value, weight: 1 });
 }
@@ -106,7 +108,7 @@ const rules = fc.oneof(
   { arbitrary: fc.record({ deleteAfterDays: one(null, 0, 1, 2) }), weight: 1 },
 );
 
-/** A sequence leaves out some topics, so that the steps of the others meet more often. */
+/** Each sequence omits some topics, so that the steps of the remaining topics interact more often. */
 const topics = ["versions", "locks", "public", "history", "rules", "quota", "buckets"] as const;
 type Topic = (typeof topics)[number];
 type Kind = readonly [weight: number, topic: Topic | "files", fields: Record<string, fc.Arbitrary<unknown>>];
@@ -155,7 +157,7 @@ function kinds(has: (topic: Topic) => boolean): Record<Operation, Kind> {
 
 export const operations = Object.keys(kinds(() => true)) as readonly Operation[];
 
-/** Steps of the given verbs; the first few make buckets and turn versions on. */
+/** Generates steps of the allowed operations. The first few create buckets and enable versioning. */
 export function sequence(length: number, allowed: readonly Operation[] = operations): fc.Arbitrary<readonly Step[]> {
   const by = sometimes(5, one("folder", "folder", "adder", "adder", "anonymous"));
   return fc.tuple(...topics.map(() => one(true, true, false))).chain((drawn) => {

@@ -1,6 +1,6 @@
 /**
- * The state of the reference model: buckets, and a history for each name. It is written from Amazon's manual and from docs/, and
- * imports nothing of the product.
+ * The state of the reference model: buckets, and a version history for each name. It is based on Amazon's manual and on
+ * docs/, and imports no product code.
  */
 
 import type { Period, PublicFolder, Rules } from "./steps.ts";
@@ -9,17 +9,17 @@ import { type Actor, type BucketName, type Folder, folders, keyFolder, type Mode
 export const dayMs = 86_400_000;
 const defaultReplicas = 2;
 
-/** What a copy or a move takes along. */
+/** The fields that a copy or a move carries over. */
 export interface Content {
   size: number;
   html: boolean;
   color?: string | undefined;
   tag?: string | undefined;
-  /** It came by S3, so its ETag is an MD5. */
+  /** The content was uploaded via S3, so its ETag is an MD5. */
   md5?: boolean | undefined;
-  /** The replica count that a request asked for. */
+  /** The explicitly requested replica count. */
   requestedReplicas?: number | undefined;
-  /** The epoch of the bucket's ACLs in which it was made public. */
+  /** The bucket's ACL epoch in which the content was made public. */
   publicIn?: number | undefined;
   retention?: { mode: Mode; until: number } | undefined;
   hold?: boolean | undefined;
@@ -29,7 +29,7 @@ interface EntryBase {
   readonly serial: number;
   readonly name: Name;
   readonly since: number;
-  /** How S3 lists it. Undefined: it belongs to the undo history. */
+  /** How S3 lists the entry. Undefined for the undo history. */
   s3: "id" | "null" | undefined;
   endedAt?: number | undefined;
   /** S3's id and the HTTP API's number are opaque. They are learned when the entry is first listed, and must never change. */
@@ -86,14 +86,14 @@ export class Store {
   now = 0;
   #serial = 0;
   state = {
-    /** Of all names, the newest first. */
+    /** The entries of all names, the newest first. */
     entries: [] as Entry[],
     buckets: { alpha: {}, beta: {} } as Record<BucketName, Bucket>,
     rules: { "": {}, "alpha/": {}, "alpha/d/": {}, "beta/": {} } as Record<Folder, Rules>,
-    /** Everyone reads what begins with `prefix` in the folder. */
+    /** Anyone may read the names in the folder that start with `prefix`. */
     published: {} as Partial<Record<PublicFolder, { prefix: string; list: boolean } | undefined>>,
     quota: Number.POSITIVE_INFINITY,
-    /** Names of which a delete marker was replaced for good, so that it is not known when they had no file. */
+    /** Names that have permanently lost a delete marker, so it is unknown when they had no file. */
     forgotten: new Set<Name>(),
   };
 
@@ -123,13 +123,13 @@ export class Store {
     return this.versions().find((version) => version.name === name && version.endedAt === undefined);
   }
 
-  /** The entry that a step means by `version`, in S3's list or in the history of the HTTP API. */
+  /** The entry that a step's `version` refers to, in S3's listing or in the HTTP API's history. */
   pick(api: "s3" | "http", name: Name, version: number): Entry | undefined {
     const list = api === "s3" ? this.s3Entries(name) : this.history(name).filter(({ kind }) => kind !== "marker");
     return list[version % list.length];
   }
 
-  /** Where the bytes of an entry are today. */
+  /** Follows moves to the version that currently has the entry's bytes. */
   follow(serial: number | undefined): Version | undefined {
     const entry = this.state.entries.find((each) => each.serial === serial);
     if (entry?.kind === "moved") return this.follow(entry.to);
@@ -147,7 +147,7 @@ export class Store {
     );
   }
 
-  /** The rule of the longest folder that has one. */
+  /** The rule of the innermost folder that has one. */
   rule<K extends keyof Rules>(
     name: Name,
     kind: K,
@@ -157,7 +157,7 @@ export class Store {
     return values.findLast((value) => value !== undefined && value !== null) ?? undefined;
   }
 
-  /** Rules above a bucket are not for S3's versions. */
+  /** How long a noncurrent entry is kept. Rules above a bucket do not apply to S3 versions. */
   keepMs({ name, s3, isOfS3 }: Pick<Entry, "name" | "s3"> & { isOfS3?: boolean }): number {
     if (s3 !== undefined || isOfS3 === true)
       return dayMs * (this.rule(name, "keepVersionsDays", folders.slice(1)) ?? 36_500);
@@ -182,7 +182,7 @@ export class Store {
     return this.hasAclsOn(name) && publicIn === this.bucket(name).epoch;
   }
 
-  /** Whether everyone reads the file under the public name of `folder`. */
+  /** Whether anyone may read the file under the public name of `folder`. */
   isPubliclyReadable(folder: PublicFolder, name: Name): boolean {
     const file = this.current(name);
     return (
@@ -204,19 +204,22 @@ export class Store {
     this.state.entries = this.state.entries.filter((each) => each !== entry);
   }
 
-  /** A count that nobody asked for does not outlast the rules that gave it. */
+  /** A replica count that was not explicitly requested is reset when the rules that set it stop applying. */
   countAfterMove({ name, requestedReplicas, replicas }: Version, to: Name): ReplicaCounts {
     const isSame = this.rule(name, "replicas") === this.rule(to, "replicas") && this.rule(name, "later") === undefined;
     return { requestedReplicas, replicas: isSame ? replicas : defaultReplicas };
   }
 
-  /** For a deposit that asks for none. A later count ends with it. */
+  /** The replica count for a deposit that requests none. A count set by a `later` rule is not kept. */
   #defaultCount(name: Name, before: ReplicaCounts | undefined): number {
     const kept = this.rule(name, "later") === undefined ? before?.replicas : undefined;
     return this.rule(name, "replicas") ?? kept ?? defaultReplicas;
   }
 
-  /** A new version. `preservesBytes`: it must destroy no bytes. Unless a rule gives a count, it keeps that of `counted`. */
+  /**
+   * Adds a version. If `preservesBytes` is set, no bytes may be destroyed. The version keeps the replica count of
+   * `counted` unless a rule sets one.
+   */
   addVersion(
     name: Name,
     content: Content,
@@ -256,7 +259,10 @@ export class Store {
     return moved;
   }
 
-  /** Ends the current version for a new entry. Unless versioning is enabled, that one replaces the `null` entry. */
+  /**
+   * Makes the current version noncurrent before a new entry. Unless versioning is enabled, the new entry replaces the
+   * `null` entry.
+   */
   #endCurrent(name: Name, how: "replaced" | "deleted", preservesBytes: boolean): EntryBase {
     const { status, versioned } = this.bucket(name);
     const before = this.current(name);
@@ -276,7 +282,10 @@ export class Store {
     return { serial: this.next(), name, since: this.now, s3 };
   }
 
-  /** What the leader does by itself. Versions that ended at the same time may be evicted in any order: `isKept` tells which were. */
+  /**
+   * Models the leader's maintenance. Versions that became noncurrent at the same time may be evicted in any order, so
+   * `isKept` reports which ones the server kept.
+   */
   maintain(isKept: (version: Version) => boolean): void {
     for (const name of names) this.#applyRules(name);
     for (const entry of this.state.entries.toReversed()) {
@@ -290,7 +299,7 @@ export class Store {
     for (const version of undo) if (this.usedBytes(true) > this.state.quota) this.destroy(version);
   }
 
-  /** As at Amazon, a rule that deletes files by their age does the same to a marker that is the only entry of its name. */
+  /** As at Amazon, a rule that deletes files by age also deletes a marker that is the only entry of its name. */
   #expireLoneMarker(name: Name): void {
     const days = this.rule(name, "deleteAfterDays") ?? 0;
     const [only, other] = this.s3Entries(name);

@@ -39,7 +39,7 @@ import { checkCatalog } from "../support/invariant-checker.ts";
 const retried = id<CommandId>(42);
 const createOnly: Preconditions = { ...noPreconditions, ifNoneMatch: { type: "any" } satisfies Match };
 
-test("Founding: every seed writes the same catalog, whatever the order of the roster", () => {
+test("Founding: every seed node writes the same catalog, regardless of the order of the members", () => {
   const [straight, turned] = [founding([n1, n2, n3], [n2]), founding([n1, n2, n3], [n2])];
   const { writes, meta } = foundingWrites(straight);
   assert.deepEqual(foundingWrites({ ...turned, members: turned.members.toReversed() }).writes, writes);
@@ -47,7 +47,7 @@ test("Founding: every seed writes the same catalog, whatever the order of the ro
   assert.deepEqual(meta.configuration, { voters: [n1, n3], outgoing: [], learners: [n2], learnersNext: [] });
 });
 
-test("Founding: the founded catalog reads back its meta row and members, and its digest is right", () => {
+test("Founding: a new catalog returns its meta row and members, and has a correct digest", () => {
   const catalog = new TestCatalog(founding([n1, n2, n3]), []);
   assert.deepEqual(readMeta(catalog), catalog.meta);
   const standing = { state: "member", away: false, life: 1, collectionFence: 0 };
@@ -58,13 +58,13 @@ test("Founding: the founded catalog reads back its meta row and members, and its
   checkCatalog(catalog);
 });
 
-test("Meta: a catalog without it is damaged, and so is one whose meta row was cut", () => {
+test("Meta: a catalog with a missing or truncated meta row is damaged", () => {
   const damaged = (error: unknown): boolean => hasCode(error, "catalog-damaged");
   assert.throws(() => readMeta({ get: () => undefined }), damaged);
   assert.throws(() => readMeta({ get: () => Buffer.of(0x90) }), damaged);
 });
 
-test("Meta: a catalog of a newer format is not called damaged, whatever else it has", () => {
+test("Meta: a catalog of a newer format is reported as newer, not as damaged, regardless of its other fields", () => {
   const newer = (error: unknown) => hasCode(error, "data-directory-foreign") && /newer deposito/.test(error.message);
   const { format } = new TestCatalog().meta;
   for (const more of [[], [1, 2]]) {
@@ -73,7 +73,7 @@ test("Meta: a catalog of a newer format is not called damaged, whatever else it 
   }
 });
 
-test("Apply: what is returned is everything: each key once, the meta row among them, the view left alone", () => {
+test("Apply: all writes are returned, once per key and including the meta row, and the view is not modified", () => {
   const catalog = new TestCatalog();
   const before = new Map(catalog.rows);
   const first = catalog.entry(deposit("x", 1, [n1, n2]));
@@ -86,7 +86,7 @@ test("Apply: what is returned is everything: each key once, the meta row among t
   assert.equal(meta.applied.index, second.index);
 });
 
-test("Apply: a later entry of a batch sees what an earlier one did", () => {
+test("Apply: an entry sees the effects of earlier entries in the same batch", () => {
   const catalog = new TestCatalog();
   const first = catalog.entry(deposit("x", 1, [n1], { preconditions: createOnly }));
   const second = {
@@ -103,7 +103,7 @@ test("Apply: a later entry of a batch sees what an earlier one did", () => {
   );
 });
 
-test("Apply: no-ops move the position and nothing else", () => {
+test("Apply: a no-op only advances the applied position", () => {
   const catalog = new TestCatalog();
   const { digest, totals } = catalog.meta;
   const noop: Entry = { index: catalog.next, term: term(3), kind: "noop", data: new Uint8Array() };
@@ -122,7 +122,7 @@ test("Apply: a configuration entry becomes the catalog's configuration", () => {
   assert.deepEqual(readMeta(catalog).configuration, configuration);
 });
 
-test("Apply: a gap, a term that falls and a command that does not decode are bugs", () => {
+test("Apply: an index gap, a decreasing term and an undecodable command are invariant violations", () => {
   const catalog = new TestCatalog();
   const good = catalog.entry(deposit("x", 1, [n1]));
   const bad: readonly Entry[] = [
@@ -135,13 +135,13 @@ test("Apply: a gap, a term that falls and a command that does not decode are bug
   assert.equal(onlyOne(catalog.applyEntries([good]).results).outcome.type, "deposited");
 });
 
-test("Tasks: missing and doomed replicas are told as they are at the end of the batch", () => {
+test("Tasks: missing replicas and pending deletions are reported in their state at the end of the batch", () => {
   const catalog = new TestCatalog();
   const commands = [
     deposit("x", 1, [n1], { replicas: count(3) }), // n2 and n3 are missing
-    reportMade(n2, 1, 9), // n2 is present: no work
-    deposit("y", 2, [n3], { replicas: count(1) }), // blob 1 is doomed everywhere
-    report(n3, 1, "dropped"), // n3 has done that already
+    reportMade(n2, 1, 9), // n2 is present, so it has no task
+    deposit("y", 2, [n3], { replicas: count(1) }), // blob 1 is pending deletion on every node
+    report(n3, 1, "dropped"), // n3 has already deleted it
   ];
   const first = catalog.next;
   const entries = commands.map((command, i) => ({ ...catalog.entry(command), index: logIndex(first + i) }));
@@ -156,7 +156,7 @@ test("Tasks: missing and doomed replicas are told as they are at the end of the 
   );
 });
 
-test("Exactly once: a duplicate answers nothing and changes nothing but the position", () => {
+test("Exactly once: a duplicate has no result and only advances the applied position", () => {
   const catalog = new TestCatalog();
   const basis = catalog.meta.applied.index;
   const command = deposit("x", 1, [n1, n2], { preconditions: createOnly });
@@ -170,7 +170,7 @@ test("Exactly once: a duplicate answers nothing and changes nothing but the posi
   assert.equal(holdersText(catalog.file()), "n1");
 });
 
-test("Exactly once: a duplicate in the same batch counts once", () => {
+test("Exactly once: a duplicate in the same batch is skipped", () => {
   const catalog = new TestCatalog();
   const entry = catalog.entry(deposit("x", 1, [n1, n2], { preconditions: createOnly }), retried);
   const { results, meta } = catalog.applyEntries([entry, { ...entry, index: logIndex(entry.index + 1) }]);
@@ -178,7 +178,7 @@ test("Exactly once: a duplicate in the same batch counts once", () => {
   assert.equal(meta.totals.files, 1);
 });
 
-test("Exactly once: a removal that is retried after the file came back removes nothing", () => {
+test("Exactly once: a retried removal does not remove a file that was deposited in between", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2]));
   const removal = catalog.entry(remove(), retried);
@@ -188,7 +188,7 @@ test("Exactly once: a removal that is retried after the file came back removes n
   assert.ok(catalog.file());
 });
 
-test("Exactly once: a refused command is known too, so a retry does nothing even when it would go through by now", () => {
+test("Exactly once: a refused command is remembered too, so its retry is skipped even if it would now succeed", () => {
   const catalog = new TestCatalog();
   const removal = catalog.entry(remove(), retried);
   catalog.applyEntries([removal]);
@@ -197,7 +197,7 @@ test("Exactly once: a refused command is known too, so a retry does nothing even
   assert.ok(catalog.file());
 });
 
-test("Exactly once: a command is known once it was decided, and no other is", () => {
+test("Exactly once: only commands that have been decided are remembered", () => {
   const catalog = new TestCatalog();
   assert.equal(isRecentCommand(catalog, retried), false);
   catalog.applyEntries([catalog.entry(deposit("x", 1, [n1, n2]), retried)]);
@@ -205,7 +205,7 @@ test("Exactly once: a command is known once it was decided, and no other is", ()
   assert.equal(isRecentCommand(catalog, id<CommandId>(43)), false);
 });
 
-test("Window: a duplicate is known up to a window after its basis, and is expired once it is forgotten", () => {
+test("Window: a duplicate is recognized for one window after its basis, and is refused as expired once it is forgotten", () => {
   const catalog = new TestCatalog();
   const basis = catalog.meta.applied.index;
   const command = deposit("x", 1, [n1, n2], { preconditions: createOnly });
@@ -214,7 +214,7 @@ test("Window: a duplicate is known up to a window after its basis, and is expire
   assert.equal(catalog.file()?.version, basis + 1, "the worst case: applied right after its basis");
   catalog.noops(basis + commandWindowEntries - 1 - catalog.meta.applied.index);
   assert.deepEqual(again(), []);
-  // It goes with the first command of the block that takes its slot.
+  // The command is forgotten when the first command of a new block reuses its slot.
   catalog.noops(64);
   catalog.applyEntries([catalog.entry(edit({ replicas: count(1) }), id<CommandId>(43))]);
   assert.equal(isRecentCommand(catalog, retried), false);
@@ -224,7 +224,7 @@ test("Window: a duplicate is known up to a window after its basis, and is expire
   checkCatalog(catalog);
 });
 
-test("Window: a first attempt that comes too late is expired, leaves no trace, and can be proposed anew", () => {
+test("Window: a first attempt that arrives too late expires, is not recorded, and can be proposed again", () => {
   const catalog = new TestCatalog();
   const basis = catalog.meta.applied.index;
   catalog.noops(commandWindowEntries);
@@ -234,7 +234,7 @@ test("Window: a first attempt that comes too late is expired, leaves no trace, a
   assert.equal(catalog.deposited(deposit("x", 1, [n1, n2])).how, "created");
 });
 
-test("Window: a group that remembers fewer entries expires commands sooner", () => {
+test("Window: a cluster with a smaller window expires commands sooner", () => {
   const catalog = new TestCatalog();
   const entry = catalog.entry(deposit("x", 1, [n1, n2]), retried, catalog.meta.applied.index);
   const late = { ...entry, index: logIndex(entry.index + 2) };
@@ -246,13 +246,13 @@ test("Window: a group that remembers fewer entries expires commands sooner", () 
   assert.deepEqual([outcomeIn(3), outcomeIn(2)], ["deposited", "refused"]);
 });
 
-test("Window: a basis that is not before its entry is expired", () => {
+test("Window: a command whose basis does not precede its entry is refused as expired", () => {
   const catalog = new TestCatalog();
   const entry = catalog.entry(deposit("x", 1, [n1, n2]), retried, catalog.next);
   assert.equal(refusal(onlyOne(catalog.applyEntries([entry]).results).outcome), "expired");
 });
 
-test("Apply: a quota, a rule, a secret and a node that change between two deposits of one apply count for the second", () => {
+test("Apply: a change of quota, rule, secret or node between two deposits of one batch affects the second deposit", () => {
   const plain = (serial: number) => deposit("xxx", serial, [n1, n2], { name: `new/${serial}` });
   const changes: readonly Command[] = [
     { type: "edit-client", clientId: ann, quotaBytes: 2 },

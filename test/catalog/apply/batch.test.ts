@@ -29,7 +29,7 @@ const batch = (commands: readonly Command[]): Command => ({
   commands: commands as readonly FileCommand[],
 });
 
-test("Batch: each command is decided by itself on what the former ones left, all with the version of the entry", () => {
+test("Batch: commands are decided independently and in order, and all use the entry's index as their version", () => {
   const catalog = new TestCatalog();
   catalog.apply(deposit("old", 1, [n1, n2], { name: "there" }));
   const index = catalog.next;
@@ -55,7 +55,7 @@ test("Batch: each command is decided by itself on what the former ones left, all
   assert.equal(catalog.file("there")?.blob.blobId, id(1));
 });
 
-test("Batch: it leaves what the same commands leave one by one, but for their versions", () => {
+test("Batch: the result equals that of the same commands applied one by one, except for versions", () => {
   fc.assert(
     fc.property(anyFileCommands, (steps) => {
       const [together, apart] = [1, 2].map(() => new TestCatalog(founding(nodes(5)), [ann, bob]));
@@ -69,7 +69,7 @@ test("Batch: it leaves what the same commands leave one by one, but for their ve
   );
 });
 
-test("Batch: no file can change twice in one, for its version would name two states", () => {
+test("Batch: a file cannot change twice in one batch, because one version would identify two states", () => {
   const propose = (commands: readonly Command[]) => {
     const proposal = { id: id<CommandId>(1), basis: new TestCatalog().next, command: batch(commands) };
     return decodeProposal(encodeProposal(proposal));
@@ -81,7 +81,7 @@ test("Batch: no file can change twice in one, for its version would name two sta
   assert.equal(propose([remove({ name: "a" }), remove({ name: "b" })]).command.type, "batch");
 });
 
-test("Batch: what came of each file is kept for a repeated request, but for what was refused", () => {
+test("Batch: the stored response has the result of each file, except for refused commands", () => {
   const catalog = new TestCatalog();
   catalog.apply(deposit("a", 1, [n1], { name: "a" }));
   const index = catalog.next;
@@ -116,7 +116,7 @@ function factsOf(catalog: TestCatalog): unknown {
   };
 }
 
-test("Batch: its kept answer is readable when it deleted a version of the longest name", () => {
+test("Batch: the stored response is readable after deleting a noncurrent version of a maximum-length name", () => {
   const catalog = new TestCatalog();
   const name = parseFileName("n".repeat(maxNameBytes));
   catalog.apply({ type: "set-rules", clientId: ann, folder: "", keepFormerMs: 7 });

@@ -21,7 +21,7 @@ import {
 } from "../support/fixture.ts";
 import { checkCatalog } from "../support/invariant-checker.ts";
 
-test("Unknown clients: every command of one is refused alike and writes nothing", () => {
+test("Unknown clients: every command is refused as unauthenticated and writes nothing", () => {
   const catalog = new TestCatalog();
   const commands = [
     deposit("x", 1, [n1], { clientId: bob }),
@@ -36,7 +36,7 @@ test("Unknown clients: every command of one is refused alike and writes nothing"
   }
 });
 
-test("Clients: registering keeps what was sent, rotating changes the secret alone", () => {
+test("Clients: registration stores the given fields, and rotation changes only the secret", () => {
   const catalog = new TestCatalog();
   catalog.apply({ type: "register-client", clientId: bob, secretHash: sha("1"), label: "Bob", at: 77 });
   catalog.apply({ type: "rotate-secret", clientId: bob, secretHash: sha("2"), at: 78 });
@@ -44,7 +44,7 @@ test("Clients: registering keeps what was sent, rotating changes the secret alon
   assert.deepEqual(catalog.client(bob), { clientId: bob, secretHash: sha("2"), label: "Bob", ...empty });
 });
 
-test("Clients: the sealed secret is that of the secret that stands", () => {
+test("Clients: the sealed secret always belongs to the current secret", () => {
   const catalog = new TestCatalog(undefined, []);
   const sealed = (text: string) => Buffer.from(`sealed ${text}`);
   catalog.apply({ ...register(bob), sealedSecret: sealed("1") } as never);
@@ -54,12 +54,12 @@ test("Clients: the sealed secret is that of the secret that stands", () => {
   const seal = (secret: string) =>
     catalog.apply({ type: "seal-secret", clientId: bob, secretHash: sha(secret), sealedSecret: sealed(secret) });
   seal("1");
-  assert.equal(catalog.client(bob)?.sealedSecret, undefined, "sealed before it was rotated away");
+  assert.equal(catalog.client(bob)?.sealedSecret, undefined, "that secret has been rotated since it was sealed");
   seal("2");
   assert.deepEqual(catalog.client(bob)?.sealedSecret, sealed("2"));
 });
 
-test("Clients: what was proved with a secret that has gone, or by a client that was disabled since, is refused", () => {
+test("Clients: a command is refused if its secret was rotated or its client disabled after authentication", () => {
   const catalog = new TestCatalog();
   const provenBy = secretFingerprint(catalog.client()?.secretHash ?? sha(""));
   const rotate = { type: "rotate-secret", clientId: ann, secretHash: sha("new"), at: 5, provenBy } as const;
@@ -79,7 +79,7 @@ test("Clients: what was proved with a secret that has gone, or by a client that 
   assert.deepEqual(new Set(codes()), new Set(["unauthenticated"]));
 });
 
-test("Clients: a quota holds to the last byte, however entries are cut into batches", () => {
+test("Clients: a quota is enforced to the byte, regardless of how entries are batched", () => {
   const steps = [
     deposit("12345", 1, [n1], { name: "a" }),
     { type: "edit-client", clientId: ann, quotaBytes: 10, label: "Ann" } as const,
@@ -105,7 +105,7 @@ test("Clients: a quota holds to the last byte, however entries are cut into batc
   assert.deepEqual(whole.meta.digest, single.meta.digest);
 });
 
-test("Clients: who is over a lowered quota may bring back lost bytes, and replace a file by a smaller one", () => {
+test("Clients: a client above a lowered quota may redeposit lost bytes and replace a file with a smaller one", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("12345", 1, [n1], { replicas: count(1) }));
   catalog.apply({ type: "edit-client", clientId: ann, quotaBytes: 1 });
@@ -115,7 +115,7 @@ test("Clients: who is over a lowered quota may bring back lost bytes, and replac
   assert.equal(refusal(catalog.apply(deposit("1234", 4, [n1]))), "not-enough-space");
 });
 
-test("Clients: an upload that its deposit completes counts in no quota beside the file, and only once", () => {
+test("Clients: a deposit that completes an upload is not charged for the parts too, and needs the upload to exist", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("", 1, [n1], { name: "upload" }));
   catalog.deposited(deposit("12345", 2, [n1], { name: "part" }));
@@ -128,7 +128,7 @@ test("Clients: an upload that its deposit completes counts in no quota beside th
   assert.equal(refusal(catalog.apply(deposit("1", 6, [n1], { completes }))), "file-not-found");
 });
 
-test("Clients: an id that is taken is not given to a second one", () => {
+test("Clients: an id that is in use cannot be registered again", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1]));
   const before = catalog.client();
@@ -136,14 +136,14 @@ test("Clients: an id that is taken is not given to a second one", () => {
   assert.deepEqual(catalog.client(), before);
 });
 
-test("Clients: names of two clients do not meet", () => {
+test("Clients: each client has its own namespace", () => {
   const catalog = new TestCatalog(undefined, [ann, bob]);
   catalog.deposited(deposit("x", 1, [n1]));
   assert.equal(catalog.deposited(deposit("x", 2, [n1], { clientId: bob })).how, "created");
   assert.equal(refusal(catalog.apply(remove({ clientId: bob, name: "b" }))), "file-not-found");
 });
 
-test("Clients: one is removed when its last file is, also in the same batch, and its id is never taken again", () => {
+test("Clients: a client can be removed once it has no files, even within one batch, and its id is never reused", () => {
   const removal = { type: "remove-client", clientId: ann, at: 9 } as const;
   const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
   const steps = [

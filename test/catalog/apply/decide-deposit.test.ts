@@ -21,7 +21,7 @@ import {
 } from "../support/fixture.ts";
 import { checkCatalog } from "../support/invariant-checker.ts";
 
-test("Deposit: a new file is created with its copies present, in the door's order", () => {
+test("Deposit: a new file is created with its copies present, in the coordinator's order", () => {
   const catalog = new TestCatalog();
   const { how, record } = catalog.deposited(deposit("x", 1, [n2, n1], { contentType: "text/plain" }));
   assert.equal(how, "created");
@@ -36,13 +36,13 @@ test("Deposit: without a content type a new file is application/octet-stream", (
   assert.equal(new TestCatalog().deposited(deposit("x", 1, [n1])).record.contentType, "application/octet-stream");
 });
 
-test("Deposit: without a count a new file gets the default, or as many replicas as there are nodes", () => {
+test("Deposit: without a replica count a new file gets the default, capped at the number of nodes", () => {
   const standard = { defaultReplicas: count(2) };
   assert.equal(new TestCatalog().deposited(deposit("x", 1, [n1, n2], standard)).record.replicas, 2);
   assert.equal(new TestCatalog(founding([n1])).deposited(deposit("x", 1, [n1], standard)).record.replicas, 1);
 });
 
-test("Deposit: a count raised while the bytes were on their way refuses too few copies, and writes nothing", () => {
+test("Deposit: it is refused for too few copies if the replica count was raised during the upload", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("old", 1, [n1], { replicas: count(1) }));
   catalog.apply(edit({ replicas: count(3) }));
@@ -51,7 +51,7 @@ test("Deposit: a count raised while the bytes were on their way refuses too few 
   assert.equal(catalog.deposited(deposit("new", 3, [n1, n2])).record.replicas, 3);
 });
 
-test("Deposit: replicas that no copy covers are missing on the next nodes of the ranking", () => {
+test("Deposit: replicas that no copy covers are assigned to the next nodes in the ranking", () => {
   const catalog = new TestCatalog(founding(nodes(5)));
   const ranking = ["n9", "n1", "n4", "n5"] as NodeId[];
   const { record } = catalog.deposited(deposit("x", 1, [n1], { replicas: count(3), ranking }));
@@ -59,19 +59,19 @@ test("Deposit: replicas that no copy covers are missing on the next nodes of the
   assert.equal(catalog.holder("n4" as NodeId, 1), "missing");
 });
 
-test("Deposit: a ranking too short is filled up with members, so that every wanted replica has a node", () => {
+test("Deposit: a ranking that is too short is filled with other members, so that every replica has a node", () => {
   const { record } = new TestCatalog().deposited(deposit("x", 1, [n2], { replicas: count(3) }));
   assert.equal(holdersText(record), "n2 n1? n3?");
 });
 
-test("Deposit: copies beyond the count are doomed", () => {
+test("Deposit: copies beyond the replica count are scheduled for deletion", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2, n3], { replicas: count(2) }));
   assert.equal(holdersText(record), "n1 n2");
   assert.equal(catalog.holder(n3, 1), "doomed");
 });
 
-test("Deposit: other bytes replace the file, keep what was not said, and doom the old replicas", () => {
+test("Deposit: different bytes replace the file, keep omitted metadata, and schedule the old replicas for deletion", () => {
   const catalog = new TestCatalog();
   const created = catalog.deposited(deposit("x", 1, [n1, n2, n3], { replicas: count(3), contentType: "text/plain" }));
   const { how, record } = catalog.deposited(deposit("y", 2, [n1, n2, n3]));
@@ -85,7 +85,7 @@ test("Deposit: other bytes replace the file, keep what was not said, and doom th
     assert.deepEqual([catalog.holder(node, 1), catalog.holder(node, 2)], ["doomed", "present"]);
 });
 
-test("Deposit: identical bytes and count change nothing, and the copies that were just made are kept", () => {
+test("Deposit: identical bytes and replica count leave the file unchanged, and the fresh copies are kept", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2], { replicas: count(2) }));
   const again = catalog.deposited(deposit("x", 2, [n2, n3], { replicas: count(2) }));
@@ -95,7 +95,7 @@ test("Deposit: identical bytes and count change nothing, and the copies that wer
   assert.deepEqual([catalog.holder(n1, 1), catalog.holder(n2, 1)], ["doomed", "doomed"]);
 });
 
-test("Deposit: identical bytes with another count change the count and store nothing", () => {
+test("Deposit: identical bytes with a different replica count change the count and store nothing", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2]));
   const { how, record } = catalog.deposited(deposit("x", undefined, [], { replicas: count(3), ranking: [n3] }));
@@ -104,7 +104,7 @@ test("Deposit: identical bytes with another count change the count and store not
   assert.equal(record.version, catalog.meta.applied.index);
 });
 
-test("Deposit: identical bytes with another content type alone replace the file without storing bytes", () => {
+test("Deposit: identical bytes with a different content type replace the file without storing bytes", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2]));
   const retyped = catalog.deposited(deposit("x", undefined, [], { contentType: "text/plain" }));
@@ -113,7 +113,7 @@ test("Deposit: identical bytes with another content type alone replace the file 
   assert.ok(retyped.record.version > record.version);
 });
 
-test("Deposit: a digest alone answers bytes-needed unless identical bytes stand there", () => {
+test("Deposit: a digest without bytes returns bytes-needed unless the file already has those bytes", () => {
   const catalog = new TestCatalog();
   assert.deepEqual(catalog.apply(deposit("x", undefined, [])), { type: "bytes-needed" });
   catalog.deposited(deposit("x", 1, [n1, n2]));
@@ -121,7 +121,7 @@ test("Deposit: a digest alone answers bytes-needed unless identical bytes stand 
   assert.deepEqual(catalog.apply(deposit("y", undefined, [])), { type: "bytes-needed" });
 });
 
-test("Deposit: when every replica was lost, identical bytes are asked for and take the place of the lost ones", () => {
+test("Deposit: if every replica is lost, identical bytes are requested and replace the lost blob", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(1) }));
   catalog.apply(report(n1, 1, "lost"));
@@ -132,7 +132,7 @@ test("Deposit: when every replica was lost, identical bytes are asked for and ta
   assert.equal(catalog.holder(n1, 1), "doomed");
 });
 
-test("Deposit: identical bytes that renew what stands there take its place, and change nothing else", () => {
+test("Deposit: identical bytes that renew the existing blob replace it and change nothing else", () => {
   const catalog = new TestCatalog();
   const { record: before } = catalog.deposited(deposit("x", 1, [n1], { replicas: count(1) }));
   const again = catalog.deposited(deposit("x", 2, [n2], { renews: before.blob.blobId }));
@@ -147,7 +147,7 @@ test("Deposit: identical bytes that renew what stands there take its place, and 
   checkCatalog(catalog);
 });
 
-test("Deposit: who renews what another deposit has renewed meanwhile renews that", () => {
+test("Deposit: a renewal of a blob that was concurrently renewed replaces the newer blob", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(1) }));
   catalog.deposited(deposit("x", 2, [n2], { renews: id(1) }));
@@ -155,7 +155,7 @@ test("Deposit: who renews what another deposit has renewed meanwhile renews that
   assert.equal(catalog.holder(n2, 2), "doomed");
 });
 
-test("Deposit: copies on nodes that are no members do not count, and none at all is refused", () => {
+test("Deposit: copies on non-members are ignored, and a deposit without a usable copy is refused", () => {
   const catalog = new TestCatalog();
   const nonMember = "n9" as NodeId;
   const { record } = catalog.deposited(deposit("x", 1, [nonMember, n1], { replicas: count(1) }));
@@ -164,7 +164,7 @@ test("Deposit: copies on nodes that are no members do not count, and none at all
   assert.equal(refusal(catalog.apply(deposit("y", 3, []))), "behind-fence");
 });
 
-test("Deposit: a copy at or behind the fence is refused, one after it is taken", () => {
+test("Deposit: a copy at or behind the collection fence is refused, and a later one is accepted", () => {
   const catalog = new TestCatalog();
   catalog.apply(fence(n1, 10));
   assert.equal(refusal(catalog.apply(deposit("x", 10, [n1, n2]))), "behind-fence");
@@ -172,14 +172,14 @@ test("Deposit: a copy at or behind the fence is refused, one after it is taken",
   assert.equal(catalog.deposited(deposit("x", 11, [n1, n2])).how, "created");
 });
 
-test("Deposit: identical bytes are answered whatever the fence says, their new copies are not needed", () => {
+test("Deposit: identical bytes succeed regardless of the fence, because their new copies are not needed", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2]));
   catalog.apply(fence(n1, 10));
   assert.equal(catalog.deposited(deposit("x", 5, [n1, n2])).how, "unchanged");
 });
 
-test("Deposit: a copy on a node that began to be drained meanwhile counts until others are made", () => {
+test("Deposit: a copy on a node that started draining during the upload is kept until it is replaced", () => {
   const catalog = new TestCatalog(founding(nodes(4)));
   catalog.apply({ type: "drain-member", node: n2, life: founderEpoch, cancel: false });
   const { record } = catalog.deposited(deposit("x", 1, [n2, n1], { replicas: count(2), ranking: [n3] }));
@@ -188,7 +188,7 @@ test("Deposit: a copy on a node that began to be drained meanwhile counts until 
   assert.equal(holdersText(catalog.file()), "n1 n3");
 });
 
-test("Deposit: attributes stay with their bytes, go with them, and give way to those of another deposit", () => {
+test("Deposit: attributes survive identical bytes, are dropped with different bytes, and can be overwritten", () => {
   const catalog = new TestCatalog();
   const attributes = { s3Tag: "a1", metadata: { colour: "red" } };
   catalog.deposited(deposit("x", 1, [n1, n2], { attributes }));
@@ -201,14 +201,14 @@ test("Deposit: attributes stay with their bytes, go with them, and give way to t
   const byS3 = { attributes: { s3Tag: "a1" }, isNewVersion: true } as const;
   assert.equal(catalog.deposited(deposit("x", undefined, [], byS3)).how, "replaced");
   assert.deepEqual(catalog.file()?.attributes, { s3Tag: "a1" });
-  // Only S3 says all of a file at once.
+  // Only an S3 upload replaces all attributes at once.
   catalog.deposited(deposit("x", undefined, [], { attributes: { expires: "never" } }));
   assert.deepEqual(catalog.file()?.attributes, { s3Tag: "a1", expires: "never" });
   catalog.deposited(deposit("y", 3, [n1, n2]));
   assert.equal(catalog.file()?.attributes, undefined);
 });
 
-test("Deposit: bytes that bring back a lost file bring back what was said of it", () => {
+test("Deposit: redepositing the bytes of a lost file keeps its attributes", () => {
   const catalog = new TestCatalog();
   const attributes = { s3Tag: "a1", metadata: { colour: "red" } };
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(1), attributes }));
@@ -218,7 +218,7 @@ test("Deposit: bytes that bring back a lost file bring back what was said of it"
   assert.equal(catalog.deposited(deposit("y", 3, [n1])).record.attributes, undefined);
 });
 
-test("Deposit: identical bytes bring a new version and time where that is wanted, and move no bytes", () => {
+test("Deposit: identical bytes get a new version and time on request, without transferring bytes", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2], { attributes: { cacheControl: "no-cache" } }));
   const again = deposit("x", undefined, [], { attributes: {}, isNewVersion: true, at: 9000 });

@@ -25,7 +25,7 @@ import {
 } from "../support/fixture.ts";
 import { checkCatalog } from "../support/invariant-checker.ts";
 
-test("Counts: more replicas than storing nodes are refused with the range, for deposits and edits", () => {
+test("Replica counts: deposits and edits with more replicas than storing nodes are refused with the valid range", () => {
   const catalog = new TestCatalog(founding(nodes(3), [n3]));
   for (const outcome of [
     catalog.apply(deposit("x", 1, [n1], { replicas: count(4) })),
@@ -37,7 +37,7 @@ test("Counts: more replicas than storing nodes are refused with the range, for d
   assert.equal(catalog.apply(edit({ replicas: count(3) })).type, "edited");
 });
 
-test("Edit: count and content type change, the bytes stay", () => {
+test("Edit: the replica count and content type change, and the bytes stay the same", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2]));
   const outcome = catalog.apply(edit({ replicas: count(1), contentType: "text/plain" }));
@@ -47,7 +47,7 @@ test("Edit: count and content type change, the bytes stay", () => {
   assert.deepEqual([file?.version, file?.updatedAt], [catalog.meta.applied.index, 5000]);
 });
 
-test("Edit: what changes nothing keeps the version", () => {
+test("Edit: an edit that changes nothing keeps the version", () => {
   const catalog = new TestCatalog();
   const asked = { contentType: "text/plain", replicas: count(2) };
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2], asked));
@@ -56,7 +56,7 @@ test("Edit: what changes nothing keeps the version", () => {
   assert.deepEqual(catalog.file(), record);
 });
 
-test("Edit: what a reader gets has its own time, which another count does not change", () => {
+test("Edit: the modification time changes only with what readers receive, not with the replica count or tags", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2]));
   const modified = (change: Parameters<typeof edit>[0]) => {
@@ -73,20 +73,20 @@ test("Edit: what a reader gets has its own time, which another count does not ch
   assert.deepEqual([modifiedAtOf(anew.record), anew.record.modifiedAt], [12_000, undefined]);
 });
 
-test("Edit: attributes that are named take the place of the former ones, empty ones remove them, others stay", () => {
+test("Edit: given attributes replace the existing values, empty ones are removed, and omitted ones are kept", () => {
   const catalog = new TestCatalog();
   const attributes = { cacheControl: "no-cache", expires: "0", metadata: { a: "1" } };
   catalog.deposited(deposit("x", 1, [n1, n2], { attributes }));
   const { version } = catalog.file() ?? {};
   catalog.apply(edit({ attributes: { expires: "0" } }));
-  assert.equal(catalog.file()?.version, version, "said again, it changes nothing");
+  assert.equal(catalog.file()?.version, version, "setting the same value again changes nothing");
   catalog.apply(edit({ attributes: { cacheControl: "", metadata: { b: "2" }, tags: {} } }));
   assert.deepEqual(catalog.file()?.attributes, { expires: "0", metadata: { b: "2" } });
   catalog.apply(edit({ attributes: { expires: "", metadata: {} } }));
   assert.equal(catalog.file()?.attributes, undefined);
 });
 
-test("Edit: If-Match is the record's tag, which a change of count makes another one", () => {
+test("Edit: If-Match accepts the record's tag, which changes with the replica count", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2]));
   const preconditions = ifMatch(recordTag(record.version));
@@ -94,7 +94,7 @@ test("Edit: If-Match is the record's tag, which a change of count makes another 
   assert.equal(refusal(catalog.apply(edit({ replicas: count(2), preconditions }))), "precondition-failed");
 });
 
-test("Edit: If-Match may be the file's tag, too, which only other bytes make another one", () => {
+test("Edit: If-Match also accepts the file's tag, which changes only with the bytes", () => {
   const [catalog, former] = [new TestCatalog(), new TestCatalog({ ...founding(nodes(3)), level: 2 })];
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2]));
   const preconditions = ifMatch(fileTag(record.blob.sha256));
@@ -103,10 +103,10 @@ test("Edit: If-Match may be the file's tag, too, which only other bytes make ano
   catalog.deposited(deposit("y", 2, [n1, n2]));
   assert.equal(refusal(catalog.apply(edit({ preconditions }))), "precondition-failed");
   former.deposited(deposit("x", 1, [n1, n2]));
-  assert.equal(refusal(former.apply(edit({ preconditions }))), "precondition-failed", "a group of an earlier release");
+  assert.equal(refusal(former.apply(edit({ preconditions }))), "precondition-failed", "a cluster at level 2");
 });
 
-test("Edit: repair between reading and editing does not fail the precondition", () => {
+test("Edit: a repair between the read and the edit does not fail the precondition", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   catalog.apply(reportMade(n2, 1, 9));
@@ -114,14 +114,14 @@ test("Edit: repair between reading and editing does not fail the precondition", 
   assert.equal(catalog.apply(edit({ replicas: count(1), preconditions })).type, "edited");
 });
 
-test("Edit: a raised count adds missing replicas by the ranking, leaving out those that hold one", () => {
+test("Edit: a raised replica count assigns new replicas by the ranking, skipping existing holders", () => {
   const catalog = new TestCatalog(founding(nodes(5)));
   catalog.deposited(deposit("x", 1, [n1, n2]));
   catalog.apply(edit({ replicas: count(4), ranking: ["n2", "n5", "n3"] as NodeId[] }));
   assert.equal(holdersText(catalog.file()), "n1 n2 n5? n3?");
 });
 
-test("Edit: a lowered count drops the missing replicas first, then the last present ones", () => {
+test("Edit: a lowered replica count drops the missing replicas first, then the last present ones", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n2], { replicas: count(3), ranking: [n1, n3] }));
   catalog.apply(reportMade(n3, 1, 9));
@@ -133,24 +133,24 @@ test("Edit: a lowered count drops the missing replicas first, then the last pres
   assert.equal(catalog.holder(n3, 1), "doomed");
 });
 
-test("Edit: lowering to what is present keeps a missing replica that is still wanted", () => {
+test("Edit: a lowered replica count keeps a missing replica that is still needed", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(3), ranking: [n2, n3] }));
   catalog.apply(edit({ replicas: count(2) }));
   assert.equal(holdersText(catalog.file()), "n1 n2?");
 });
 
-test("Edit: a node whose replica was doomed may be asked for it again", () => {
+test("Edit: a node with a pending deletion can be assigned the same replica again", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2, n3], { replicas: count(3) }));
   catalog.apply(edit({ replicas: count(2) }));
   catalog.apply(edit({ replicas: count(3) }));
   assert.equal(catalog.holder(n3, 1), "missing");
   catalog.apply(report(n3, 1, "dropped"));
-  assert.equal(catalog.holder(n3, 1), "missing", "the report is about the former row");
+  assert.equal(catalog.holder(n3, 1), "missing", "the report is about the previous row");
 });
 
-test("Remove: the record goes, all replicas are doomed, and a second time there is nothing", () => {
+test("Remove: the record is deleted, all replicas are scheduled for deletion, and a second removal finds no file", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   assert.deepEqual(catalog.apply(remove()), { type: "done" });
@@ -159,14 +159,14 @@ test("Remove: the record goes, all replicas are doomed, and a second time there 
   assert.equal(refusal(catalog.apply(remove())), "file-not-found");
 });
 
-test("Remove: If-Match spares a file that changed", () => {
+test("Remove: If-Match protects a file that has changed", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1]));
   assert.equal(refusal(catalog.apply(remove({ preconditions: ifMatch(fileTag(sha("y"))) }))), "precondition-failed");
   assert.deepEqual(catalog.apply(remove({ preconditions: ifMatch(fileTag(sha("x"))) })), { type: "done" });
 });
 
-test("Edit: under a new name a file keeps its bytes and replicas, and is new to its readers; what stood there goes", () => {
+test("Edit: a moved file keeps its bytes and replicas, gets a new version and time, and replaces the target", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2], { replicas: count(3) }));
   catalog.deposited(deposit("y", 2, [n1], { name: "other", at: 9000 }));

@@ -42,7 +42,7 @@ const add = (node: NodeId, changes: Partial<MemberInfo> = {}): Command => ({
 });
 const forget = (node: NodeId, life = founderEpoch): Command => ({ type: "forget-member", node, life });
 
-/** Consensus has followed: every member that stays has its seat, leaving voters are learners. */
+/** Brings the Raft configuration in line with the members. Leaving voters become learners. */
 function follow(catalog: TestCatalog): void {
   const members = readMembers(catalog);
   const voters = members.filter(({ role, state }) => role === "voter" && state === "member").map((each) => each.id);
@@ -50,7 +50,7 @@ function follow(catalog: TestCatalog): void {
   catalog.configure({ voters, learners });
 }
 
-/** A catalog in which `node` was added, whether or not consensus has followed. */
+/** A catalog to which `node` was added. The Raft configuration does not include it yet. */
 function grown(node: NodeId, changes: Partial<MemberInfo> = {}): TestCatalog {
   const catalog = new TestCatalog();
   assert.deepEqual(catalog.apply(add(node, changes)), { type: "done" });
@@ -61,7 +61,7 @@ function detail(outcome: Outcome): string {
   return outcome.type === "refused" ? outcome.detail : outcome.type;
 }
 
-test("Members: an added node is a member in a life of its own, named by the entry that added it", () => {
+test("Members: an added node's membership epoch is the index of the entry that added it", () => {
   const catalog = new TestCatalog(founding([n1, n3]));
   const index = catalog.next;
   catalog.apply(add(n2));
@@ -74,7 +74,7 @@ test("Members: an added node is a member in a life of its own, named by the entr
   checkCatalog(catalog);
 });
 
-test("Members: a member is not added twice, and another life of it only after its removal", () => {
+test("Members: a member cannot be added twice, and a new incarnation requires removing the old one first", () => {
   const catalog = grown(n4);
   const again = catalog.apply(add(n4));
   assert.equal(refusal(again), "already-a-member");
@@ -84,7 +84,7 @@ test("Members: a member is not added twice, and another life of it only after it
   assert.match(detail(emptied), /remove it first/);
 });
 
-test("Members: while a node is added no other change begins, until consensus has given it its seat", () => {
+test("Members: while a node is being added, other changes are refused until the Raft configuration has caught up", () => {
   const catalog = grown(n4);
   assert.equal(refusal(catalog.apply(add(n5))), "node-busy");
   assert.equal(refusal(catalog.apply(removeMember(n1))), "node-busy");
@@ -96,14 +96,14 @@ test("Members: while a node is added no other change begins, until consensus has
   assert.deepEqual(catalog.apply(removeMember(n1)), { type: "done" });
 });
 
-test("Members: a storage node has its seat as a learner", () => {
+test("Members: adding a storage node is complete once it is a learner", () => {
   const catalog = grown(n4, { role: "storage" });
   assert.equal(refusal(catalog.apply(add(n5))), "node-busy");
   catalog.configure({ voters: [n1, n2, n3], learners: [n4] });
   assert.deepEqual(catalog.apply(add(n5)), { type: "done" });
 });
 
-test("Members: the node that is being added can be removed at once, in whatever seat", () => {
+test("Members: a node that is being added can be removed immediately, in any Raft configuration", () => {
   for (const seat of [
     { voters: [n1, n2, n3] },
     { voters: [n1, n2, n3], learners: [n4] },
@@ -116,7 +116,7 @@ test("Members: the node that is being added can be removed at once, in whatever 
   }
 });
 
-test("Members: a node is added while a removal waits for room, and given up there if it never comes, from level 3 on", () => {
+test("Members: from level 3 on, a node can be added during a removal, and removed again if it never joins", () => {
   for (const level of [2, 3]) {
     const catalog = new TestCatalog({ ...founding([n1, n2, n3]), level });
     catalog.apply(removeMember(n3));
@@ -133,19 +133,19 @@ test("Members: a node is added while a removal waits for room, and given up ther
   }
 });
 
-test("Members: a removal runs until the node is gone from members and consensus", () => {
+test("Members: a removal lasts until the node has left both the members and the Raft configuration", () => {
   const catalog = new TestCatalog();
   catalog.apply(removeMember(n3));
   follow(catalog);
   assert.equal(refusal(catalog.apply(removeMember(n1))), "node-busy");
   catalog.apply(forget(n3));
   assert.deepEqual(nodesInTransition(readMembers(catalog), catalog.meta.configuration), [n3]);
-  assert.equal(refusal(catalog.apply(add(n3))), "node-busy", "the old life may still hear of the log");
+  assert.equal(refusal(catalog.apply(add(n3))), "node-busy", "the old incarnation may still receive the log");
   follow(catalog);
   assert.deepEqual(catalog.apply(add(n3)), { type: "done" });
 });
 
-test("Members: an unknown node is not removed, nor is the last voter", () => {
+test("Members: neither an unknown node nor the last voter can be removed", () => {
   const catalog = new TestCatalog(founding([n1, n2], [n2]));
   assert.equal(refusal(catalog.apply(removeMember(n9))), "node-not-found");
   assert.equal(refusal(catalog.apply(removeMember(n1))), "last-voter");
@@ -153,7 +153,7 @@ test("Members: an unknown node is not removed, nor is the last voter", () => {
 });
 const n9 = "n9" as NodeId;
 
-test("Members: a removal may be repeated, and made to give up what only that node holds", () => {
+test("Members: a removal can be repeated, and escalated to accept the loss of the node's replicas", () => {
   const catalog = new TestCatalog();
   for (const [acceptLoss, state] of [
     [false, "leaving"],
@@ -166,7 +166,7 @@ test("Members: a removal may be repeated, and made to give up what only that nod
   }
 });
 
-test("Members: who still votes is not forgotten, nor is who stays", () => {
+test("Members: a node cannot be forgotten while it still votes or is not being removed", () => {
   const catalog = new TestCatalog();
   assert.equal(refusal(catalog.apply(forget(n3))), "node-busy");
   catalog.apply(removeMember(n3));
@@ -178,7 +178,7 @@ test("Members: who still votes is not forgotten, nor is who stays", () => {
   assert.equal(readMember(catalog, n3), undefined);
 });
 
-test("Leaving: counts go up to the nodes that stay, and new replicas only to them", () => {
+test("Leaving: only the remaining nodes count for the maximum replica count and receive new replicas", () => {
   const catalog = new TestCatalog();
   catalog.apply(removeMember(n3));
   assert.equal(refusal(catalog.apply(deposit("x", 1, [n1], { replicas: count(3) }))), "replicas-out-of-range");
@@ -187,7 +187,7 @@ test("Leaving: counts go up to the nodes that stay, and new replicas only to the
   assert.equal(holdersText(record), "n1 n2?");
 });
 
-test("Leaving: a copy on a leaving node does not count, and leaves no row there", () => {
+test("Leaving: a copy on a leaving node is ignored and gets no row", () => {
   const catalog = new TestCatalog();
   catalog.apply(removeMember(n3));
   assert.equal(refusal(catalog.apply(deposit("x", 1, [n1, n3], { replicas: count(2) }))), "too-few-copies");
@@ -198,7 +198,7 @@ test("Leaving: a copy on a leaving node does not count, and leaves no row there"
   checkCatalog(catalog);
 });
 
-test("Leaving: a file whose count is more than there are nodes is deposited again on those there are", () => {
+test("Leaving: a file with more replicas than remaining nodes can be redeposited on the remaining nodes", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2, n3], { replicas: count(3) }));
   catalog.apply(removeMember(n3));
@@ -208,7 +208,7 @@ test("Leaving: a file whose count is more than there are nodes is deposited agai
   assert.equal(catalog.meta.totals.unplaced, 1);
 });
 
-test("Leaving: a replica moves to another node, and is dropped only when that has it", () => {
+test("Leaving: a replica is dropped only after another node has made its replacement", () => {
   const catalog = new TestCatalog(founding(nodes(4)));
   catalog.deposited(deposit("x", 1, [n1, n3], { replicas: count(2) }));
   const version = catalog.file()?.version;
@@ -216,7 +216,7 @@ test("Leaving: a replica moves to another node, and is dropped only when that ha
   catalog.apply(reassign(1, [n3, n4]));
   assert.equal(holdersText(catalog.file()), "n1 n3 n4?");
   catalog.apply(reassign(1, [n4, n2]));
-  assert.equal(holdersText(catalog.file()), "n1 n3 n4?", "who was asked already goes on");
+  assert.equal(holdersText(catalog.file()), "n1 n3 n4?", "the node that is already assigned keeps the task");
   catalog.apply(reportMade(n4, 1, 7));
   assert.equal(holdersText(catalog.file()), "n1 n4");
   assert.equal(catalog.holder(n3, 1), "doomed");
@@ -224,7 +224,7 @@ test("Leaving: a replica moves to another node, and is dropped only when that ha
   checkCatalog(catalog);
 });
 
-test("Leaving: who was asked for a replica and has not made it gives way to those ranked before it", () => {
+test("Leaving: an assigned replica that is not made yet is reassigned to a higher-ranked node", () => {
   const catalog = new TestCatalog(founding(nodes(4)));
   catalog.deposited(deposit("x", 1, [n1, n3], { replicas: count(2) }));
   catalog.apply(removeMember(n3));
@@ -238,7 +238,7 @@ test("Leaving: who was asked for a replica and has not made it gives way to thos
   checkCatalog(catalog);
 });
 
-test("Leaving: while its replica is the only one left it stays, whatever else changes", () => {
+test("Leaving: the last replica of a file stays on the leaving node, regardless of other changes", () => {
   const catalog = new TestCatalog(founding(nodes(4)));
   catalog.deposited(deposit("x", 1, [n1, n3], { replicas: count(2) }));
   catalog.apply(removeMember(n3));
@@ -255,7 +255,7 @@ test("Leaving: while its replica is the only one left it stays, whatever else ch
   assert.equal(holdersText(catalog.file()), "n1 n2 n4");
 });
 
-test("Leaving: without another node to take it, a replica goes once every node that stays has one", () => {
+test("Leaving: if no other node can take a replica, it is dropped once every remaining node has one", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n3], { replicas: count(3), ranking: [n2] }));
   catalog.apply(removeMember(n3));
@@ -270,7 +270,7 @@ test("Leaving: without another node to take it, a replica goes once every node t
   );
 });
 
-test("Leaving: what it lacks itself is given to another node at once", () => {
+test("Leaving: a replica that is missing on the leaving node is reassigned immediately", () => {
   const catalog = new TestCatalog(founding(nodes(4)));
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n3] }));
   catalog.apply(removeMember(n3));
@@ -278,7 +278,7 @@ test("Leaving: what it lacks itself is given to another node at once", () => {
   assert.equal(holdersText(catalog.file()), "n1 n4?");
 });
 
-test("Leaving: a file that was replaced meanwhile is left alone by a late reassignment", () => {
+test("Leaving: a stale reassignment does not affect a file that has been replaced since", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n3]));
   catalog.apply(removeMember(n3));
@@ -289,22 +289,22 @@ test("Leaving: a file that was replaced meanwhile is left alone by a late reassi
   assert.deepEqual(catalog.file(), before);
 });
 
-test("Leaving: it is not waited for to delete anything, but what is to be deleted on other nodes stays theirs", () => {
+test("Leaving: the pending deletions of a leaving node can be forgotten, while those of other nodes remain", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n3]));
   const forgetRows: Command = { type: "forget-replicas", node: n3, life: founderEpoch, blobIds: [id(1), id(2)] };
   catalog.apply(remove());
   catalog.apply(forgetRows);
-  assert.equal(catalog.holder(n3, 1), "doomed", "it stays, so it will delete it");
+  assert.equal(catalog.holder(n3, 1), "doomed", "the node is not leaving, so it will delete the replica");
   catalog.apply(removeMember(n3));
   catalog.apply({ ...forgetRows, life: catalog.next } as Command);
-  assert.equal(catalog.holder(n3, 1), "doomed", "that is another life");
+  assert.equal(catalog.holder(n3, 1), "doomed", "the command is for another membership epoch");
   catalog.apply(forgetRows);
   assert.equal(catalog.holder(n3, 1), undefined);
   assert.equal(catalog.holder(n1, 1), "doomed");
 });
 
-test("Lost: what a lost node may hold is not waited for; a file that was only there wants it from no node that has it", () => {
+test("Lost: the replicas of a lost node are reassigned immediately, even a file's only replica", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n3], { replicas: count(1) }));
   catalog.deposited(deposit("y", 2, [n1, n3], { replicas: count(2), name: "b" }));
@@ -316,7 +316,7 @@ test("Lost: what a lost node may hold is not waited for; a file that was only th
   assert.equal(catalog.deposited(deposit("x", 3, [n1], { replicas: count(1) })).how, "replaced");
 });
 
-test("Lost: identical bytes take the place of those that only a lost node has, before the file is settled", () => {
+test("Lost: identical bytes replace a blob that only a lost node holds, even before the file is reassigned", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n3], { replicas: count(1) }));
   catalog.apply(removeMember(n3, true));
@@ -327,7 +327,7 @@ test("Lost: identical bytes take the place of those that only a lost node has, b
   assert.equal(catalog.holder(n1, 2), "present");
 });
 
-test("Grown again: replicas that had no node are given to one that was added", () => {
+test("Regrowth: unplaced replicas are assigned to a newly added node", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2, n3], { replicas: count(3) }));
   catalog.apply(removeMember(n3));
@@ -343,7 +343,7 @@ test("Grown again: replicas that had no node are given to one that was added", (
   assert.equal(catalog.meta.totals.unplaced, 0);
 });
 
-/** n3 was forgotten, and added again with an emptied directory. */
+/** A catalog in which n3 was removed, forgotten, and added again with an empty data directory. */
 function reborn(): TestCatalog {
   const catalog = new TestCatalog();
   catalog.apply(removeMember(n3));
@@ -355,7 +355,7 @@ function reborn(): TestCatalog {
   return catalog;
 }
 
-test("A new life: copies, reports, fences and removals of the former one count no more", () => {
+test("New epoch: copies, reports, fences and removals from a node's previous membership are ignored", () => {
   const catalog = reborn();
   assert.equal(refusal(catalog.apply(deposit("x", 1, [n3], { replicas: count(1) }))), "behind-fence");
   catalog.deposited(deposit("x", 2, [n1], { replicas: count(2), ranking: [n3] }));
@@ -369,7 +369,7 @@ test("A new life: copies, reports, fences and removals of the former one count n
   assert.notEqual(readMember(catalog, n3), undefined);
 });
 
-test("A new life: what it says of itself counts", () => {
+test("New epoch: reports and copies from a node's current membership are accepted", () => {
   const catalog = reborn();
   const life = readMember(catalog, n3)?.life;
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n3] }));
@@ -379,7 +379,7 @@ test("A new life: what it says of itself counts", () => {
   assert.equal(catalog.deposited(deposit("y", 2, [n3], { replicas: count(1), copies })).how, "replaced");
 });
 
-test("Forgotten: reports, fences and copies of a node that is gone change nothing", () => {
+test("Forgotten: reports, fences and copies of a removed node change nothing", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2], { replicas: count(2) }));
   catalog.apply(removeMember(n3));

@@ -24,7 +24,7 @@ import {
   TestCatalog,
 } from "../support/fixture.ts";
 
-test("Fence: it only moves on, and only for members", () => {
+test("Fence: a collection fence only advances, and only for members", () => {
   const catalog = new TestCatalog();
   catalog.apply(fence(n1, 10));
   catalog.apply(fence(n1, 4));
@@ -33,7 +33,7 @@ test("Fence: it only moves on, and only for members", () => {
   assert.deepEqual(catalog.apply(fence("n9" as NodeId, 4)), { type: "done" });
 });
 
-test("Reports: made turns a missing replica present, lost turns it back, and neither changes the version", () => {
+test("Reports: `made` marks a missing replica present, `lost` marks it missing, and neither changes the version", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   catalog.apply(reportMade(n2, 1, 9));
@@ -45,10 +45,10 @@ test("Reports: made turns a missing replica present, lost turns it back, and nei
   assert.equal(catalog.file()?.version, record.version);
 });
 
-test("Reports: a surplus replica kept for a missing one goes in the decision that makes that one", () => {
+test("Reports: a surplus replica is dropped by the same decision that marks its replacement present", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2], { replicas: count(2) }));
-  // As a move of a replica from n2 to n3 leaves it: more holders than wanted until n3 has its own.
+  // The state during a move from n2 to n3: the file has one holder too many until n3 has its replica.
   const draft = new Draft(catalog);
   draft.changeFile(record, { ...record, holders: [{ node: n3, ...missingReplica }, ...record.holders] });
   catalog.write(draft.changes());
@@ -59,7 +59,7 @@ test("Reports: a surplus replica kept for a missing one goes in the decision tha
   assert.equal(catalog.holder(n2, 1), "doomed");
 });
 
-test("Reports: made behind the fence stays missing, and its node is told again", () => {
+test("Reports: a replica made behind the fence stays missing, and its node gets the task again", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   catalog.apply(fence(n2, 9));
@@ -71,7 +71,7 @@ test("Reports: made behind the fence stays missing, and its node is told again",
   );
 });
 
-test("Reports: made for a doomed replica leaves it doomed, and its node is told to delete the copy", () => {
+test("Reports: `made` does not cancel a pending deletion, and the node gets the deletion task again", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   catalog.apply(remove());
@@ -83,7 +83,7 @@ test("Reports: made for a doomed replica leaves it doomed, and its node is told 
   );
 });
 
-test("Reports: made for a replica that is pending deletion counts where no node has the file any more, and what is missing gives way", () => {
+test("Reports: `made` revives a replica pending deletion if the file has no other, and the missing one is dropped", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2]));
   catalog.apply(edit({ replicas: count(1) }));
@@ -93,7 +93,7 @@ test("Reports: made for a replica that is pending deletion counts where no node 
   assert.deepEqual([holdersText(catalog.file()), catalog.holder(n1, 1)], ["n2", "doomed"]);
 });
 
-test("Reports: the same where the file has got another name since", () => {
+test("Reports: `made` revives a replica pending deletion even if the file has been renamed since", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2]));
   catalog.apply(edit({ replicas: count(1) }));
@@ -103,7 +103,7 @@ test("Reports: the same where the file has got another name since", () => {
   assert.deepEqual([holdersText(catalog.file("other")), catalog.holder(n1, 1)], ["n2", "doomed"]);
 });
 
-test("Reports: dropped forgets a doomed row only", () => {
+test("Reports: `dropped` removes only a row that is pending deletion", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2, n3], { replicas: count(2) }));
   for (const node of [n1, n3]) catalog.apply(report(node, 1, "dropped"));
@@ -111,14 +111,14 @@ test("Reports: dropped forgets a doomed row only", () => {
   assert.equal(catalog.holder(n1, 1), "present");
 });
 
-test("Reports: reports without a row, or by a node that is no member, change nothing", () => {
+test("Reports: reports without a matching row, or from a non-member, change nothing", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2]));
   const before = catalog.meta;
   for (const node of [n3, "n9" as NodeId]) {
     for (const command of [reportMade(node, 1, 9), report(node, 1, "lost"), report(node, 1, "dropped")]) {
       const { writes } = previewDecision(catalog, command);
-      // But that the member has spoken: its earlier word counts no more.
+      // Only a member's last report position is written, which makes its earlier reports stale.
       const others = writes.filter(({ key }) => keyText(key) !== keyText(lastReportKey(node)));
       assert.deepEqual([others, writes.length], [[], node === n3 ? 1 : 0]);
     }
@@ -126,7 +126,7 @@ test("Reports: reports without a row, or by a node that is no member, change not
   assert.deepEqual(catalog.meta, before);
 });
 
-test("Reports: one command's reports are taken in order", () => {
+test("Reports: the reports of one command are applied in order", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2]));
   catalog.apply({
@@ -142,18 +142,18 @@ test("Reports: one command's reports are taken in order", () => {
   assert.deepEqual(catalog.file()?.holders[0], { node: n1, state: "present", staged: 9, yielding: false });
 });
 
-test("Reports: what comes behind a younger report is late, and tells of a copy that may be gone: it changes nothing", () => {
+test("Reports: a report that arrives after a newer one is stale and ignored, because its copy may be gone", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   const late = reportMade(n2, 1, 9);
-  catalog.apply(report(n2, 7, "dropped")); // any younger word
+  catalog.apply(report(n2, 7, "dropped")); // any newer report
   catalog.apply(late);
   assert.equal(catalog.holder(n2, 1), "missing");
   catalog.apply(reportMade(n2, 1, 9));
   assert.equal(catalog.holder(n2, 1), "present");
 });
 
-test("Reports: each membership of a node counts its reports from the start", () => {
+test("Reports: report positions restart with each membership epoch", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   const first = reportMade(n2, 1, 9);

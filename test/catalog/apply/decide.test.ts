@@ -18,7 +18,7 @@ test("Counters: a client's files, bytes and replica bytes follow every change", 
   assert.deepEqual(counters(), [0, 0, 0]);
 });
 
-test("Decisions: the same command on the same catalog gives the same bytes, and the catalog is left alone", () => {
+test("Decisions: the same command on the same catalog produces the same writes and does not modify the catalog", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2]));
   const rows = new Map(catalog.rows);

@@ -30,14 +30,14 @@ test("Invariants: counters, totals, digest and replica rows always agree with th
     }),
     { numRuns: examples(40, 150) },
   );
-  // A walk that never meets an outcome proves nothing about it.
+  // The walks must cover every outcome, or they prove nothing about it.
   for (const what of ["created", "replaced", "replicas-changed", "unchanged", "edited", "done", "bytes-needed"])
     assert.ok(seen.has(what), what);
   for (const what of ["precondition-failed", "file-not-found", "replicas-out-of-range", "behind-fence"])
     assert.ok(seen.has(what), what);
 });
 
-test("Invariants: add before drop: verified replicas never fall below the smaller of old and new count", () => {
+test("Invariants: present replicas never fall below the smaller of the old and new replica count", () => {
   let lowered = 0;
   fc.assert(
     fc.property(anyWalk({ withLoss: false }), (walk) => {
@@ -59,7 +59,7 @@ test("Invariants: add before drop: verified replicas never fall below the smalle
   assert.ok(lowered > 0, "no walk dropped a present replica");
 });
 
-test("Determinism: however entries are cut into batches, rows, digest and outcomes are the same", () => {
+test("Determinism: rows, digest and outcomes do not depend on how entries are batched", () => {
   fc.assert(
     fc.property(anyWalk({ withLoss: true }), fc.array(fc.integer({ min: 1, max: 9 })), (walk, cuts) => {
       const oneByOne = newCatalog();

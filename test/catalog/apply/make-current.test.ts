@@ -19,7 +19,7 @@ const withQuota = (quotaBytes: number) => {
 const vault = (catalog = new TestCatalog()) =>
   setRules(catalog, "vault/", { s3Versions: "enabled", hasLocks: true, retention: { mode: "compliance", forMs: 1e6 } });
 
-test("Arrival: the default retention holds for a deposit, a move and a restore alike", () => {
+test("Make current: the default retention applies to deposits, moves and restores alike", () => {
   const catalog = setRules(new TestCatalog(), "", { keepFormerMs: 1e9 });
   put(catalog, "vault/restored", "old", 1);
   catalog.apply(remove({ name: "vault/restored" }));
@@ -35,7 +35,7 @@ test("Arrival: the default retention holds for a deposit, a move and a restore a
   checkCatalog(catalog);
 });
 
-test("Arrival: a moved file gets the count of its new folder, unless its count was asked for", () => {
+test("Make current: a moved file gets the replica count of its new folder, unless its count was set explicitly", () => {
   const catalog = setRules(new TestCatalog(), "safe/", { replicas: count(3) });
   put(catalog, "usual", "x", 1);
   put(catalog, "asked", "y", 2, { replicas: count(2) });
@@ -46,7 +46,7 @@ test("Arrival: a moved file gets the count of its new folder, unless its count w
   checkCatalog(catalog);
 });
 
-test("Arrival: a move restarts the age, so a count that `later` had lowered is raised again", () => {
+test("Make current: a move resets the age, so a replica count that `later` had lowered is raised again", () => {
   const catalog = setRules(new TestCatalog(), "cold/", { later: { afterMs: 1, replicas: count(1) } });
   put(catalog, "cold/a", "x", 1, { at: 0 });
   catalog.apply(edit({ name: "cold/a", replicas: count(1), isByRule: true, at: 9000 }));
@@ -56,18 +56,18 @@ test("Arrival: a move restarts the age, so a count that `later` had lowered is r
   checkCatalog(catalog);
 });
 
-test("Arrival: versions of S3 count for the quota, so moving, locking and deleting frees none of it", () => {
+test("Make current: S3 versions count towards the quota, so moving, locking and deleting a file frees none of it", () => {
   const catalog = vault(withQuota(10));
   put(catalog, "a", "123456", 1);
   catalog.apply(move("a", "vault/a"));
   catalog.apply(remove({ name: "vault/a" }));
   assert.equal(refusal(put(catalog, "b", "12345", 2)), "not-enough-space");
   assert.equal(put(catalog, "b", "1234", 3).type, "deposited");
-  assert.equal(catalog.apply(removalOf(catalog, "vault/a", 0)).type, "done", "an undelete takes no more room");
+  assert.equal(catalog.apply(removalOf(catalog, "vault/a", 0)).type, "done", "an undelete needs no additional quota");
   checkCatalog(catalog);
 });
 
-test("Arrival: the undo history gives way to the client's own secret, and to no limited key", () => {
+test("Make current: the undo history may be evicted for the client's own secret, but not for a limited key", () => {
   const catalog = withQuota(10);
   put(catalog, "theirs/a", "123456", 1);
   put(catalog, "theirs/a", "1", 2);
@@ -93,7 +93,7 @@ test("Destruction: only the undo history is evicted", () => {
   assert.deepEqual(outcomes, ["refused", "refused", "refused", "done"]);
 });
 
-test("Destruction: a locked version keeps its metadata and its replicas; its tags may change and its count grow", () => {
+test("Destruction: a locked version keeps its metadata and replicas, but its tags may change and its count may grow", () => {
   const catalog = vault();
   const name = "vault/a";
   put(catalog, name, "cipher", 1, { attributes: { metadata: { key: "wrapped" } }, replicas: count(2) });
@@ -117,7 +117,7 @@ test("Destruction: a locked version keeps its metadata and its replicas; its tag
   checkCatalog(catalog);
 });
 
-test("Arrival: the same bytes by the HTTP API are no new version of S3, unless readers would get something else", () => {
+test("Make current: identical bytes via the HTTP API create an S3 version only if readers would see a difference", () => {
   const catalog = setRules(new TestCatalog(), "b/", { s3Versions: "enabled" });
   put(catalog, "b/a", "x", 1);
   const again = (blob: number | undefined, fields: object) =>
@@ -126,7 +126,7 @@ test("Arrival: the same bytes by the HTTP API are no new version of S3, unless r
   assert.equal(again(undefined, { contentType: "text/plain" }).type, "bytes-needed");
   again(2, { contentType: "text/plain" });
   again(3, { renews: id<BlobId>(2) });
-  assert.equal(historyOf(catalog, "b/a"), "3* 2 1", "fresher copies have another id");
+  assert.equal(historyOf(catalog, "b/a"), "3* 2 1", "renewed copies get a new id");
 });
 
 function publishAcls(catalog: TestCatalog, folder: string): void {
@@ -140,7 +140,7 @@ function isPublic(catalog: TestCatalog, name: string): boolean {
 }
 const open = { attributes: { isPublic: true } };
 
-test("Visibility: a version keeps its own ACL when the one above it is deleted or replaced by it", () => {
+test("Visibility: a version keeps its own ACL when it becomes current again by an undelete or a restore", () => {
   for (const [below, above] of [
     [{}, open],
     [open, {}],
@@ -157,7 +157,7 @@ test("Visibility: a version keeps its own ACL when the one above it is deleted o
   }
 });
 
-test("Visibility: an ACL from before an unpublish is revived by nothing but setting it again", () => {
+test("Visibility: an ACL from before an unpublish takes effect again only if it is set again", () => {
   const catalog = setRules(new TestCatalog(), "b/", { s3Versions: "enabled" });
   for (const folder of ["c/", "b/"]) publishAcls(catalog, folder);
   for (const [at, name] of ["b/stays", "b/moves", "b/again"].entries()) put(catalog, name, "x", at + 1, open);

@@ -15,7 +15,7 @@ import { ann, bob, founding, id, register, TestCatalog } from "../support/fixtur
 import { commandOf, walkMembers } from "../support/random-commands.ts";
 import { changeMembers, isMemberStep, mixedWalk } from "../support/random-members.ts";
 
-/** Keeps what it applies, and how the group stood after each step. */
+/** A catalog that records the entries it applies and can return the current cluster state. */
 class RecordedCatalog extends TestCatalog {
   readonly log: Entry[] = [];
   override applyEntries(entries: readonly Entry[]) {
@@ -28,7 +28,7 @@ class RecordedCatalog extends TestCatalog {
   }
 }
 
-test("Foreseen members: wherever a catalog stands in its log, those that the rest adds are known as if it were applied", () => {
+test("Pending members: from any position in the log, the members that the remaining entries add are predicted exactly", () => {
   let foreseen = 0;
   fc.assert(
     fc.property(mixedWalk({ withLoss: false }), (walk) => {
@@ -57,7 +57,7 @@ test("Foreseen members: wherever a catalog stands in its log, those that the res
   assert.ok(foreseen > 0, "no walk added a member");
 });
 
-test("Foreseen members: a node that may not be removed, since all others are drained, keeps no node from being added", () => {
+test("Pending members: a removal that is refused because all other nodes are draining does not block an addition", () => {
   const catalog = new RecordedCatalog(founding(walkMembers), []);
   const before = catalog.group();
   const [last, ...others] = before.members;
@@ -74,7 +74,7 @@ test("Foreseen members: a node that may not be removed, since all others are dra
   );
 });
 
-test("Foreseen members: a node that is too old for its group comes as far as the raise of the level, whatever follows it in the log", () => {
+test("Pending members: a node too old for its cluster stops at the level raise, regardless of later entries", () => {
   const catalog = new RecordedCatalog(founding(walkMembers), []);
   const raise = catalog.entry({ type: "raise-level", level: currentLevel + 1 });
   const unknownType = 0x7f;
@@ -87,7 +87,7 @@ test("Foreseen members: a node that is too old for its group comes as far as the
   );
 });
 
-test("Foreseen members: a repeated command counts once, also where its first copy is applied already", () => {
+test("Pending members: a duplicate command is skipped, even if the original has already been applied", () => {
   const catalog = new RecordedCatalog(founding(walkMembers), []);
   const facts = { ...(readMembers(catalog)[0] as ReturnType<typeof readMembers>[number]), id: "n9" as NodeId };
   const add = catalog.entry({ type: "add-member", member: facts });
@@ -98,5 +98,5 @@ test("Foreseen members: a repeated command counts once, also where its first cop
   const forgotten = { ...catalog.group(), members: before.members };
   const isKnown = (id: CommandId) => isRecentCommand(catalog, id);
   assert.deepEqual(pendingMembers(forgotten, [again(add)], isKnown), []);
-  assert.equal(pendingMembers(forgotten, [again(add)], () => false).length, 1, "but for its id it would count");
+  assert.equal(pendingMembers(forgotten, [again(add)], () => false).length, 1, "only its id makes it a duplicate");
 });

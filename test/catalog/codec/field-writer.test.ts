@@ -5,7 +5,7 @@ import { Packr } from "msgpackr";
 import type { Sha256 } from "../../../node/base/ids.ts";
 import { encodeFields, encodeFieldsBefore, sha256Field, uuidField } from "../../../node/catalog/codec/fields.ts";
 
-/** As the releases encode rows and commands. */
+/** The encoder that released versions use for rows and commands. */
 const packr = new Packr({ useRecords: false, encodeUndefinedAsNil: true });
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 
@@ -23,7 +23,7 @@ const { list: anyFields } = fc.letrec<{ field: unknown; list: unknown[] }>((tie)
   list: fc.array(tie("field"), { maxLength: 20, size: "max" }),
 }));
 
-test("Fields: any list has the bytes that msgpackr gives it, and keeps them while others are encoded", () => {
+test("Fields: any list encodes to the same bytes as with msgpackr, and later encodings do not overwrite them", () => {
   fc.assert(
     fc.property(fc.array(anyFields), (lists) => {
       assert.deepEqual(
@@ -34,7 +34,7 @@ test("Fields: any list has the bytes that msgpackr gives it, and keeps them whil
   );
 });
 
-test("Fields: so do numbers and lengths on both sides of each change of form", () => {
+test("Fields: numbers and lengths match msgpackr on both sides of every format boundary", () => {
   for (const bits of [0, 4, 5, 6, 7, 8, 13, 15, 16, 31, 32, 52])
     for (const size of [2 ** bits - 1, 2 ** bits, 2 ** bits + 1]) {
       const long =
@@ -53,7 +53,7 @@ test("Fields: ids and digests are written as their raw bytes", () => {
   );
 });
 
-test("Fields: a last field may be encoded beforehand", () => {
+test("Fields: the last field may be pre-encoded", () => {
   fc.assert(
     fc.property(anyFields, anyFields, (fields, last) => {
       assert.equal(hex(encodeFieldsBefore(fields, encodeFields(last))), hex(encodeFields([...fields, last])));

@@ -23,7 +23,7 @@ import {
 } from "../../../node/catalog/tables/row-codec.ts";
 import { anyClient, anyFile, anyMembers, anyProposal, anyTask } from "../support/arbitraries.ts";
 
-test("Codec: every proposal is read back as it was, and a retry has the same bytes", () => {
+test("Codec: every proposal round-trips, and a retry has the same bytes", () => {
   fc.assert(
     fc.property(anyProposal, (proposal) => {
       const bytes = encodeProposal(proposal);
@@ -34,14 +34,14 @@ test("Codec: every proposal is read back as it was, and a retry has the same byt
   );
 });
 
-test("Codec: the random proposals of these tests are of every type", () => {
+test("Codec: the random proposals of these tests cover every command type", () => {
   const types = new Set(fc.sample(anyProposal, { numRuns: 1000, seed: 1 }).map(({ command }) => command.type));
   assert.deepEqual(types, new Set(commandTypes));
 });
 
 const changing = ["add-member", "remove-member", "forget-member", "drain-member", "raise-level"];
 
-test("Codec: what may change members is told from the first bytes of a proposal, exactly for those that are encoded here", () => {
+test("Codec: membership changes are recognized from a proposal's first bytes, exactly if this codec encoded it", () => {
   const seen = new Set<boolean>();
   fc.assert(
     fc.property(anyProposal, (proposal) => {
@@ -53,10 +53,10 @@ test("Codec: what may change members is told from the first bytes of a proposal,
   );
   assert.equal(seen.size, 2);
   for (const bytes of [[], [0x93], [0x93, 0xd8, 16], [0xdc, 0, 3, 0xc4, 16]])
-    assert.equal(mayChangeMembers(new Uint8Array(bytes)), true, "what is written otherwise is looked at");
+    assert.equal(mayChangeMembers(new Uint8Array(bytes)), true, "an unfamiliar encoding is assumed to change members");
 });
 
-test("Codec: every record is read back as it was", () => {
+test("Codec: every record round-trips", () => {
   fc.assert(
     fc.property(anyClient, anyFile, anyTask, anyMembers, (client, file, task, members) => {
       assert.deepEqual(decodeClient(client.clientId, encodeClient(client)), client);
@@ -70,7 +70,7 @@ test("Codec: every record is read back as it was", () => {
   );
 });
 
-/** Cut short, prolonged, or with one byte changed. */
+/** Truncates the bytes, appends one, or changes one. */
 const anyMutation = fc.oneof(
   fc.record({ type: fc.constant("cut" as const), share: fc.double({ min: 0, max: 0.999, noNaN: true }) }),
   fc.record({ type: fc.constant("append" as const), byte: fc.integer({ min: 0, max: 255 }) }),
@@ -89,7 +89,7 @@ function mutate(bytes: Uint8Array, mutation: typeof anyMutation extends fc.Arbit
   return flipped;
 }
 
-test("Codec: bytes cut short or prolonged are refused, a changed one is refused or gives a valid value, never a crash", () => {
+test("Codec: truncated or extended bytes are refused, and a changed byte is refused or decodes to a valid value", () => {
   fc.assert(
     fc.property(anyProposal, anyFile, anyMutation, (proposal, file, mutation) => {
       const readings = [
@@ -114,7 +114,7 @@ test("Codec: bytes cut short or prolonged are refused, a changed one is refused 
   );
 });
 
-test("Codec: random bytes are refused with a code", () => {
+test("Codec: random bytes are refused with an error code", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       assert.throws(
@@ -143,7 +143,7 @@ function depositOn(...nodes: readonly string[]): readonly unknown[] {
 const refused: readonly (readonly [what: string, fields: readonly unknown[]])[] = [
   ["no fields", []],
   ["an unknown command", [uuidBytes, 1, 99]],
-  ["a command id that is no UUID", [Buffer.alloc(16), 1, 6, "n1", 1, 1]],
+  ["a command id that is not a UUID", [Buffer.alloc(16), 1, 6, "n1", 1, 1]],
   ["a command id of 15 bytes", [uuidBytes.subarray(1), 1, 6, "n1", 1, 1]],
   ["a negative basis", [uuidBytes, -1, 6, "n1", 1, 1]],
   ["a basis beyond 2^53", [uuidBytes, 2 ** 53, 6, "n1", 1, 1]],
@@ -151,15 +151,15 @@ const refused: readonly (readonly [what: string, fields: readonly unknown[]])[] 
   ["a node id with a capital", [uuidBytes, 1, 6, "N1", 1, 1]],
   ["one field too many", [uuidBytes, 1, 6, "n1", 1, 1, 1]],
   ["one field too few", [uuidBytes, 1, 6, "n1", 1]],
-  ["neither true nor false", [uuidBytes, 1, 8, "n1", 1]],
+  ["a number instead of a boolean", [uuidBytes, 1, 8, "n1", 1]],
   ["a file name with ..", [uuidBytes, 1, 4, uuidBytes, "../x", null, 1]],
   ["a digest of 31 bytes", [uuidBytes, 1, 1, uuidBytes, digest.subarray(1), 1]],
   ["a replica count of 0", [uuidBytes, 1, 3, uuidBytes, "a", 0, null, [], null, 1]],
-  ["a ranking with a node twice", [uuidBytes, 1, 3, uuidBytes, "a", 1, null, ["n1", "n1"], null, 1]],
+  ["a duplicate node in the ranking", [uuidBytes, 1, 3, uuidBytes, "a", 1, null, ["n1", "n1"], null, 1]],
   ["a report of an unknown kind", [uuidBytes, 1, 5, "n1", 1, 4, [[3, uuidBytes, null]]]],
   ["a lost report with a staged number", [uuidBytes, 1, 5, "n1", 1, 4, [[1, uuidBytes, 7]]]],
-  ["a made report without one", [uuidBytes, 1, 5, "n1", 1, 4, [[0, uuidBytes, null]]]],
-  ["a map in the place of a list", [uuidBytes, 1, 5, "n1", 1, { length: 0 }]],
+  ["a made report without a staged number", [uuidBytes, 1, 5, "n1", 1, 4, [[0, uuidBytes, null]]]],
+  ["a map instead of a list", [uuidBytes, 1, 5, "n1", 1, { length: 0 }]],
   ["two copies on one node", depositOn("n1", "n1")],
 ];
 for (const [what, fields] of refused) {
@@ -172,14 +172,14 @@ for (const [what, fields] of refused) {
 }
 
 const attributesRefused: readonly (readonly [what: string, list: unknown])[] = [
-  ["an unknown number", [99, "x"]],
-  ["a number twice", [4, "x", 4, "x"]],
-  ["numbers in another order", [5, "x", 4, "x"]],
-  ["a number without a value", [4]],
-  ["a table that ends after a name", [9, ["name"]]],
-  ["a name twice", [9, ["name", "x", "name", "y"]]],
+  ["an unknown field number", [99, "x"]],
+  ["a duplicate field number", [4, "x", 4, "x"]],
+  ["field numbers out of order", [5, "x", 4, "x"]],
+  ["a field number without a value", [4]],
+  ["a map key without a value", [9, ["name"]]],
+  ["a duplicate map key", [9, ["name", "x", "name", "y"]]],
   ["too many parts", [3, [1, 10_001]]],
-  ["permissions beyond what there are", [12, 0o10000]],
+  ["a file mode that is out of range", [12, 0o10000]],
 ];
 for (const [what, list] of attributesRefused) {
   test(`Codec: an edit whose attributes have ${what} is refused`, () => {
@@ -192,7 +192,7 @@ for (const [what, list] of attributesRefused) {
   });
 }
 
-test("Codec: the refused proposals above differ from good ones in that one thing", () => {
+test("Codec: the refused proposals above are accepted once their single defect is corrected", () => {
   const reports = [
     [0, uuidBytes, 7],
     [1, uuidBytes, null],
@@ -209,7 +209,7 @@ test("Codec: the refused proposals above differ from good ones in that one thing
   for (const fields of good) assert.equal(decodeProposal(encodeFields(fields)).id, id);
 });
 
-test("Codec: the door cannot propose what its peers would refuse", () => {
+test("Codec: a coordinator cannot encode a proposal that its peers would refuse", () => {
   const edit = (contentType: string, at: number): Proposal => ({
     id: id as CommandId,
     basis: logIndex(1),
@@ -234,7 +234,7 @@ test("Codec: the door cannot propose what its peers would refuse", () => {
   assert.throws(() => encodeProposal(edit("x", 1.5)), { name: "InvariantError" });
 });
 
-test("Codec: whatever text a command has in whichever field, it is refused or read back as it was", () => {
+test("Codec: any string in any field of a command is either refused or round-trips", () => {
   const anyText = fc.constantFrom("", "a\ud800", "\udc00".repeat(100), "x".repeat(20_000), "x".repeat(1 << 20));
   const verdicts = new Set<string>();
   fc.assert(
@@ -276,7 +276,7 @@ function textsOf({ command }: Proposal): readonly string[] {
     .toSorted();
 }
 
-test("Codec: a fence is small on the wire", () => {
+test("Codec: a fence command encodes to less than 32 bytes", () => {
   const fence: Proposal = {
     id: id as CommandId,
     basis: logIndex(100),
@@ -285,7 +285,7 @@ test("Codec: a fence is small on the wire", () => {
   assert.ok(encodeProposal(fence).length < 32);
 });
 
-test("Codec: a text keeps a byte order mark at its beginning, also where msgpackr has no native part", () => {
+test("Codec: a string keeps a leading byte order mark, with and without msgpackr's native acceleration", () => {
   const fields = new URL("../../../node/catalog/codec/fields.ts", import.meta.url).href;
   const program = `
     import { isDeepStrictEqual } from "node:util";
@@ -303,7 +303,7 @@ test("Codec: a text keeps a byte order mark at its beginning, also where msgpack
   }
 });
 
-test("Codec: two replicas on one node are not written", () => {
+test("Codec: a file with two replicas on one node cannot be encoded", () => {
   fc.assert(
     fc.property(anyFile, (file) => {
       const [holder] = file.holders;

@@ -29,7 +29,7 @@ const answered = remove({ storesResponse: true });
 const ringEntries = commandRing.slots * commandRing.blockEntries;
 const newId = () => randomUUID() as CommandId;
 
-/** Its answer is too long for the journal. */
+/** A batch whose stored response is too long for the journal. */
 function longBatch(firstBlob: number): Command {
   const commands = [0, 1, 2].map((at) => deposit("x", firstBlob + at, [n1], { name: `${firstBlob + at}`.padEnd(500) }));
   return { type: "batch", commands: commands as FileCommand[], storesResponse: true };
@@ -39,7 +39,7 @@ function decide(catalog: TestCatalog, command: Command, id = newId()): { id: Com
   return { id, index: onlyOne(catalog.applyEntries([catalog.entry(command, id)]).results).index };
 }
 
-/** Moves on as if by no-ops. */
+/** Advances the applied index as if no-ops had been applied. */
 function skip(catalog: TestCatalog, entries: number): void {
   const { applied } = catalog.meta;
   catalog.meta = { ...catalog.meta, applied: { ...applied, index: logIndex(applied.index + entries) } };
@@ -49,7 +49,7 @@ function rowsIn(catalog: TestCatalog, table: number): number {
   return catalog.range({ from: Buffer.of(table), before: Buffer.of(table + 1) }).length;
 }
 
-test("Journal: a command is known, with its answer, for a whole window, wherever it stands in its block", () => {
+test("Journal: a command and its stored response are kept for a whole window, at any position in a block", () => {
   for (const position of [0, 15, 16, 63]) {
     const catalog = new TestCatalog();
     skip(catalog, 64 + position - catalog.next);
@@ -64,7 +64,7 @@ test("Journal: a command is known, with its answer, for a whole window, wherever
   }
 });
 
-test("Journal: a long answer has a row of its own, which goes when its command is forgotten", () => {
+test("Journal: a long response gets its own row, which is deleted when its command is forgotten", () => {
   const catalog = new TestCatalog();
   const { index } = decide(catalog, longBatch(1));
   assert.deepEqual([rowsIn(catalog, 0x58), rowsIn(catalog, 0x5a)], [1, 0]);
@@ -74,7 +74,7 @@ test("Journal: a long answer has a row of its own, which goes when its command i
   assert.equal(rowsIn(catalog, 0x58), 0);
 });
 
-test("Journal: a forgotten command leaves the long answer that has taken the key of its own", () => {
+test("Journal: forgetting a command does not delete a newer long response that has reused its key", () => {
   const catalog = new TestCatalog();
   decide(catalog, longBatch(1));
   skip(catalog, commandWindowEntries - 1);
@@ -84,7 +84,7 @@ test("Journal: a forgotten command leaves the long answer that has taken the key
   assert.equal(readBatchResponse(catalog, index)?.size, 3);
 });
 
-test("Journal: rows and results do not depend on the batches, also where ids return while their blocks are replaced", () => {
+test("Journal: rows and results do not depend on batching, even if ids recur while their blocks are overwritten", () => {
   const ids = Array.from({ length: 60 }, newId);
   const step = fc.record({ id: fc.constantFrom(...ids), command: fc.constantFrom(answered, remove()) });
   const lap = fc.array(step, { minLength: 70, maxLength: 140 });
@@ -113,9 +113,9 @@ test("Journal: rows and results do not depend on the batches, also where ids ret
   );
 });
 
-test("Journal: the index finds what a search of all rows finds, also when it is built anew", () => {
+test("Journal: the index finds the same commands as a full scan, also after a rebuild", () => {
   const catalog = new TestCatalog();
-  // Few beginnings, so that chains are long and searches by 12 bytes have a choice.
+  // Few distinct prefixes make the chains long and give a search by 12 bytes several matches.
   const beginnings = Array.from({ length: 5 }, () => newId().slice(0, -8));
   const ids = Array.from({ length: 200 }, (_, at) => `${beginnings[at % 5]}${newId().slice(-8)}` as CommandId);
   for (const [at, id] of ids.entries()) {
@@ -134,11 +134,11 @@ test("Journal: the index finds what a search of all rows finds, also when it is 
   assert.deepEqual(known, ids.slice(125), "the first two blocks were replaced");
 });
 
-test("Journal: a row that ends in the middle of a record is damage", () => {
+test("Journal: a row that ends in the middle of a record is reported as damaged", () => {
   assert.throws(() => new CommandIndex().onWrite(commandRing.keyOf(0), Buffer.alloc(24)), { code: "catalog-damaged" });
 });
 
-test("Journal: the newest command is found, and found again in the rows of another node, at either level", async () => {
+test("Journal: at levels 3 and 4, the newest command is found, and commands can be looked up in another node's rows", async () => {
   for (const catalog of [atLevel3(), new TestCatalog()]) {
     skip(catalog, ringEntries - 70);
     const all = Array.from({ length: 100 }, () => decide(catalog, remove()));
@@ -153,7 +153,7 @@ test("Journal: the newest command is found, and found again in the rows of anoth
   }
 });
 
-test("Migration: commands and Idempotency-Keys from before level 4 are recognised and answered after it", () => {
+test("Migration: commands and Idempotency-Keys from before level 4 are still recognized and keep their responses", () => {
   const catalog = atLevel3();
   const request = () =>
     new RequestIdempotency({
@@ -173,7 +173,7 @@ test("Migration: commands and Idempotency-Keys from before level 4 are recognise
 
   skip(catalog, commandWindowEntries - 10);
   const { results } = catalog.applyEntries([catalog.entry(raise), { ...entry, index: logIndex(catalog.next + 1) }]);
-  assert.equal(results.length, 1, "the duplicate behind the raise is passed over");
+  assert.equal(results.length, 1, "the duplicate after the level raise is skipped");
   assert.deepEqual(catalog.applyEntries([{ ...entry, index: catalog.next }]).results, []);
   assert.equal(catalog.file(), undefined);
   assert.deepEqual(request().storedResponse(catalog), outcome);
@@ -184,5 +184,5 @@ test("Migration: commands and Idempotency-Keys from before level 4 are recognise
 
   skip(catalog, 80);
   decide(catalog, remove());
-  assert.equal(rowsIn(catalog, 0x58), 0, "the answers of level 3 go with their commands");
+  assert.equal(rowsIn(catalog, 0x58), 0, "level 3's stored responses are deleted with their commands");
 });

@@ -14,7 +14,7 @@ import { ann, atLevel3, count, deposit, edit, ifMatch, n1, n2, remove, TestCatal
 
 const file = { clientId: ann, name: parseFileName("a") };
 
-test("Answers: each command that asks for it can be answered again, whatever has become of its file since", () => {
+test("Stored responses: a command that requests it has its response stored, regardless of later changes to the file", () => {
   const catalog = new TestCatalog();
   const storesResponse = true;
   const commands: readonly Command[] = [
@@ -47,10 +47,14 @@ test("Answers: each command that asks for it can be answered again, whatever has
   for (const [index, outcome] of answers) {
     assert.deepEqual(readStoredResponse(catalog, index, file), outcome.type === "bytes-needed" ? undefined : outcome);
   }
-  assert.equal(readStoredResponse(catalog, last ?? logIndex(0), file), undefined, "it was not asked for");
+  assert.equal(
+    readStoredResponse(catalog, last ?? logIndex(0), file),
+    undefined,
+    "the command did not set storesResponse",
+  );
 });
 
-test("Answers: up to level 3 one takes the place of that which is as old as commands are remembered", () => {
+test("Stored responses: up to level 3, a response overwrites the one that is a whole window older", () => {
   const catalog = atLevel3();
   const keep = () => {
     const index = catalog.next;
@@ -66,7 +70,7 @@ test("Answers: up to level 3 one takes the place of that which is as old as comm
   assert.equal(catalog.range({ from: Buffer.of(0x58), before: Buffer.of(0x59) }).length, 2);
 });
 
-test("Answers: each takes some hundred bytes, however long the tables of its file are", () => {
+test("Stored responses: a response takes less than 1,000 bytes, however large the file's attributes are", () => {
   const partSizes = Array.from({ length: 10_000 }, (_, at) => at + 1);
   const metadata = Object.fromEntries(partSizes.slice(0, 100).map((name) => [name, "x".repeat(4000)]));
   const [record] = fc.sample(anyFile, { numRuns: 1, seed: 1 });
@@ -80,7 +84,7 @@ test("Answers: each takes some hundred bytes, however long the tables of its fil
   assert.ok(value.length < 1000, `${value.length} bytes`);
 });
 
-test("Answers: every record is read back with what is told of it", () => {
+test("Stored responses: every record round-trips with the attributes that a response needs", () => {
   fc.assert(
     fc.property(anyFile, (record) => {
       const value = encodeStoredResponse(logIndex(1), { type: "edited", record }, encodeFile);

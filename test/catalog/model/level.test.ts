@@ -25,7 +25,7 @@ const [n1, n2, n3] = nodes(3) as [NodeId, NodeId, NodeId];
 const raise = (level: number) => ({ type: "raise-level", level }) as const;
 const released = () => new TestCatalog(founding(nodes(3)), [ann], firstReleaseFounding);
 
-test("Level: a new group begins with the current one, and released data has the first until it is raised", () => {
+test("Level: a new cluster starts at the current level, and first-release data stays at level 1 until it is raised", () => {
   assert.equal(readLevel(new TestCatalog()), currentLevel);
   const catalog = released();
   assert.equal(readLevel(catalog), firstLevel);
@@ -34,16 +34,16 @@ test("Level: a new group begins with the current one, and released data has the 
   checkCatalog(catalog);
 });
 
-test("Level: it never goes down, and said twice it changes nothing", () => {
+test("Level: the level never decreases, and a redundant raise is ignored", () => {
   const catalog = new TestCatalog();
   const { digest } = catalog.meta;
   const { writes } = catalog.applyEntries([catalog.entry(raise(firstLevel))]);
-  assert.equal(writes.length, 2, "the command is remembered, and where the catalog stands");
+  assert.equal(writes.length, 2, "only the journal row and the meta row");
   assert.notDeepEqual(catalog.meta.digest, digest);
   assert.equal(readLevel(catalog), currentLevel);
 });
 
-test("Level: an entry is decided by the level where it stands in the log", () => {
+test("Level: an entry is decided by the level in force at its position in the log", () => {
   const catalog = released();
   for (const name of ["before", "after"])
     catalog.deposited(deposit(name, name.length, [n1, n2, n3], { replicas: count(3), name }));
@@ -56,7 +56,7 @@ test("Level: an entry is decided by the level where it stands in the log", () =>
   assert.equal(holdersText(catalog.file("after")), "n1 n2 n3");
 });
 
-test("Level: a file keeps its last row while no node can be named instead, from level 2 on", () => {
+test("Level: from level 2 on, a file keeps its last holder while no other node can be assigned", () => {
   const catalog = released();
   for (const name of ["before", "after"])
     catalog.deposited(deposit(name, name.length, [n3], { replicas: count(1), name }));
@@ -73,12 +73,12 @@ test("Level: a file keeps its last row while no node can be named instead, from 
   checkCatalog(catalog);
 });
 
-test("Level: a catalog of a level that this build does not know is not read", () => {
+test("Level: a catalog with a level that this build does not support is refused", () => {
   const isNewer = (error: unknown) => hasCode(error, "data-directory-foreign") && /newer deposito/.test(error.message);
   assert.throws(() => readLevel({ get: () => encodeLevel(currentLevel + 1) }), isNewer);
 });
 
-test("Level: a node that is too old for its group ends where the log goes beyond it, and has decided nothing from there on", () => {
+test("Level: a node that is too old for its cluster fails at the level raise and applies nothing from there on", () => {
   const catalog = new TestCatalog();
   const { meta } = catalog;
   const isNewer = (error: unknown) => hasCode(error, "data-directory-foreign") && /newer deposito/.test(error.message);
@@ -86,7 +86,7 @@ test("Level: a node that is too old for its group ends where the log goes beyond
   assert.equal(catalog.meta, meta);
 });
 
-test("Level: a checksum of a newer kind needs the level that brings it", () => {
+test("Level: a newer checksum algorithm requires the level that introduced it", () => {
   const levelWith = (fields: Parameters<typeof deposit>[3]) => levelOfCommand(deposit("a", 1, [n1], fields));
   const summed = (algorithm: "sha256" | "md5") =>
     levelWith({ attributes: { checksum: { algorithm, value: "c3Vt", of: "bytes" } } });

@@ -17,7 +17,7 @@ const locks: readonly FileAttributes[] = [{ retention: { mode: "compliance", unt
 function put(catalog: TestCatalog, content: string, blob: number, fields: object = {}) {
   return catalog.apply(deposit(content, blob, [n1, n2], { name, isNewVersion: true, ...fields }));
 }
-/** The only former version of the name. */
+/** The only noncurrent version of `name`. */
 function former(catalog: TestCatalog): FileRecord {
   const records = catalog.range(fileRange(ann, noncurrentPrefixOf(name), undefined)).map(fileOfRow);
   assert.equal(records.length, 1);
@@ -27,7 +27,7 @@ function onFormer(catalog: TestCatalog, command: Command): Command {
   return { ...command, name: former(catalog).name } as Command;
 }
 
-test("Locks at level 3: a file that moves there does not end a locked one in its place", () => {
+test("Locks at level 3: a move does not destroy a locked file at its target", () => {
   for (const attributes of locks) {
     const catalog = atLevel3();
     put(catalog, "one", 1, { attributes });
@@ -40,7 +40,7 @@ test("Locks at level 3: a file that moves there does not end a locked one in its
   }
 });
 
-test("Locks at level 3: a former version comes back under its own name, and under no other", () => {
+test("Locks at level 3: a noncurrent version can be restored only under its original name", () => {
   for (const attributes of locks) {
     const catalog = atLevel3();
     put(catalog, "one", 1, { attributes });
@@ -51,7 +51,7 @@ test("Locks at level 3: a former version comes back under its own name, and unde
   }
 });
 
-test("Locks: a version whose replicas were all reported lost stays, since a disk may come back", () => {
+test("Locks: a version is kept even if all its replicas were reported lost, because a disk may come back", () => {
   for (const end of [remove({ name }), deposit("two", 2, [n1, n2], { name })]) {
     const catalog = new TestCatalog();
     put(catalog, "one", 1, { attributes: { isHeld: true } });
@@ -62,7 +62,7 @@ test("Locks: a version whose replicas were all reported lost stays, since a disk
   }
 });
 
-test("Locks: the same bytes mend a lost file, and keep its lock", () => {
+test("Locks: identical bytes repair a lost file and keep its lock", () => {
   const catalog = new TestCatalog();
   const attributes = { retention: { mode: "compliance", until } } as const;
   put(catalog, "one", 1, { attributes });
@@ -74,7 +74,7 @@ test("Locks: the same bytes mend a lost file, and keep its lock", () => {
   assert.equal(catalog.range(fileRange(ann, noncurrentPrefixOf(name), undefined)).length, 0);
 });
 
-test("Locks: the same bytes, sent again by a client that knows of no locks, are locked as before", () => {
+test("Locks: identical bytes from a client that is unaware of locks keep the existing lock", () => {
   for (const attributes of locks) {
     const catalog = new TestCatalog();
     put(catalog, "one", 1, { attributes });
@@ -84,7 +84,7 @@ test("Locks: the same bytes, sent again by a client that knows of no locks, are 
   }
 });
 
-test("Locks at level 3: no deposit of the same bytes makes a retention shorter", () => {
+test("Locks at level 3: a deposit of identical bytes cannot shorten a retention", () => {
   const catalog = atLevel3();
   put(catalog, "one", 1, { attributes: { retention: { mode: "governance", until } } });
   const again = (retention: FileAttributes["retention"]) =>
@@ -93,7 +93,7 @@ test("Locks at level 3: no deposit of the same bytes makes a retention shorter",
   assert.equal(again({ mode: "governance", until: until + 1 }).type, "deposited");
 });
 
-test("Locks: they end by the time of the command, also where the file was changed by a clock that is ahead", () => {
+test("Locks: expiry is judged by the command's time, even if a clock that runs ahead has changed the file", () => {
   const catalog = new TestCatalog();
   put(catalog, "one", 1, { attributes: { retention: { mode: "compliance", until } } });
   catalog.apply(edit({ name, attributes: { description: "changed" }, at: until + 1 }));
@@ -101,7 +101,7 @@ test("Locks: they end by the time of the command, also where the file was change
   assert.equal(former(catalog).blob.blobId, id(1));
 });
 
-test("Locks at level 3: a client with a quota cannot pile up locked versions without end", () => {
+test("Locks at level 3: a client with a quota cannot accumulate unlimited locked versions", () => {
   const catalog = atLevel3();
   catalog.apply({ type: "edit-client", clientId: ann, quotaBytes: 6 });
   catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", hasLocks: true });

@@ -32,7 +32,7 @@ const good = [
   "a/\u0001",
 ];
 
-test("Names: what the contract allows is taken as it is", () => {
+test("Names: valid names are accepted unchanged", () => {
   for (const text of good) assert.equal(parseFileName(text), text);
 });
 
@@ -42,7 +42,7 @@ const bad: readonly (readonly [what: string, text: string, detail: RegExp])[] = 
   ["1,090 bytes in 545 characters", "é".repeat(545), /1090 bytes/],
   ["a leading slash", "/a", /begins with "\/"/],
   ["a slash alone", "/", /begins with "\/"/],
-  ["the mark of hidden names", "\u0001a", /control character U\+0001/],
+  ["the prefix of hidden names", "\u0001a", /control character U\+0001/],
   ["a . segment", "a/./b", /segment "\."/],
   ["a name that is .", ".", /segment "\."/],
   ["a .. segment", "a/../b", /segment "\.\."/],
@@ -53,7 +53,7 @@ const bad: readonly (readonly [what: string, text: string, detail: RegExp])[] = 
   ["an unpaired low surrogate", "\ude00b", /unpaired surrogate/],
 ];
 for (const [what, text, detail] of bad) {
-  test(`Names: ${what} is refused, and the detail says why`, () => {
+  test(`Names: ${what} is refused with a specific reason`, () => {
     assert.throws(
       () => parseFileName(text),
       (error: unknown) => hasCode(error, "invalid-name") && detail.test(error.message),
@@ -61,7 +61,7 @@ for (const [what, text, detail] of bad) {
   });
 }
 
-test("Names: whatever is taken keeps every rule, and its bytes are its text", () => {
+test("Names: a name is accepted only if it obeys every rule, and it round-trips through UTF-8", () => {
   const text = fc.oneof(fc.string({ unit: "binary" }), fc.stringMatching(/^[a./\u{1F600}\u0000]{0,12}$/u));
   fc.assert(
     fc.property(text, (candidate) => {
@@ -84,7 +84,7 @@ test("Names: whatever is taken keeps every rule, and its bytes are its text", ()
   );
 });
 
-test("Names: those that the first release did not know need a level of their own, and so do hidden ones", () => {
+test("Names: hidden names and names that the first release did not support require a higher level", () => {
   for (const text of ["a", "a/b", "x".repeat(1024), "é".repeat(512)]) assert.equal(levelOfName(parseFileName(text)), 1);
   for (const text of ["a/", "a//b", "x".repeat(1025), "é".repeat(513)])
     assert.equal(levelOfName(parseFileName(text)), 2);

@@ -23,21 +23,21 @@ const any: Match = { type: "any" };
 const ifNoneMatch = (...tags: string[]): Preconditions => ({ ...noPreconditions, ifNoneMatch: { type: "tags", tags } });
 
 const preconditionCases: readonly (readonly [what: string, stands: boolean, given: Preconditions, holds: boolean])[] = [
-  ["If-None-Match: * on nothing", false, { ...noPreconditions, ifNoneMatch: any }, true],
+  ["If-None-Match: * on a missing file", false, { ...noPreconditions, ifNoneMatch: any }, true],
   ["If-None-Match: * on a file", true, { ...noPreconditions, ifNoneMatch: any }, false],
   ["If-None-Match with the file's tag", true, ifNoneMatch('"z"', fileTag(sha("x"))), false],
   ["If-None-Match with its weak tag", true, ifNoneMatch(`W/${fileTag(sha("x"))}`), false],
   ["If-None-Match with another tag", true, ifNoneMatch(fileTag(sha("q"))), true],
   ["If-Match: * on a file", true, { ...noPreconditions, ifMatch: any }, true],
-  ["If-Match: * on nothing", false, { ...noPreconditions, ifMatch: any }, false],
+  ["If-Match: * on a missing file", false, { ...noPreconditions, ifMatch: any }, false],
   ["If-Match with the file's tag", true, ifMatch('"z"', fileTag(sha("x"))), true],
   ["If-Match with its weak tag", true, ifMatch(`W/${fileTag(sha("x"))}`), false],
   ["If-Match without quotes", true, ifMatch(sha("x")), false],
-  ["If-Match with a tag on nothing", false, ifMatch(fileTag(sha("x"))), false],
-  ["both, of which one fails", true, { ifMatch: any, ifNoneMatch: any }, false],
+  ["If-Match with a tag on a missing file", false, ifMatch(fileTag(sha("x"))), false],
+  ["two conditions of which one fails", true, { ifMatch: any, ifNoneMatch: any }, false],
 ];
 for (const [what, stands, preconditions, holds] of preconditionCases) {
-  test(`Preconditions: a deposit with ${what} ${holds ? "goes through" : "is refused"}`, () => {
+  test(`Preconditions: a deposit with ${what} ${holds ? "succeeds" : "is refused"}`, () => {
     const catalog = new TestCatalog();
     if (stands) catalog.deposited(deposit("x", 1, [n1, n2]));
     const outcome = catalog.apply(deposit("y", 2, [n1, n2], { preconditions }));
@@ -47,7 +47,7 @@ for (const [what, stands, preconditions, holds] of preconditionCases) {
   });
 }
 
-test("Preconditions: from level 2 on a file matches its S3 tag as well as that of its bytes", () => {
+test("Preconditions: from level 2 on, a file matches its S3 tag as well as its content tag", () => {
   for (const found of [foundingWrites, firstReleaseFounding]) {
     const isRaised = found === foundingWrites;
     const catalog = new TestCatalog(founding([n1, n2]), undefined, found);
@@ -61,7 +61,7 @@ test("Preconditions: from level 2 on a file matches its S3 tag as well as that o
   }
 });
 
-test("Preconditions: they hold for identical bytes, and for a digest sent without its bytes", () => {
+test("Preconditions: they also apply to identical bytes and to a digest sent without bytes", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2]));
   const preconditions = { ...noPreconditions, ifNoneMatch: any };
@@ -69,7 +69,7 @@ test("Preconditions: they hold for identical bytes, and for a digest sent withou
   assert.equal(refusal(catalog.apply(deposit("x", undefined, [], { preconditions }))), "precondition-failed");
 });
 
-test("Preconditions: what is refused anyway is refused for that reason (RFC 9110 §13.2.1)", () => {
+test("Preconditions: other refusals take precedence over a failed precondition (RFC 9110 §13.2.1)", () => {
   const catalog = new TestCatalog();
   const preconditions = { ...noPreconditions, ifMatch: any };
   const tooMany = deposit("x", 1, [n1], { replicas: count(9), preconditions });

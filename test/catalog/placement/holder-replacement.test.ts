@@ -1,4 +1,4 @@
-/** Who takes a file's replicas when nodes are away, are drained, or are to have less. */
+/** Tests which nodes take over a file's replicas when nodes are away, drained or rebalanced. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
@@ -38,14 +38,14 @@ const move = (blob: number, from: NodeId, to: NodeId): Command => {
   return { type: "move-replicas", files: [file] };
 };
 
-/** A file `a` of blob 1 on n1 and n2 of four nodes. */
+/** A four-node catalog with the file `a`, whose blob 1 is on n1 and n2. */
 function two(): TestCatalog {
   const catalog = new TestCatalog(founding(nodes(4)));
   catalog.deposited(deposit("x", 1, [n1, n2], { replicas: count(2) }));
   return catalog;
 }
 
-test("Away: a replica on a silent node is made elsewhere, and is surplus once as many others as are wanted are there", () => {
+test("Away: a replica on a silent node is recreated elsewhere, and dropped once enough others are present", () => {
   const catalog = two();
   const version = catalog.file()?.version;
   catalog.apply(noteAway(n2));
@@ -55,11 +55,11 @@ test("Away: a replica on a silent node is made elsewhere, and is surplus once as
   catalog.apply(reportMade(n3, 1, 7));
   assert.equal(holdersText(catalog.file()), "n1 n3");
   assert.equal(catalog.holder(n2, 1), "doomed");
-  assert.equal(catalog.file()?.version, version, "a client that saw the file sees the same one");
+  assert.equal(catalog.file()?.version, version, "clients see no change of the file");
   checkCatalog(catalog);
 });
 
-test("Away: who comes back before its replica was made elsewhere keeps it, and the one under way goes first", () => {
+test("Away: a node that returns before its replica is recreated keeps it, and the replacement is cancelled", () => {
   const catalog = two();
   catalog.apply(noteAway(n2));
   catalog.apply(reassign(1, [n3]));
@@ -70,7 +70,7 @@ test("Away: who comes back before its replica was made elsewhere keeps it, and t
   checkCatalog(catalog);
 });
 
-test("Away: while no other node can take it, nothing is dropped and none is asked", () => {
+test("Away: if no other node can take the replica, nothing is dropped or assigned", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2, n3], { replicas: count(3) }));
   catalog.apply(noteAway(n3));
@@ -80,7 +80,7 @@ test("Away: while no other node can take it, nothing is dropped and none is aske
   assert.equal(holdersText(catalog.file()), "n1? n2 n3");
 });
 
-test("Away: what a silent node was asked to make is asked of another, and stays its own where there is no other", () => {
+test("Away: a silent node's missing replica is reassigned, unless there is no other node", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   catalog.deposited(deposit("y", 2, [n1], { replicas: count(3), ranking: [n2], name: "b" }));
@@ -92,7 +92,7 @@ test("Away: what a silent node was asked to make is asked of another, and stays 
   checkCatalog(catalog);
 });
 
-test("Away: counts still go up to all members, and new replicas only to those that are there", () => {
+test("Away: a silent node counts for the maximum replica count, but receives no new replicas", () => {
   const catalog = two();
   catalog.apply(noteAway(n4));
   catalog.apply(edit({ replicas: count(4), ranking: [n4, n3] }));
@@ -103,7 +103,7 @@ test("Away: counts still go up to all members, and new replicas only to those th
   assert.equal(holdersText(catalog.file()), "n1 n2 n4? n3?");
 });
 
-test("Away: it is noted of one membership, and noted twice it changes nothing", () => {
+test("Away: note-away applies to one membership epoch and is idempotent", () => {
   const catalog = two();
   catalog.apply(noteAway(n2, true, catalog.next));
   assert.equal(readMember(catalog, n2)?.away, false);
@@ -113,7 +113,7 @@ test("Away: it is noted of one membership, and noted twice it changes nothing", 
   }
 });
 
-test("Draining: everything goes elsewhere first, as a change that was asked for", () => {
+test("Draining: a replica is recreated elsewhere, in the change lane, before it is dropped", () => {
   const catalog = two();
   catalog.apply(drain(n2));
   catalog.apply(reassign(1, [n2, n3]));
@@ -125,7 +125,7 @@ test("Draining: everything goes elsewhere first, as a change that was asked for"
   checkCatalog(catalog);
 });
 
-test("Draining: a replica that is lost meanwhile makes it a repair", () => {
+test("Draining: if another replica becomes unavailable, the work moves to the repair lane", () => {
   const catalog = two();
   catalog.apply(drain(n2));
   catalog.apply(reassign(1, [n3]));
@@ -135,7 +135,7 @@ test("Draining: a replica that is lost meanwhile makes it a repair", () => {
   assert.equal(holdersText(catalog.file()), "n1 n2 n3? n4?");
 });
 
-test("Draining: cancelled, it keeps what it still has", () => {
+test("Draining: after a cancellation the node keeps its remaining replicas", () => {
   const catalog = two();
   catalog.apply(drain(n2));
   catalog.apply(reassign(1, [n3]));
@@ -146,7 +146,7 @@ test("Draining: cancelled, it keeps what it still has", () => {
   checkCatalog(catalog);
 });
 
-test("Draining: counts go up to the other nodes, a copy just made there stays until another is, and it may still be removed", () => {
+test("Draining: the node lowers the maximum replica count, keeps a fresh copy until it is replaced, and can be removed", () => {
   const catalog = new TestCatalog();
   catalog.apply(drain(n3));
   assert.equal(refusal(catalog.apply(deposit("x", 1, [n1, n2], { replicas: count(3) }))), "replicas-out-of-range");
@@ -156,7 +156,7 @@ test("Draining: counts go up to the other nodes, a copy just made there stays un
   assert.equal(refusal(catalog.apply(drain(n3, true))), "node-busy");
 });
 
-test("Draining: a file that wants more replicas than there are other nodes keeps the one on it until that is removed", () => {
+test("Draining: a replica that no other node can take stays until the draining node is removed", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2, n3], { replicas: count(3) }));
   catalog.apply(drain(n3));
@@ -167,7 +167,7 @@ test("Draining: a file that wants more replicas than there are other nodes keeps
   assert.equal(holdersText(catalog.file()), "n1 n2");
 });
 
-test("Draining: never the last node that takes replicas, nor one that is not there", () => {
+test("Draining: neither an unknown node nor the last node that accepts replicas can be drained", () => {
   const catalog = new TestCatalog(founding([n1, n2]));
   assert.equal(refusal(catalog.apply(drain(n4))), "node-not-found");
   assert.deepEqual(catalog.apply(drain(n2)), { type: "done" });
@@ -177,7 +177,7 @@ test("Draining: never the last node that takes replicas, nor one that is not the
   assert.deepEqual(catalog.apply(removeMember(n1)), { type: "done" });
 });
 
-test("Moves: a replica yields to another node, and goes when that has its own", () => {
+test("Moves: the source replica is dropped once the target has made its own", () => {
   const catalog = two();
   catalog.apply(move(1, n2, n3));
   assert.equal(holdersText(catalog.file()), "n1 n2- n3?");
@@ -188,7 +188,7 @@ test("Moves: a replica yields to another node, and goes when that has its own", 
   checkCatalog(catalog);
 });
 
-test("Moves: a file that is not whole stays where it is, and so does a replica that is not there or has nowhere to go", () => {
+test("Moves: a move is ignored if the file lacks replicas, the source has none, or the target is unsuitable", () => {
   const catalog = two();
   for (const ignored of [move(1, n2, n1), move(1, n3, n4), move(2, n2, n3), move(1, n2, "n9" as NodeId)]) {
     catalog.apply(ignored);
@@ -200,10 +200,10 @@ test("Moves: a file that is not whole stays where it is, and so does a replica t
   catalog.apply(edit({ replicas: count(3), ranking: [n4] }));
   catalog.apply(move(1, n1, n4));
   assert.equal(lanesText(catalog.file()), "n3 rebalance");
-  assert.equal(holdersText(catalog.file()), "n1 n2 n3?", "what was to go is wanted again");
+  assert.equal(holdersText(catalog.file()), "n1 n2 n3?", "the source replica is needed again");
 });
 
-test("Moves: a move that cannot be finished is taken back when the file is settled", () => {
+test("Moves: a move that cannot finish is cancelled when the file is reassigned", () => {
   const catalog = two();
   catalog.apply(move(1, n2, n3));
   catalog.apply(noteAway(n3));
@@ -212,7 +212,7 @@ test("Moves: a move that cannot be finished is taken back when the file is settl
   checkCatalog(catalog);
 });
 
-test("Moves: a replica that yields and is found damaged is mended like any other", () => {
+test("Moves: a source replica that is found damaged is repaired like any other", () => {
   const catalog = two();
   catalog.apply(move(1, n2, n3));
   catalog.apply(report(n2, 1, "lost"));
@@ -221,7 +221,7 @@ test("Moves: a replica that yields and is found damaged is mended like any other
   assert.equal(catalog.holder(n3, 1), "doomed");
 });
 
-test("Totals: files with too few replicas, one, or none, and the rows of each node, follow every change", () => {
+test("Totals: the counts of under-replicated, single-replica and lost files and of each node's rows follow every change", () => {
   const catalog = two();
   const seen = () => {
     const { short, single, none, nodes: rows } = catalog.meta.totals;

@@ -25,15 +25,15 @@ function holders(...texts: string[]): Holder[] {
   });
 }
 
-test("Holders: while too few are present, none of them is dropped, and only wanted missing ones stay", () => {
+test("Holders: while too few replicas are present, trimming drops only surplus missing ones", () => {
   assert.deepEqual(trimHolders(holders("n1?", "n2", "n3?", "n4?"), 3, group), holders("n1?", "n2", "n3?"));
 });
 
-test("Holders: once enough are present, the first ones stay and everything else goes", () => {
+test("Holders: once enough replicas are present, trimming keeps the first ones and drops all others", () => {
   assert.deepEqual(trimHolders(holders("n1?", "n2", "n3", "n4"), 2, group), holders("n2", "n3"));
 });
 
-test("Holders: of those beyond the count the ones stay that lie in the most zones, from level 3 on", () => {
+test("Holders: from level 3 on, trimming keeps the replicas that cover the most zones", () => {
   const zoned = (level: number) => ({
     level,
     members: members.map((member, at) => ({ ...member, zone: ["a", "a", "b", "b", "c", "c"][at] ?? "" })),
@@ -42,17 +42,17 @@ test("Holders: of those beyond the count the ones stay that lie in the most zone
   assert.deepEqual(trimHolders(holders("n1", "n2", "n3"), 2, zoned(2)), holders("n1", "n2"));
   assert.deepEqual(trimHolders(holders("n1", "n2", "n3", "n4", "n5"), 4, zoned(3)), holders("n1", "n2", "n3", "n5"));
   const recounted = { holders: holders("n3?", "n1", "n2"), replicas: count(3) } as unknown as FileRecord;
-  assert.deepEqual(recountHolders(recounted, count(2), [], zoned(3)), holders("n1", "n2"), "what is made stays");
+  assert.deepEqual(recountHolders(recounted, count(2), [], zoned(3)), holders("n1", "n2"), "present replicas are kept");
   const whole = { holders: holders("n3", "n1", "n2"), replicas: count(3) } as unknown as FileRecord;
   const up = ["n5", "n2", "n1"] as NodeId[];
   assert.deepEqual(
     recountHolders(whole, count(2), up, zoned(3)),
     holders("n1", "n2"),
-    "first of all on nodes that are up",
+    "nodes that are up take precedence over zones",
   );
 });
 
-test("Holders: a count that is lowered leaves a replica on a node that is up, also while others are emptied or give theirs away", () => {
+test("Holders: a lowered replica count keeps a replica on a node that is up, even during a drain or a move", () => {
   const up = ["n4", "n1"] as NodeId[];
   const whole = { holders: holders("n1", "n2"), replicas: count(2) } as unknown as FileRecord;
   const draining = members.map((member) => (member.id === "n1" ? { ...member, state: "draining" as const } : member));
@@ -63,10 +63,10 @@ test("Holders: a count that is lowered leaves a replica on a node that is up, al
   assert.deepEqual(reconcileHolders({ ...whole, replicas: count(1) }, ["n2"] as NodeId[], emptied), holders("n2"));
   const holdersThen = moveHolder(whole, { from: "n1" as NodeId, to: "n3" as NodeId }, members);
   const moving = { ...whole, holders: holdersThen } as FileRecord;
-  assert.deepEqual(recountHolders(moving, count(1), up, group), holders("n1"), "it is moved no more");
+  assert.deepEqual(recountHolders(moving, count(1), up, group), holders("n1"), "the move is cancelled");
 });
 
-test("Holders: those that settle keep the replica of a node that is up before that of one that may be down", () => {
+test("Holders: reconciling prefers a replica on a node that is up to one on a node that may be down", () => {
   const surplus = { holders: holders("n1", "n2", "n3"), replicas: count(1) };
   assert.deepEqual(reconcileHolders(surplus, ["n3"] as NodeId[], group), holders("n3"));
   assert.deepEqual(reconcileHolders(surplus, [], group), holders("n1"));
@@ -77,7 +77,7 @@ const anyHolders = fc
   .chain((numbers) => fc.tuple(...numbers.map((n) => fc.boolean().map((present) => (present ? `n${n}` : `n${n}?`)))))
   .map((texts) => holders(...texts));
 
-test("Holders: trimming never leaves fewer present than before and wanted, and never more holders than wanted", () => {
+test("Holders: trimming keeps as many present replicas as the count allows, and no more holders than the count", () => {
   fc.assert(
     fc.property(anyHolders, fc.integer({ min: 1, max: 6 }), (before, wanted) => {
       const after = trimHolders(before, wanted, group);
@@ -91,7 +91,7 @@ test("Holders: trimming never leaves fewer present than before and wanted, and n
   );
 });
 
-test("Holders: growing keeps what is there and reaches the wanted number with distinct members", () => {
+test("Holders: growing keeps the existing holders and reaches the replica count with distinct members", () => {
   const ranking = fc.shuffledSubarray(["n1", "n2", "n3", "n4", "n5", "n6", "n9"] as NodeId[]);
   fc.assert(
     fc.property(anyHolders, fc.integer({ min: 1, max: 6 }), ranking, (before, wanted, ranked) => {
@@ -106,11 +106,11 @@ test("Holders: growing keeps what is there and reaches the wanted number with di
   );
 });
 
-test("Holders: what is not made yet goes to those ranked, and without a ranking stays with those who were asked", () => {
+test("Holders: missing replicas are reassigned by the ranking, and stay where they are without a ranking", () => {
   const settle = (ranking: readonly string[], ...texts: string[]) =>
     reconcileHolders({ holders: holders(...texts), replicas: count(2) }, ranking as NodeId[], group);
   assert.deepEqual(settle(["n3"], "n1?", "n2"), holders("n2", "n3?"));
   assert.deepEqual(settle(["n2", "n1", "n3"], "n1?", "n2"), holders("n2", "n1?"));
   assert.deepEqual(settle([], "n4?", "n2"), holders("n2", "n4?"));
-  assert.deepEqual(settle(["n3"], "n1", "n2"), holders("n1", "n2"), "what is made stays");
+  assert.deepEqual(settle(["n3"], "n1", "n2"), holders("n1", "n2"), "present replicas are kept");
 });

@@ -14,7 +14,7 @@ import { allFiles, allReplicas, checkCatalog } from "../support/invariant-checke
 import { commandOf, walkMembers } from "../support/random-commands.ts";
 import { changeMembers, isMemberStep, mixedWalk, reassignAll, rowsOf } from "../support/random-members.ts";
 
-/** Nodes that are to be emptied, and those that nothing is asked of while they are away. */
+/** The nodes that receive no new replicas, because they are being emptied or are away. */
 function closedNodes(catalog: TestCatalog): readonly NodeId[] {
   const members = readMembers(catalog);
   const open = placementMembers(members);
@@ -31,7 +31,7 @@ function rowText({ node, blob }: Replica): string {
   return `${node} ${blob.blobId}`;
 }
 
-test("Members: while nodes come, go, fall silent and are emptied, rows and records agree, and no such node gets a new row", () => {
+test("Members: rows and records agree through all membership changes, and away or emptying nodes get no new replicas", () => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(mixedWalk({ withLoss: true }), (walk) => {
@@ -47,10 +47,10 @@ test("Members: while nodes come, go, fall silent and are emptied, rows and recor
         if (isNext && (step.type === "back" || step.type === "cancel")) isUnsettled = true;
         if (isNext && step.type === "settle") isUnsettled = false;
         checkCatalog(catalog, isUnsettled);
-        // Without a row a node that has the bytes would delete them unasked.
+        // Without a row, a node that has the bytes would garbage-collect them.
         for (const { name, holders } of allFiles(catalog)) assert.ok(holders.length > 0, `${name} has no row`);
         const stillClosed = closedNodes(catalog).filter((node) => closed.includes(node));
-        // A node that is away, or drained, may just have made a copy for a door; it is not asked for one.
+        // An away or draining node may have just stored a copy for a coordinator, but it is never assigned a replica.
         const isTold = (row: Replica) => mayHaveMade(catalog, row.node) && row.state !== "missing";
         for (const row of allReplicas(catalog).filter(({ node }) => stillClosed.includes(node)))
           assert.ok(before.includes(rowText(row)) || isTold(row), `a new row on ${row.node}`);
@@ -59,18 +59,18 @@ test("Members: while nodes come, go, fall silent and are emptied, rows and recor
     { numRuns: examples(50, 150) },
   );
   for (const what of ["add done", "add refused", "remove done", "remove refused", "lose done", "forget done"])
-    assert.ok(seen.has(what), `no walk met: ${what}`);
+    assert.ok(seen.has(what), `no walk covered: ${what}`);
   for (const what of ["away done", "back done", "drain done", "drain refused", "cancel done", "move begun"])
-    assert.ok(seen.has(what), `no walk met: ${what}`);
+    assert.ok(seen.has(what), `no walk covered: ${what}`);
 });
 
-/** The blobs that a command says are damaged or gone. */
+/** The blobs that a command reports as lost. */
 function lostBy(command: Command | undefined): readonly BlobId[] {
   if (command?.type !== "report-replicas") return [];
   return command.reports.flatMap(({ type, blobId }) => (type === "lost" ? blobId : []));
 }
 
-test("Members: verified replicas never fall below the smaller of old and new count, but for those that are really lost", () => {
+test("Members: present replicas never fall below the smaller of the old and new replica count, unless reported lost", () => {
   let dropped = 0;
   fc.assert(
     fc.property(mixedWalk({ withLoss: true }), (walk) => {
@@ -81,7 +81,7 @@ test("Members: verified replicas never fall below the smaller of old and new cou
         if (command !== undefined) catalog.apply(command);
         else if (isMemberStep(step) && step.type !== "lose") changeMembers(catalog, step, 1000 + i);
         const members = readMembers(catalog);
-        // Who is removed is not waited for where there are not as many other nodes.
+        // If too few other nodes remain, a leaving node's replica is dropped without a replacement.
         const isLeaving = members.some(({ state }) => state === "leaving");
         const most = isLeaving ? Math.max(1, storingMembers(members).length) : Number.POSITIVE_INFINITY;
         for (const former of before) {
@@ -100,7 +100,7 @@ test("Members: verified replicas never fall below the smaller of old and new cou
   assert.ok(dropped > 0, "no walk dropped a replica");
 });
 
-/** Nodes do what they are asked to, the leader looks again, until nothing is left to be done. */
+/** Alternates the leader's reassignments with the nodes' repairs, often enough for all work to finish. */
 function workToTheEnd(catalog: TestCatalog): void {
   for (let round = 0; round < 4; round++) {
     reassignAll(catalog, []);
@@ -121,7 +121,7 @@ function hasSource(catalog: TestCatalog, file: FileRecord | undefined): boolean 
   );
 }
 
-test("Members: whatever happened, in the end every file has the replicas it wants, and nodes that are to be emptied are empty", () => {
+test("Members: after any sequence of changes, every file converges to its replica count and leaving nodes end up empty", () => {
   const seen = { whole: 0, emptied: 0, few: 0 };
   fc.assert(
     fc.property(mixedWalk({ withLoss: true }), (walk) => {
@@ -139,14 +139,15 @@ test("Members: whatever happened, in the end every file has the replicas it want
         const present = file.holders.filter(({ node, state }) => state === "present" && placement.includes(node));
         assert.equal(present.length, Math.min(file.replicas, placement.length));
         if (present.length < file.replicas) seen.few++;
-        else assert.equal(file.holders.length, present.length, "nothing is left beside");
+        else assert.equal(file.holders.length, present.length, "no surplus holder remains");
         seen.whole++;
       }
       const emptied = members.filter(({ state }) => state === "leaving" || state === "lost");
       for (const { id: node } of emptied) {
         const left = rowsOf(catalog, node).filter(({ clientId, name }) => {
           const file = readFile(catalog, clientId, name);
-          // What a silent node has, or is to have, no other takes: until it is back, the leaving one keeps its own.
+          // No other node takes over a silent node's share, so the leaving node keeps its replica until that node is
+          // back.
           const waits = (file?.replicas ?? 0) > placement.length && storingMembers(members).length > placement.length;
           return file === undefined || (hasSource(catalog, file) && !waits);
         });
@@ -156,5 +157,5 @@ test("Members: whatever happened, in the end every file has the replicas it want
     }),
     { numRuns: examples(25, 200) },
   );
-  for (const [what, times] of Object.entries(seen)) assert.ok(times > 0, `no walk met: ${what}`);
+  for (const [what, times] of Object.entries(seen)) assert.ok(times > 0, `no walk covered: ${what}`);
 });

@@ -32,14 +32,14 @@ const anyCandidates = fc.uniqueArray(
   { selector: ({ node }) => node, minLength: 1 },
 );
 
-test("Placement: one replica falls on a node in proportion to its free space", () => {
+test("Placement: a single replica is placed in proportion to the nodes' free space", () => {
   const byNode = shares([candidate("n1", 1e9), candidate("n2", 2e9), candidate("n3", 5e9)], 1);
   assertNear(byNode.get("n1"), 1 / 8, 0.02);
   assertNear(byNode.get("n2"), 2 / 8, 0.02);
   assertNear(byNode.get("n3"), 5 / 8, 0.02);
 });
 
-test("Placement: two of four equal nodes share the replicas equally", () => {
+test("Placement: four equal nodes get equal shares of files with two replicas", () => {
   const byNode = shares(
     ["n1", "n2", "n3", "n4"].map((node) => candidate(node, 7e9)),
     2,
@@ -47,7 +47,7 @@ test("Placement: two of four equal nodes share the replicas equally", () => {
   for (const node of ["n1", "n2", "n3", "n4"]) assertNear(byNode.get(node), 1 / 2, 0.03);
 });
 
-test("Placement: every candidate is ranked once, the same whatever the order they are given in", () => {
+test("Placement: every candidate is ranked exactly once, regardless of the input order", () => {
   fc.assert(
     fc.property(fc.string(), anyCandidates, (key, candidates) => {
       const ranking = rankNodes({ key, candidates });
@@ -57,7 +57,7 @@ test("Placement: every candidate is ranked once, the same whatever the order the
   );
 });
 
-test("Placement: k replicas spread over as many zones as there are, and evenly over them", () => {
+test("Placement: k replicas are spread evenly over as many zones as possible", () => {
   fc.assert(
     fc.property(fc.string(), anyCandidates, fc.integer({ min: 1, max: 7 }), (key, candidates, k) => {
       const zoneOf = new Map(candidates.map(({ node, zone }) => [node, zone]));
@@ -67,14 +67,14 @@ test("Placement: k replicas spread over as many zones as there are, and evenly o
       assert.equal(new Set(chosen.map((node) => zoneOf.get(node))).size, Math.min(chosen.length, zones.length));
       for (const zone of zones) {
         const size = candidates.filter((each) => each.zone === zone).length;
-        // A zone that has nodes left over is never two behind another one.
+        // A zone with unused nodes is never more than one replica behind another zone.
         if (taken(zone) < size) for (const other of zones) assert.ok(taken(other) <= taken(zone) + 1);
       }
     }),
   );
 });
 
-test("Placement: a node that goes gives away only its own replicas, one that comes takes at most one of a file", () => {
+test("Placement: removing a node moves only its own replicas, and adding one moves at most one replica of a file", () => {
   fc.assert(
     fc.property(fc.string(), anyCandidates, fc.integer({ min: 1, max: 7 }), fc.nat(), (key, candidates, k, pick) => {
       const gone = candidates[pick % candidates.length];
@@ -90,7 +90,7 @@ test("Placement: a node that goes gives away only its own replicas, one that com
   );
 });
 
-test("Placement: moving replicas is rare when a node is added: only what the newcomer takes", () => {
+test("Placement: adding a node moves only that node's share of the replicas", () => {
   const old = ["n1", "n2", "n3", "n4"].map((node) => candidate(node, 1e9));
   const grown = [...old, candidate("n5", 1e9)];
   let moved = 0;
@@ -104,7 +104,7 @@ test("Placement: moving replicas is rare when a node is added: only what the new
   assertNear(moved / 3000, 1 / 5, 0.03);
 });
 
-test("Placement: the door comes first while it is no fuller than the rest, and takes its turn when it is", () => {
+test("Placement: the coordinator ranks first unless it is fuller than the others, and then ranks by its free space", () => {
   const rest = [candidate("n2", 10e9), candidate("n3", 10e9)];
   const first = (free: number): number => shares([candidate("n1", free, "z", true), ...rest], 1, 1000).get("n1") ?? 0;
   assert.equal(first(10e9), 1);
@@ -112,13 +112,13 @@ test("Placement: the door comes first while it is no fuller than the rest, and t
   assertNear(first(5e9), 1 / 5, 0.05);
 });
 
-test("Placement: a full node comes last, even if it is the door and alone in its zone", () => {
+test("Placement: a full node ranks last, even if it is the coordinator and alone in its zone", () => {
   const candidates = [candidate("n1", 0, "a", true), candidate("n2", 1, "b"), candidate("n3", 5, "b")];
   for (let i = 0; i < 50; i++) assert.equal(rankNodes({ key: `${i}`, candidates }).at(-1), "n1");
   assert.deepEqual(rankNodes({ key: "x", candidates: [candidate("n1", 0, "a", true)] }), ["n1"]);
 });
 
-test("Placement: the door is one of its zone: the next replica goes to another zone", () => {
+test("Placement: the coordinator counts for its zone, so the next replica goes to another zone", () => {
   const candidates = [candidate("n1", 5e9, "a", true), candidate("n2", 5e9, "a"), candidate("n3", 5e9, "b")];
   for (let i = 0; i < 50; i++) assert.deepEqual(rankNodes({ key: `${i}`, candidates }), ["n1", "n3", "n2"]);
 });

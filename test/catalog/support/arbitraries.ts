@@ -1,4 +1,4 @@
-/** Values for property tests of the catalog. */
+/** fast-check generators of records and commands, for the catalog's property tests. */
 import fc from "fast-check";
 import {
   type BlobId,
@@ -45,7 +45,7 @@ import { rights } from "../../../node/catalog/tables/access-keys.ts";
 import type { FolderRules, Rules, S3Versions } from "../../../node/catalog/tables/rules.ts";
 import { entryTypes } from "../../../node/catalog/versions/history-entries.ts";
 
-/** `fc.record` with plain objects only, as the decoders make them. */
+/** Like `fc.record`, but generates only plain objects, as the decoders do. */
 function record<T>(fields: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> {
   return fc.record(fields, { noNullPrototype: true }) as fc.Arbitrary<T>;
 }
@@ -59,7 +59,7 @@ export const anySha256 = fc
   .uint8Array({ minLength: 32, maxLength: 32 })
   .map((bytes) => Buffer.from(bytes).toString("hex") as Sha256);
 
-/** Names of all planes, long ones too. */
+/** Valid file names from all Unicode planes, including long ones. */
 export const anyName: fc.Arbitrary<FileName> = fc
   .string({ unit: "binary", minLength: 1, maxLength: 40 })
   .map((text) => text.replaceAll(/^\u0001|\0/g, "~"))
@@ -68,7 +68,7 @@ export const anyName: fc.Arbitrary<FileName> = fc
 
 export const anyNode: fc.Arbitrary<NodeId> = fc.stringMatching(/^[a-z0-9][a-z0-9-]{0,31}$/).map((text) => {
   const node = parseNodeId(text);
-  if (node === undefined) throw new Error(`no node id: ${text}`);
+  if (node === undefined) throw new Error(`invalid node id: ${text}`);
   return node;
 });
 
@@ -77,7 +77,7 @@ const anyEpoch = anyInteger.map(logIndex);
 const anyStaged: fc.Arbitrary<Staged> = anyInteger.map(staged);
 const anyCount: fc.Arbitrary<ReplicaCount> = fc.integer({ min: 1, max: 2 ** 40 }).map((value) => {
   const count = parseReplicaCount(value);
-  if (count === undefined) throw new Error(`no count: ${value}`);
+  if (count === undefined) throw new Error(`invalid replica count: ${value}`);
   return count;
 });
 const anyText = fc.string({ unit: "binary", maxLength: 80 });
@@ -89,7 +89,7 @@ const anyPublicName = fc.stringMatching(/^[a-z0-9]{3,63}$/).map((text) => text a
 
 const orNull = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: null });
 
-/** `fields`, and any of `extras`, which are left out where they are not there. */
+/** All of `fields` and any subset of `extras`. An absent extra is omitted, not set to undefined. */
 function withOptional<T, E>(
   fields: { [K in keyof T]: fc.Arbitrary<T[K]> },
   extras: { [K in keyof E]-?: fc.Arbitrary<Exclude<E[K], undefined>> },

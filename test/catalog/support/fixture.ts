@@ -1,4 +1,4 @@
-/** A catalog in a map, and builders of commands for it. */
+/** An in-memory catalog for tests, and builders for its commands. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import {
@@ -48,14 +48,14 @@ import { nextPosition } from "../../support/report-positions.ts";
 
 export const ann = id<ClientId>(1);
 export const bob = id<ClientId>(2);
-/** Of every founding member. */
+/** The membership epoch of every founding member. */
 export const founderEpoch = logIndex(1);
 export const noPreconditions: Preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 export function ifMatch(...tags: string[]): Preconditions {
   return { ...noPreconditions, ifMatch: { type: "tags", tags } };
 }
 
-/** The UUID v4 number `n`. */
+/** A deterministic UUID v4 that ends in `n`. */
 export function id<T extends string>(n: number): T {
   return `00000000-0000-4000-8000-${n.toString(16).padStart(12, "0")}` as T;
 }
@@ -92,7 +92,7 @@ type Fields<T extends Command["type"]> = Partial<Omit<Extract<Command, { type: T
   readonly name?: string;
 };
 
-/** A deposit of `content` whose copies lie on `holders`. */
+/** A deposit of `content` with a copy on each of `holders`. */
 export function deposit(
   content: string,
   blob: number | undefined,
@@ -169,16 +169,16 @@ export function removeMember(node: NodeId, acceptLoss = false): Command {
   return { type: "remove-member", node, acceptLoss };
 }
 
-/** Settles the file `name` anew, whose bytes are `blob`. */
+/** Reassigns the holders of the file `name`, whose blob is `blob`. */
 export function reassign(blob: number, ranking: readonly NodeId[] = [], name = "a"): Command {
   const file = { clientId: ann, name: parseFileName(name), blobId: id<BlobId>(blob), ranking };
   return { type: "reassign-replicas", files: [file] };
 }
 
-/** A replica that is to be made, because there are too few. */
+/** A replica that is waiting to be made in the repair lane. */
 export const missingReplica = { state: "missing", lane: "repair", damaged: false } as const;
 
-/** A founded catalog with the client `ann`; every command goes through the log, under an id of its own. */
+/** A newly founded catalog with the client `ann`. Every command is applied as a log entry with a unique id. */
 export class TestCatalog implements CatalogView {
   readonly rows = new Map<string, Row>();
   readonly commands = new CommandIndex();
@@ -240,7 +240,7 @@ export class TestCatalog implements CatalogView {
     return outcome as Extract<Outcome, { type: "deposited" }>;
   }
 
-  /** The entry by which consensus gets another configuration. */
+  /** Applies an entry that changes the Raft configuration. */
   configure(configuration: Partial<Configuration>): void {
     const data = encodeConfiguration({ voters: [], outgoing: [], learners: [], learnersNext: [], ...configuration });
     this.applyEntries([{ index: this.next, term: term(1), kind: "configuration", data }]);
@@ -263,7 +263,7 @@ export class TestCatalog implements CatalogView {
   holder(node: NodeId, blob: number): Replica["state"] | undefined {
     return readReplica(this, node, id<BlobId>(blob))?.state;
   }
-  /** Rows in key order, as the store gives them. */
+  /** Returns rows in key order, as the store does. */
   range({ from, before }: KeyRange): readonly Row[] {
     return [...this.rows.values()]
       .filter(({ key }) => Buffer.compare(from, key) <= 0 && Buffer.compare(key, before) < 0)
@@ -271,12 +271,12 @@ export class TestCatalog implements CatalogView {
   }
 }
 
-/** A catalog of the last release. */
+/** A catalog at the level of the last release. */
 export function atLevel3(): TestCatalog {
   return new TestCatalog({ ...founding(nodes(3)), level: 3 });
 }
 
-/** What a command would come to, and change, at the end of the log. */
+/** Decides a command as the next log entry, and returns its outcome and writes without applying them. */
 export function previewDecision(catalog: TestCatalog, command: Command) {
   const draft = new Draft(catalog);
   const at = { index: catalog.next, configuration: catalog.meta.configuration };
@@ -303,7 +303,7 @@ export function lanesText(record: FileRecord | undefined): string {
 
 export function onlyOne<T>(list: readonly T[]): T {
   const [first, ...rest] = list;
-  assert.ok(first !== undefined && rest.length === 0, `one expected, not ${list.length}`);
+  assert.ok(first !== undefined && rest.length === 0, `expected one item, found ${list.length}`);
   return first;
 }
 

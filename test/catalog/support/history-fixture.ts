@@ -1,4 +1,4 @@
-/** Builders and readers for the tests of level 4. */
+/** Command builders and history readers for the tests of level 4. */
 import assert from "node:assert/strict";
 import type { BlobId, ClientId } from "../../../node/base/ids.ts";
 import type { Command, CommandOf } from "../../../node/catalog/commands/command-types.ts";
@@ -19,18 +19,18 @@ export function setRules(catalog: TestCatalog, folder: string, change: RulesChan
   return catalog;
 }
 
-/** As S3 uploads: the content is as long as its text, and the blob has this number. */
+/** Deposits as S3 does, always as a new version. The size is the length of `content`; `blob` numbers the blob. */
 export function put(catalog: TestCatalog, name: string, content: string, blob: number, fields: object = {}): Outcome {
   return catalog.apply(deposit(content, blob, [n1, n2], { name, isNewVersion: true, ...fields }));
 }
 
-/** What a move brings as the copy of a file with this content. */
+/** The `copy` field of a move, for a file with this content. */
 export function copyOf(content: string, blob: number) {
   const { blobId, sizeBytes, sha256, copies } = deposit(content, blob, [n1, n2]) as CommandOf<"deposit">;
   return { copy: { blobId, sizeBytes, sha256, copies } };
 }
 
-/** The fields of a command that a new key of the client proves. */
+/** Adds an access key to the client, and returns the command fields that authenticate with it. */
 export function byKey(catalog: TestCatalog, can: Right, folder = "") {
   const serial = catalog.next;
   const secretHash = sha(`key ${serial}`);
@@ -39,14 +39,17 @@ export function byKey(catalog: TestCatalog, can: Right, folder = "") {
   return { provenBy: secretFingerprint(secretHash) };
 }
 
-/** The current version, then the newest entry first. */
+/** The history of `name`: the current version, then the other entries, newest first. */
 export function entriesOf(catalog: TestCatalog, name: string): readonly HistoryEntry[] {
   return [...allFiles(catalog).map(entryOf), ...allEvents(catalog)]
     .filter((entry) => entry.name === name)
     .toSorted((one, other) => Number(isCurrent(other)) - Number(isCurrent(one)) || compareEntries(one, other));
 }
 
-/** As text: a version by its blob's number, `-` a marker, `>name` a move; `null` after what S3 calls so; the undo history in brackets. */
+/**
+ * The history as text: a version is its blob's number, `-` a delete marker, and `>name` a move. `*` follows the current
+ * version and `null` S3's null entry. The undo history is in parentheses.
+ */
 export function historyOf(catalog: TestCatalog, name: string): string {
   const textOf = (entry: HistoryEntry) => {
     if (entry.type === "moved") return `>${entry.to.name}`;
@@ -58,7 +61,7 @@ export function historyOf(catalog: TestCatalog, name: string): string {
   return entriesOf(catalog, name).map(textOf).join(" ");
 }
 
-/** S3's deletion of the entry that it lists at this place, planned on the catalog as it is. */
+/** The command by which S3 deletes the entry at `index` of its listing, planned on the current catalog. */
 export function removalOf(catalog: TestCatalog, name: string, index: number): CommandOf<"remove-entry"> {
   const [entry, next] = entriesOf(catalog, name).filter(isListedByS3).slice(index);
   assert.ok(entry !== undefined);

@@ -1,4 +1,4 @@
-/** What must be true of every catalog, recomputed from its rows alone. */
+/** Checks the invariants of a catalog by recomputing them from its rows. */
 import assert from "node:assert/strict";
 import type { ClientId } from "../../../node/base/ids.ts";
 import { isRecentCommand } from "../../../node/catalog/apply/apply.ts";
@@ -32,7 +32,7 @@ import {
 } from "../../../node/catalog/versions/history-entries.ts";
 import type { TestCatalog } from "./fixture.ts";
 
-/** `isUnsettled`: a node came back, and counts from then on; its files were not looked over yet. */
+/** `isUnsettled` allows surplus holders: a node is available again, but its files have not been reassigned yet. */
 export function checkCatalog(catalog: TestCatalog, isUnsettled = false): void {
   checkDigest(catalog);
   const files = allFiles(catalog);
@@ -46,12 +46,12 @@ export function checkCatalog(catalog: TestCatalog, isUnsettled = false): void {
   checkRecentCommands(catalog);
 }
 
-/** Hidden ones, too. */
+/** All files, including hidden ones. */
 export function allFiles(catalog: TestCatalog): readonly FileRecord[] {
   return catalog.range(allFilesRange(undefined)).map(fileOfRow);
 }
 
-/** What nodes have by the rows of the blobs, and have to do by those of the tasks. */
+/** The present replicas from the blob rows, and the missing replicas and pending deletions from the task rows. */
 export function allReplicas(catalog: TestCatalog): readonly Replica[] {
   const blobs = catalog.range(blobRange(undefined)).map(blobOfRow);
   const present = blobs.flatMap(({ blob, clientId, name, present: nodes }) =>
@@ -95,7 +95,10 @@ function checkCounters(catalog: TestCatalog, files: readonly FileRecord[]): void
   }
 }
 
-/** Former versions, and no others, are found by their time and by the name that they had. */
+/**
+ * The expiry index lists exactly the noncurrent versions and history events. Only noncurrent versions have an original
+ * name.
+ */
 function checkExpiryRows(catalog: TestCatalog, files: readonly FileRecord[]): void {
   const found = catalog.range(expiryRangeAfter(undefined)).map(({ key }) => parseExpiryKey(key));
   const noncurrent = files.flatMap(({ clientId, blob, ended }) =>
@@ -107,7 +110,7 @@ function checkExpiryRows(catalog: TestCatalog, files: readonly FileRecord[]): vo
   for (const { name, ended } of files) assert.equal(originalName(name) !== undefined, ended !== undefined, name);
 }
 
-/** S3 has one version of a name without an id. */
+/** The null-version index lists exactly the noncurrent null versions, so a name has at most one. */
 function checkNoncurrentNulls(catalog: TestCatalog, files: readonly FileRecord[]): void {
   const rows = catalog.range({ from: Buffer.of(0x32), before: Buffer.of(0x33) });
   const found = rows.map(({ key, value }) => {
@@ -122,7 +125,7 @@ export function allEvents(catalog: TestCatalog): readonly HistoryEvent[] {
   return catalog.range({ from: Buffer.of(0x36), before: Buffer.of(0x37) }).map(eventOfRow);
 }
 
-/** The rows that point at delete markers point at the right ones, and a name has one entry `null` at most. */
+/** The marker index points at existing delete markers, and a name has at most one `null` entry. */
 function checkMarkers(catalog: TestCatalog, files: readonly FileRecord[]): void {
   const markers = allEvents(catalog).filter((event) => event.type === "marker" && isS3Version(event));
   const byName = Map.groupBy(markers, ({ clientId, name }) => `${clientId} ${name}`);
@@ -136,7 +139,7 @@ function checkMarkers(catalog: TestCatalog, files: readonly FileRecord[]): void 
   for (const { clientId, name, position } of markers.filter(({ s3Version }) => s3Version === "null")) {
     assert.equal(readMarkerPositions(catalog, clientId, name).null, position);
     const isNull = (file: FileRecord) => file.s3Version === "null" && originalName(file.name) === name;
-    assert.ok(!files.some((file) => file.clientId === clientId && isNull(file)), `two entries null of ${name}`);
+    assert.ok(!files.some((file) => file.clientId === clientId && isNull(file)), `${name} has two null entries`);
   }
 }
 
@@ -144,7 +147,7 @@ function foldersOf(catalog: TestCatalog, clientId: ClientId): readonly Folder[] 
   return catalog.range(folderRange(clientId)).map(({ key, value }) => decodeFolder(textAfterClient(key), value));
 }
 
-/** Each folder is in the index of its bucket, and counted. */
+/** Each folder is in its bucket's index and in its client's folder count. */
 function checkFolders(catalog: TestCatalog): void {
   let buckets = 0;
   for (const { clientId, folders } of allClients(catalog)) {
@@ -158,7 +161,7 @@ function checkFolders(catalog: TestCatalog): void {
   assert.equal(catalog.range({ from: Buffer.of(0x2e), before: Buffer.of(0x2f) }).length, buckets);
 }
 
-/** Each public folder has a name of its own, and each public name a folder. */
+/** Public folders and public names correspond one to one. */
 function checkPublications(catalog: TestCatalog): void {
   const owners = allClients(catalog).flatMap(({ clientId }) =>
     [
@@ -181,13 +184,13 @@ function checkHolders(catalog: TestCatalog, files: readonly FileRecord[], isUnse
   assert.deepEqual(
     blobs.map(({ blob }) => blob),
     files.map(({ blob }) => blob).toSorted((one, other) => (one.blobId < other.blobId ? -1 : 1)),
-    "each blob of a file has its row, and no other has one",
+    "blob rows and files correspond one to one",
   );
   const alive = allReplicas(catalog).filter(({ state }) => state !== "doomed");
   assert.deepEqual(
     alive.toSorted(byRow),
     expected.toSorted(byRow),
-    "each holder has its row, each living row its holder",
+    "holders and rows that are not pending deletion correspond one to one",
   );
   const members = readMembers(catalog);
   const placement = placementMembers(members).map(({ id }) => id);
@@ -198,7 +201,7 @@ function checkHolders(catalog: TestCatalog, files: readonly FileRecord[], isUnse
   for (const { node } of [...alive, ...allReplicas(catalog)])
     assert.ok(
       members.some(({ id }) => id === node),
-      `a row of ${node}, which is no member`,
+      `${node} has a row but is not a member`,
     );
 }
 

@@ -1,4 +1,4 @@
-/** Random walks of a catalog: deposits, edits, removals, reports and fences that mostly fit its state. */
+/** Generates random walks of a catalog: deposits, edits, removals, reports and fences that mostly fit its state. */
 import fc from "fast-check";
 import { type LogIndex, type NodeId, staged } from "../../../node/base/ids.ts";
 import { namesChangedBy } from "../../../node/catalog/commands/command-layouts.ts";
@@ -47,7 +47,7 @@ const anyPreconditions: fc.Arbitrary<Preconditions> = fc.oneof(
   },
 );
 
-/** One step; what depends on the state is chosen by `pick` when the step is made. */
+/** One step of a walk. `pick` chooses among the catalog's rows when the step is executed. */
 export type Step =
   | { readonly type: "command"; readonly make: (serial: number) => Command }
   | { readonly type: "report"; readonly kind: ReplicaReport["type"]; readonly pick: number }
@@ -102,7 +102,7 @@ const rulesStep = fc
     replicas: fc.constantFrom(null, count(1), count(3)),
   })
   .map((fields): Step => ({ type: "command", make: () => ({ type: "set-rules", ...fields }) }));
-/** Two clients want the same names. */
+/** Two clients compete for the same public names. */
 const publishStep = fc
   .record({
     clientId: anyClient,
@@ -121,7 +121,7 @@ const fenceStep = fc
   .map((fields): Step => ({ type: "fence", ...fields }));
 
 const changeStep = fc.oneof(depositStep, editStep, removeStep, renameStep);
-/** Groups of commands, each for files of its own. */
+/** Groups of commands. Within a group, no two commands change the same name. */
 export const anyFileCommands: fc.Arbitrary<readonly (readonly FileCommand[])[]> = fc
   .array(fc.array(changeStep, { minLength: 1, maxLength: 5 }), { maxLength: 20 })
   .map((groups) => {
@@ -153,7 +153,7 @@ export function anyWalk(options: { readonly withLoss: boolean }): fc.Arbitrary<r
   return fc.array(step, { maxLength: 40, size: "max" });
 }
 
-/** The command of a step; `serial` grows with each, and is the staged number and blob of what it makes. */
+/** Builds the command of a step. `serial` grows with each step and numbers the blob and the staged copy. */
 export function commandOf(catalog: TestCatalog, step: Step, serial: number): Command {
   switch (step.type) {
     case "command":
@@ -179,7 +179,7 @@ export function commandOf(catalog: TestCatalog, step: Step, serial: number): Com
   }
 }
 
-/** Doors know the members of the moment. */
+/** Sets the current membership epochs in a deposit's copies, as a coordinator would. */
 function withCurrentEpochs(catalog: TestCatalog, command: Command): Command {
   if (command.type !== "deposit") return command;
   const copies = command.copies.map((copy) => ({ ...copy, life: epochOf(catalog, copy.node) }));

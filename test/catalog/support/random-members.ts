@@ -1,4 +1,4 @@
-/** Random walks in which nodes come, go, fall silent and are emptied, among whatever else happens to a catalog. */
+/** Generates random walks that mix file commands with nodes that join, leave, fall silent and are drained. */
 import fc from "fast-check";
 import type { BlobId, Incarnation, NodeId } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
@@ -8,7 +8,7 @@ import { id, type TestCatalog } from "./fixture.ts";
 import { allFiles, allReplicas } from "./invariant-checker.ts";
 import { anyWalk, type Step, walkMembers } from "./random-commands.ts";
 
-/** What operators and the leader do; `pick` chooses among whom it can be done to. */
+/** An action of an operator or the leader. `pick` chooses its target. */
 export interface MemberStep {
   readonly type: (typeof memberSteps)[number];
   readonly pick: number;
@@ -83,7 +83,7 @@ export function changeMembers(catalog: TestCatalog, { type, pick }: MemberStep, 
   }
 }
 
-/** As the leader does it: every file is settled anew, what is doomed on a leaving node is forgotten. */
+/** Does what the leader does: reassigns every file, and forgets the pending deletions of leaving nodes. */
 export function reassignAll(catalog: TestCatalog, ranking: readonly NodeId[]): void {
   const files = allFiles(catalog).map(({ clientId, name, blob }) => ({ clientId, name, blobId: blob.blobId, ranking }));
   catalog.apply({ type: "reassign-replicas", files });

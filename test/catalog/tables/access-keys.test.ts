@@ -17,7 +17,7 @@ function add(more: Partial<Extract<Command, { type: "add-key" }>> = {}) {
   return { type: "add-key", keyId: phone, clientId: ann, secretHash: sha("phone"), ...terms, ...more } as const;
 }
 
-test("Access keys: what one has proved counts until it is removed, and nothing is left of it", () => {
+test("Access keys: a key authenticates commands until it is removed, and its removal deletes its rows", () => {
   const catalog = new TestCatalog();
   assert.deepEqual(catalog.apply(add()), { type: "done" });
   const { label, can, folder, createdAt } = readAccessKey(catalog, phone) ?? {};
@@ -30,7 +30,7 @@ test("Access keys: what one has proved counts until it is removed, and nothing i
   checkCatalog(catalog);
 });
 
-test("Access keys: one said twice is one; an id or a secret that is taken is refused", () => {
+test("Access keys: adding a key is idempotent, and an id or secret that is in use is refused", () => {
   const catalog = new TestCatalog();
   catalog.apply(register(bob));
   for (let times = 0; times < 2; times += 1) assert.deepEqual(catalog.apply(add()), { type: "done" });
@@ -45,7 +45,7 @@ test("Access keys: one said twice is one; an id or a secret that is taken is ref
   assert.equal(readKeyBySecret(catalog, ann, mark("phone"))?.keyId, phone);
 });
 
-test("Access keys: a request that is repeated after its key was removed does not make it again", () => {
+test("Access keys: a retry after the key's removal does not recreate the key", () => {
   const catalog = new TestCatalog();
   catalog.apply(add());
   catalog.apply({ type: "remove-key", clientId: ann, keyId: phone });
@@ -54,7 +54,7 @@ test("Access keys: a request that is repeated after its key was removed does not
   checkCatalog(catalog);
 });
 
-test("Access keys: none replaces the client's secret, and a limited one makes and removes no keys", () => {
+test("Access keys: no key can rotate the client's secret, and a limited key cannot add or remove keys", () => {
   const catalog = new TestCatalog();
   catalog.apply(add({ can: "read" }));
   const provenBy = mark("phone");
@@ -66,7 +66,7 @@ test("Access keys: none replaces the client's secret, and a limited one makes an
   for (const command of commands) assert.equal(refusal(catalog.apply(command)), "unauthenticated", command.type);
 });
 
-test("Access keys: the latest use of each, and of the client's own secret, is known", () => {
+test("Access keys: the latest use of each key and of the client's own secret is recorded", () => {
   const catalog = new TestCatalog();
   catalog.apply(add());
   const note = (...uses: readonly KeyUse[]) => catalog.apply({ type: "note-uses", uses });
@@ -78,7 +78,7 @@ test("Access keys: the latest use of each, and of the client's own secret, is kn
   checkCatalog(catalog);
 });
 
-test("Access keys: they need a group of level 3", () => {
+test("Access keys: key commands require level 3", () => {
   assert.equal(levelOfCommand(add()), 3);
   assert.equal(levelOfCommand({ type: "remove-key", clientId: ann, keyId: phone }), 3);
 });

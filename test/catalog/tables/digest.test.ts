@@ -13,7 +13,7 @@ function digestOf(rows: readonly { readonly key: Uint8Array; readonly value: Uin
   return digest.value;
 }
 
-test("Digest: it does not depend on the order of rows, and taking a row out undoes putting it in", () => {
+test("Digest: the order of rows does not matter, and removing a row undoes adding it", () => {
   fc.assert(
     fc.property(fc.array(row), row, fc.nat(), (rows, extra, cut) => {
       const at = cut % (rows.length + 1);
@@ -24,7 +24,7 @@ test("Digest: it does not depend on the order of rows, and taking a row out undo
   );
 });
 
-test("Digest: one changed bit in a key or value changes it", () => {
+test("Digest: flipping one bit of a key or value changes the digest", () => {
   fc.assert(
     fc.property(fc.array(row), row, fc.nat(), fc.nat(7), fc.boolean(), (rows, one, at, bit, inKey) => {
       const part = inKey ? one.key : one.value;
@@ -37,7 +37,7 @@ test("Digest: one changed bit in a key or value changes it", () => {
   );
 });
 
-test("Digest: where the key ends matters, and a row twice is not no row", () => {
+test("Digest: the boundary between key and value matters, and duplicate rows do not cancel out", () => {
   const [ab, c, a, bc] = ["ab", "c", "a", "bc"].map((text) => Buffer.from(text)) as [Buffer, Buffer, Buffer, Buffer];
   assert.notDeepEqual(digestOf([{ key: ab, value: c }]), digestOf([{ key: a, value: bc }]));
   assert.notDeepEqual(
@@ -49,20 +49,20 @@ test("Digest: where the key ends matters, and a row twice is not no row", () => 
   );
 });
 
-test("Digest: the meta row, which holds it, is left out and told apart", () => {
+test("Digest: the meta row, which stores the digest, is excluded, and `add` returns false for it", () => {
   const digest = new DigestAccumulator();
   assert.equal(digest.add(metaKey, Buffer.from("x")), false);
   assert.deepEqual(digest.value, emptyDigest);
   assert.equal(digest.add(membersKey, Buffer.from("x")), true);
 });
 
-test("Digest: large rows count whole", () => {
+test("Digest: every byte of a large row counts", () => {
   const [one, other] = [Buffer.alloc(100_000, 1), Buffer.alloc(100_000, 1)];
   other[99_999] = 2;
   assert.notDeepEqual(digestOf([{ key: membersKey, value: one }]), digestOf([{ key: membersKey, value: other }]));
 });
 
-test("Digest: it is shown as 32 hexadecimal digits", () => {
+test("Digest: a digest is formatted as 32 hexadecimal digits", () => {
   assert.equal(digestHex([1, 0xffff_ffff, 0, 0xa0]), "00000001ffffffff00000000000000a0");
   assert.match(digestHex(digestOf([{ key: membersKey, value: Buffer.from("x") }])), /^[0-9a-f]{32}$/);
 });

@@ -11,14 +11,14 @@ import { examples } from "../../support/long-form.ts";
 import { ann, bob, count, deposit, founding, n1, n2, TestCatalog } from "../support/fixture.ts";
 import { anyWalk, commandOf, walkMembers } from "../support/random-commands.ts";
 
-test("First format: a catalog of the first release becomes what its log comes to in this format, wherever it was stopped", () => {
+test("First format: upgrading a first-release catalog gives the same rows as applying its log, with any page size", () => {
   const states = new Set<string>();
   fc.assert(
     fc.property(anyWalk({ withLoss: true }), fc.integer({ min: 1, max: 20 }), (steps, rowsAtOnce) => {
       const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
       for (const [at, step] of steps.entries()) {
         const command = commandOf(catalog, step, 1000 + at);
-        // It had no former versions.
+        // The first release had no noncurrent versions.
         if (command.type !== "set-rules") catalog.apply(command);
       }
       const former = rowsOfFirstFormat([...catalog.rows.values()]);
@@ -41,7 +41,7 @@ test("First format: a catalog of the first release becomes what its log comes to
   assert.ok(states.has(String(0x40)) && states.has(String(0x44)), "no walk had tasks and blobs");
 });
 
-test("First format: a backup of the first release founds the same group as one of this format", () => {
+test("First format: a first-release backup restores to the same cluster as a backup in the current format", () => {
   const catalog = new TestCatalog();
   catalog.apply(deposit("x", 1, [n1, n2], { replicas: count(3) }));
   const former = rowsOfFirstFormat([...catalog.rows.values()]);
@@ -55,7 +55,7 @@ test("First format: a backup of the first release founds the same group as one o
   assert.deepEqual(textsOf(written), textsOf(restored([...catalog.rows.values()])));
 });
 
-test("First format: a catalog that lacks the row of a file or of a task is damaged, and not taken over without it", () => {
+test("First format: a catalog that lacks a file or task row is reported as damaged instead of being upgraded", () => {
   const catalog = new TestCatalog();
   catalog.apply(deposit("x", 1, [n1, n2], { replicas: count(3) }));
   const former = rowsOfFirstFormat([...catalog.rows.values()]);

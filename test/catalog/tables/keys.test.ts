@@ -33,14 +33,14 @@ function contains({ from, before }: KeyRange, key: Uint8Array): boolean {
   return Buffer.compare(from, key) <= 0 && Buffer.compare(key, before) < 0;
 }
 
-test("Keys: files of a client lie in the order of their names' UTF-8 bytes, astral characters last", () => {
+test("Keys: a client's files sort by the UTF-8 bytes of their names, astral characters last", () => {
   // U+FF5E sorts after the surrogates in UTF-16, and before U+1F600 in UTF-8.
   const names = ["😀", "\uff5e", "a", "a/b", "a0", "é"].map(parseFileName);
   const sorted = names.toSorted((a, b) => Buffer.compare(fileKey(ann, a), fileKey(ann, b)));
   assert.deepEqual(sorted, ["a", "a/b", "a0", "é", "\uff5e", "😀"]);
 });
 
-test("Keys: the order of keys is the order of (client, name bytes), for any names", () => {
+test("Keys: file keys sort by (client, name bytes), for any names", () => {
   const pair = fc.tuple(anyClientId, anyName);
   fc.assert(
     fc.property(pair, pair, fc.boolean(), ([clientA, nameA], [other, nameB], sameClient) => {
@@ -52,7 +52,7 @@ test("Keys: the order of keys is the order of (client, name bytes), for any name
   );
 });
 
-test("Keys: what a key was built from is read back from it", () => {
+test("Keys: every key parses back into its components", () => {
   fc.assert(
     fc.property(anyClientId, anyName, anyNode, anyBlobId, (clientId, name, node, blobId) => {
       assert.equal(parseClientKey(clientKey(clientId)), clientId);
@@ -83,7 +83,7 @@ test("Keys: each table is one range, and the meta row comes after them all", () 
   for (const key of rows) assert.ok(contains(allRowsRange, key));
 });
 
-test("Keys: fileRange holds exactly the client's names with the prefix, after `after`", () => {
+test("Keys: fileRange contains exactly the client's names that have the prefix and follow `after`", () => {
   const prefix = fc.oneof(fc.string({ unit: "binary", maxLength: 3 }), anyName);
   fc.assert(
     fc.property(
@@ -106,23 +106,23 @@ test("Keys: fileRange holds exactly the client's names with the prefix, after `a
   );
 });
 
-test("Keys: a list after its last name is empty, never upside down", () => {
+test("Keys: a range that starts after the end of its prefix is empty, never inverted", () => {
   const { from, before } = fileRange(ann, "a/", "b");
   assert.deepEqual(from, before);
 });
 
-test("Keys: a grouped list goes on after the whole group", () => {
+test("Keys: a grouped listing resumes after all names with the common prefix", () => {
   const next = afterFilePrefix(ann, "photos/");
   assert.ok(Buffer.compare(fileKey(ann, parseFileName("photos/\u{10ffff}")), next) < 0);
   assert.ok(Buffer.compare(next, fileKey(ann, parseFileName("photos0"))) <= 0);
 });
 
-test("Keys: the files of the highest client id are one range too", () => {
+test("Keys: fileRange also works for the highest client id", () => {
   assert.ok(contains(fileRange(last, "", undefined), fileKey(last, parseFileName("a"))));
   assert.ok(!contains(fileRange(last, "", undefined), taskKey("0" as NodeId, ann as string as BlobId)));
 });
 
-test("Keys: taskRange holds one node's blobs after `after`, and no node's whose id begins alike", () => {
+test("Keys: taskRange contains one node's blobs after `after`, and none of nodes with a similar id", () => {
   const [first, second] = [
     "00000000-0000-4000-8000-000000000001" as BlobId,
     "00000000-0000-4000-8000-000000000002" as BlobId,
@@ -136,7 +136,7 @@ test("Keys: taskRange holds one node's blobs after `after`, and no node's whose 
   }
 });
 
-test("Keys: blobRange goes from behind one blob to another, and holds no tasks", () => {
+test("Keys: blobRange excludes its start, includes its end, and contains no tasks", () => {
   const [first, second] = [ann, last] as string[] as [BlobId, BlobId];
   assert.ok(contains(blobRange(undefined), blobKey(first)));
   assert.ok(!contains(blobRange(first), blobKey(first)));
@@ -145,13 +145,13 @@ test("Keys: blobRange goes from behind one blob to another, and holds no tasks",
   assert.ok(!contains(blobRange(undefined), taskKey("zz" as NodeId, second)));
 });
 
-test("Keys: clientRange goes on after a client", () => {
+test("Keys: clientRange resumes after a client", () => {
   assert.ok(contains(clientRange(undefined), clientKey(last)));
   assert.ok(!contains(clientRange(ann), clientKey(ann)));
   assert.ok(contains(clientRange(ann), clientKey(last)));
 });
 
-test("Keys: a key of another table or with a broken name is damage", () => {
+test("Keys: a key of another table or with an invalid name is reported as damaged", () => {
   const damaged = (error: unknown): boolean => hasCode(error, "catalog-damaged");
   assert.throws(() => parseFileKey(clientKey(ann)), damaged);
   assert.throws(() => parseClientKey(fileKey(ann, parseFileName("a"))), damaged);

@@ -9,7 +9,7 @@ import { decodeFile, encodeFile } from "../../../node/catalog/tables/row-codec.t
 import "../../support/spread-guard.ts";
 import { anyFile } from "../support/arbitraries.ts";
 
-/** Every field, those too that are decoded when they are asked for. */
+/** Reads every field, including those that are decoded lazily. */
 function allOf(file: FileRecord): unknown {
   const { clientId, name, blob, contentType, replicas, version, createdAt, updatedAt, holders } = file;
   const { modifiedAt, attributes, hasDefaultCount, origin, earlier, ended, renewedAt } = file;
@@ -19,7 +19,7 @@ function allOf(file: FileRecord): unknown {
   return { ...record, modifiedAt, attributes, hasDefaultCount, origin, earlier, ended, renewedAt };
 }
 
-test("List: a file is read from its row as it is everywhere else", () => {
+test("List: a listed file has the same fields as the record that was encoded", () => {
   fc.assert(
     fc.property(anyFile, (file) => {
       const { clientId, name } = file;
@@ -39,7 +39,7 @@ test("List: spreading a listed file or its blob throws, instead of dropping fiel
   assert.throws(() => ({ ...listed.blob }), /ListedBlob was spread/);
 });
 
-test("List: what is no row of a file is refused, and never read as another one", () => {
+test("List: a truncated or extended file row is reported as damaged, never misread", () => {
   const outcomeOf = (read: () => unknown) => {
     try {
       return read();

@@ -25,7 +25,7 @@ function publish(clientId: ClientId, folder: string, change: PublicationChange):
   return { type: "set-publication", clientId, folder, ...change };
 }
 
-test("Publications: the first client that asks for a public name has it, until its folder is private again", () => {
+test("Publications: a public name belongs to the first client that claims it, until its folder is unpublished", () => {
   const catalog = new TestCatalog();
   catalog.apply(register(bob));
   catalog.apply(publish(ann, "photos/", { name: photos, reads: ["*"] }));
@@ -38,7 +38,7 @@ test("Publications: the first client that asks for a public name has it, until i
   checkCatalog(catalog);
 });
 
-test("Publications: a change leaves what it does not name, and where only the name is left, that is free", () => {
+test("Publications: a change keeps omitted settings, and the name is released once no other setting remains", () => {
   const catalog = new TestCatalog();
   catalog.apply(publish(ann, "site/", { name: photos, reads: ["*"], indexPage: "index.html" }));
   catalog.apply(publish(ann, "site/", { name: site, lists: [""], indexPage: null }));
@@ -52,13 +52,13 @@ test("Publications: a change leaves what it does not name, and where only the na
   assert.equal(published(), undefined, "a folder without a name is not public");
 });
 
-test("Publications: a client is not removed while it has a public name, which would stay taken", () => {
+test("Publications: a client with a public name cannot be removed, because the name would stay taken", () => {
   const catalog = new TestCatalog();
   catalog.apply(publish(ann, "photos/", { name: photos, reads: ["*"] }));
   assert.equal(refusal(catalog.apply({ type: "remove-client", clientId: ann, at: 9 })), "precondition-failed");
 });
 
-test("Publications at level 3: a client that is removed leaves its public names to others", () => {
+test("Publications at level 3: removing a client releases its public names", () => {
   const catalog = atLevel3();
   catalog.apply(publish(ann, "photos/", { name: photos, reads: ["*"] }));
   catalog.apply(publish(ann, "site/", { name: site, readsMarked: true }));
@@ -67,7 +67,7 @@ test("Publications at level 3: a client that is removed leaves its public names 
   assert.deepEqual(readPublications(catalog, ann), []);
 });
 
-test("Publications: a public name can be a bucket's, and part of a host's", () => {
+test("Publications: a public name must be valid as a bucket name and as part of a host name", () => {
   for (const name of ["photos", "my-site.example", "0ab"]) assert.ok(parsePublicName(name), name);
   for (const name of ["ab", "Photos", "a_b", "127.0.0.1", "a..b", "-ab", "ab-", "a.-b", "a".repeat(64), "a/b", "é-abc"])
     assert.equal(parsePublicName(name), undefined, name);

@@ -39,7 +39,7 @@ function rulesOf(catalog: TestCatalog): readonly FolderRules[] {
   return rulesIn(["", "logs/"].flatMap((bucket) => foldersIn(catalog, ann, bucket)));
 }
 
-test("Rules: a change leaves the kinds that it does not name, and null removes one", () => {
+test("Rules: a change keeps the rules that it omits, and null removes a rule", () => {
   const catalog = new TestCatalog();
   catalog.apply(rules("logs/", { replicas: count(3), removeAfterMs: 5 }));
   catalog.apply(rules("", { keepFormerMs: 7 }));
@@ -54,7 +54,7 @@ test("Rules: a change leaves the kinds that it does not name, and null removes o
   checkCatalog(catalog);
 });
 
-test("Rules at level 3: all folders are changed at once, or none where something was changed meanwhile", () => {
+test("Rules at level 3: all folders are replaced atomically, or none if the rules changed concurrently", () => {
   const catalog = atLevel3();
   const replace = (seen: readonly FolderRules[], all: readonly FolderRules[]) =>
     catalog.apply({ type: "replace-rules", clientId: ann, seen: rulesDigest(seen), rules: all });
@@ -73,7 +73,7 @@ test("Rules at level 3: all folders are changed at once, or none where something
   checkCatalog(catalog);
 });
 
-test("Rules: of each kind, the longest folder that has one decides", () => {
+test("Rules: for each kind of rule, the innermost folder that has one wins", () => {
   const all = [
     { folder: "", replicas: count(2), keepFormerMs: 7 },
     { folder: "a/", removeAfterMs: 5 },
@@ -82,17 +82,17 @@ test("Rules: of each kind, the longest folder that has one decides", () => {
   const keeps = (ms: number) => ({ keepFormerMs: ms, keepUndoMs: ms });
   assert.deepEqual(rulesFor(all, "a/b/c"), { replicas: 2, removeAfterMs: 5, ...keeps(0) });
   assert.deepEqual(rulesFor(all, "a/b"), { replicas: 2, removeAfterMs: 5, ...keeps(7) });
-  assert.deepEqual(rulesFor(all, "\u0001s3/parts/1"), {}, "what a door keeps for itself has none");
+  assert.deepEqual(rulesFor(all, "\u0001s3/parts/1"), {}, "no rule applies to hidden files");
 });
 
-test("Rules: more replicas than there can be are refused", () => {
+test("Rules: a replica count above the number of nodes is refused", () => {
   const catalog = new TestCatalog();
   assert.equal(refusal(catalog.apply(rules("", { replicas: count(4) }))), "replicas-out-of-range");
   const later = { afterMs: 1, replicas: count(4) };
   assert.equal(refusal(catalog.apply(rules("", { later }))), "replicas-out-of-range");
 });
 
-test("Rules: a deposit without a count takes that of its folder, one with a count its own", () => {
+test("Rules: a deposit uses its folder's replica count unless it specifies one", () => {
   const catalog = new TestCatalog();
   catalog.apply(rules("a/", { replicas: count(3) }));
   const replicas = (name: string, fields = {}) =>
@@ -102,7 +102,7 @@ test("Rules: a deposit without a count takes that of its folder, one with a coun
   checkCatalog(catalog);
 });
 
-test("Rules: other bytes get the usual count again, and keep one that was asked for", () => {
+test("Rules: new bytes reset a file to the default replica count, but keep an explicit count", () => {
   const catalog = new TestCatalog();
   const anew = (content: string, blob: number, name: string) =>
     catalog.deposited(deposit(content, blob, [n1, n2, n3], { name, defaultReplicas: count(3) })).record.replicas;
@@ -114,7 +114,7 @@ test("Rules: other bytes get the usual count again, and keep one that was asked 
   assert.deepEqual([anew("new", 3, "usual"), anew("new", 4, "asked")], [3, 1]);
 });
 
-test("Rules: a count that is asked for stays, also one that the file has already", () => {
+test("Rules: a rule does not override an explicit replica count, even one set to the value that the file already had", () => {
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2]));
   catalog.apply(edit({ replicas: count(2) }));
@@ -124,7 +124,7 @@ test("Rules: a count that is asked for stays, also one that the file has already
   assert.equal(catalog.file()?.replicas, 2);
 });
 
-test("Rules: what is due depends on when the file last changed for its readers", () => {
+test("Rules: the due action depends on when the file last changed for its readers", () => {
   const all = { replicas: count(3), later: { afterMs: dayMs, replicas: count(1) }, removeAfterMs: 9 * dayMs };
   const { name, blob } = new TestCatalog().deposited(deposit("x", 1, [n1, n2])).record;
   const due = (days: number, replicas: number, file: Partial<FileRecord> = { hasDefaultCount: true }) => {
@@ -135,11 +135,11 @@ test("Rules: what is due depends on when the file last changed for its readers",
   assert.deepEqual(due(0, 2), { type: "recount", replicas: 3 });
   assert.equal(due(0, 3), undefined);
   assert.deepEqual(due(1, 3), { type: "recount", replicas: 1 });
-  assert.deepEqual(due(1, 3, {}), { type: "keep" }, "this count was asked for");
+  assert.deepEqual(due(1, 3, {}), { type: "keep" }, "this replica count is explicit");
   assert.deepEqual(due(9, 1, {}), { type: "remove" });
 });
 
-test("Rules: whole days end with the next midnight (UTC), and parts of them to the second", () => {
+test("Rules: an age in whole days is rounded up to midnight (UTC), and other ages are exact", () => {
   const noonMs = dayMs / 2;
   const { record } = new TestCatalog().deposited(deposit("x", 1, [n1, n2], { at: noonMs }));
   const removed = (afterMs: number, nowMs: number) =>
@@ -149,7 +149,7 @@ test("Rules: whole days end with the next midnight (UTC), and parts of them to t
   assert.deepEqual([removed(noonMs + 1, dayMs), removed(noonMs + 1, dayMs + 1)], [false, true]);
 });
 
-test("Rules: a file whose bytes are deposited again is young again, and no former look at it removes it", () => {
+test("Rules: redepositing identical bytes resets a file's age, and an expiry planned earlier is refused", () => {
   const catalog = new TestCatalog();
   catalog.apply(rules("", { removeAfterMs: dayMs }));
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2], { at: 0 }));
@@ -166,7 +166,7 @@ test("Rules: a file whose bytes are deposited again is young again, and no forme
   checkCatalog(catalog);
 });
 
-test("Rules: the same bytes count as deposited again, though the first rule for files of some age comes later", () => {
+test("Rules: redepositing identical bytes resets the age even before any age rule exists", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2], { at: 0 }));
   const again = catalog.deposited(deposit("x", undefined, [], { at: 40 * dayMs }));
@@ -177,7 +177,7 @@ test("Rules: the same bytes count as deposited again, though the first rule for 
   checkCatalog(catalog);
 });
 
-test("Rules: a rule that was withdrawn removes no file and changes no count, whoever looked before", () => {
+test("Rules: a removal or replica count change that was planned under a withdrawn rule has no effect", () => {
   const catalog = new TestCatalog();
   const late = { at: 9 * dayMs };
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2], { at: 0 }));

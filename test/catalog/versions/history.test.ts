@@ -20,7 +20,7 @@ const s3Delete = (fields: object = {}) => remove({ name, allowsMissing: true, ..
 const move = (from: string, to: string, fields: object = {}) =>
   edit({ name: from, newName: parseFileName(to), ...fields });
 
-/** The number of the blob that the name held at each time. */
+/** The id of the blob that the name had at each time, or "none" or "lost". */
 function pastOf(catalog: TestCatalog, of: string, times: readonly number[]): readonly unknown[] {
   return times.map((at) => {
     const finder = new PointInTimeFinder(at);
@@ -30,7 +30,7 @@ function pastOf(catalog: TestCatalog, of: string, times: readonly number[]): rea
   });
 }
 
-test("History: S3 leaves a delete marker on a name that never existed, and one for each deletion in a row", () => {
+test("History: every S3 delete adds a delete marker, even on a name that never existed", () => {
   const catalog = versioned();
   const markers = [1, 2].map(() => catalog.apply(s3Delete()));
   assert.equal(historyOf(catalog, name), "- -");
@@ -40,7 +40,7 @@ test("History: S3 leaves a delete marker on a name that never existed, and one f
   checkCatalog(catalog);
 });
 
-test("History: a delete marker keeps its id and time when the version below it goes", () => {
+test("History: a delete marker keeps its id and time when the version before it is deleted", () => {
   const catalog = versioned();
   put(catalog, name, "good", 1);
   put(catalog, name, "bad", 2);
@@ -53,7 +53,7 @@ test("History: a delete marker keeps its id and time when the version below it g
   checkCatalog(catalog);
 });
 
-test("History: a marker between versions is the latest again when what followed it goes", () => {
+test("History: a delete marker becomes the latest entry again when the version after it is deleted", () => {
   const catalog = versioned();
   put(catalog, name, "one", 1);
   catalog.apply(s3Delete());
@@ -61,10 +61,10 @@ test("History: a marker between versions is the latest again when what followed 
   catalog.apply(removalOf(catalog, name, 0));
   assert.equal(historyOf(catalog, name), "- 1");
   catalog.apply({ ...removalOf(catalog, name, 0), wasLatest: undefined });
-  assert.equal(historyOf(catalog, name), "1*", "the log knows which marker is the latest");
+  assert.equal(historyOf(catalog, name), "1*", "the catalog knows which marker is the latest");
 });
 
-test("History: an undeleted version has the id, position, time and metadata that it had", () => {
+test("History: an undeleted version keeps its id, position, time and metadata", () => {
   const catalog = versioned();
   put(catalog, name, "one", 1, { attributes: { metadata: { by: "ann" } } });
   const before = catalog.file(name);
@@ -72,10 +72,10 @@ test("History: an undeleted version has the id, position, time and metadata that
   catalog.apply(removalOf(catalog, name, 0));
   const facts = (file: FileRecord = assert.fail()) => [originOf(file), modifiedAtOf(file), file.blob, file.attributes];
   assert.deepEqual(facts(catalog.file(name)), facts(before));
-  assert.notEqual(catalog.file(name)?.version, before?.version, "the record's tag tells that it has changed");
+  assert.notEqual(catalog.file(name)?.version, before?.version, "the record's tag reflects the change");
 });
 
-test("History: a removal that was planned before the history changed undeletes nothing wrongly", () => {
+test("History: a removal that was planned before the history changed never undeletes the wrong version", () => {
   const deleted = () => {
     const catalog = versioned();
     put(catalog, name, "one", 1);
@@ -95,7 +95,7 @@ test("History: a removal that was planned before the history changed undeletes n
   assert.equal(historyOf(catalog, name), "- 1");
 });
 
-test("History: while versioning is suspended a name has one entry `null`, version or marker", () => {
+test("History: while versioning is suspended, a name has one `null` entry, either a version or a delete marker", () => {
   const catalog = new TestCatalog();
   put(catalog, name, "zero", 1);
   setRules(catalog, "b/", { s3Versions: "enabled" });
@@ -115,7 +115,7 @@ test("History: while versioning is suspended a name has one entry `null`, versio
   assert.equal(after(removalOf(catalog, name, 0)), "2*");
 });
 
-test("History: what a new `null` replaces joins the undo history, and a key that only adds destroys none", () => {
+test("History: a replaced `null` version joins the undo history, and an add-only key never destroys one", () => {
   const behindNull = (catalog: TestCatalog) => {
     put(catalog, name, "zero", 1);
     setRules(catalog, "b/", { s3Versions: "enabled" }).apply(s3Delete());
@@ -127,7 +127,7 @@ test("History: what a new `null` replaces joins the undo history, and a key that
   assert.deepEqual([historyOf(undone, name), historyOf(spared, name)], ["2* - (1)", "2* - 1"]);
 });
 
-test("History: what a name held at a time is told through moves, or that it is not kept", () => {
+test("History: a point-in-time lookup follows moves, and reports content that is no longer kept as lost", () => {
   const catalog = withUndo();
   put(catalog, "log", "one", 1, { at: 10 });
   put(catalog, "log", "two", 2, { at: 20 });
@@ -145,7 +145,7 @@ test("History: what a name held at a time is told through moves, or that it is n
   checkCatalog(catalog);
 });
 
-test("History: an S3 version stays under a delete marker when it is moved, and only a copy of its bytes arrives", () => {
+test("History: moving an S3 version leaves it under a delete marker, and the target gets a copy of its bytes", () => {
   const catalog = versioned();
   put(catalog, name, "one", 1);
   put(catalog, name, "two", 2);
@@ -158,7 +158,7 @@ test("History: an S3 version stays under a delete marker when it is moved, and o
   checkCatalog(catalog);
 });
 
-test("History: neither a move nor a restore takes along the version `null` of a bucket with versioning", () => {
+test("History: neither a move nor a restore takes the `null` version out of a bucket with versioning enabled", () => {
   const catalog = withUndo();
   put(catalog, name, "one", 1);
   setRules(catalog, "b/", { s3Versions: "enabled" });
@@ -171,7 +171,7 @@ test("History: neither a move nor a restore takes along the version `null` of a 
   checkCatalog(catalog);
 });
 
-test("History: the copy of a moved S3 version needs quota, and a locked one does not move", () => {
+test("History: the copy of a moved S3 version needs quota, and a locked version cannot be moved", () => {
   const catalog = versioned();
   put(catalog, name, "four", 1);
   put(catalog, "b/held", "x", 2, { attributes: { isHeld: true } });
@@ -183,7 +183,7 @@ test("History: the copy of a moved S3 version needs quota, and a locked one does
   checkCatalog(catalog);
 });
 
-test("History: restores of one batch swap two files, and leave where each was", () => {
+test("History: restores in one batch can swap two files, and each history records the move", () => {
   const catalog = withUndo();
   put(catalog, "d/x", "x", 1);
   put(catalog, "d/y", "y", 2);
@@ -193,7 +193,7 @@ test("History: restores of one batch swap two files, and leave where each was", 
   checkCatalog(catalog);
 });
 
-test("History: a restore takes nothing from outside its folder, no version of S3, and destroys nothing", () => {
+test("History: a restore refuses sources outside its folder and S3 versions, and never destroys data", () => {
   const catalog = withUndo();
   put(catalog, "outside", "x", 1);
   assert.equal(refusal(catalog.apply(restore("d/x", 1, { within: "d/" }))), "precondition-failed");
@@ -204,7 +204,7 @@ test("History: a restore takes nothing from outside its folder, no version of S3
   put(catalog, "d/x", "new", 3);
   assert.equal(refusal(catalog.apply(restore("d/x", 2, { seen }))), "precondition-failed", "it has changed since");
   setRules(catalog, "d/", { keepFormerMs: 0 });
-  assert.equal(refusal(catalog.apply(restore("d/x", 2))), "precondition-failed", "the current bytes would go");
+  assert.equal(refusal(catalog.apply(restore("d/x", 2))), "precondition-failed", "the current bytes would be lost");
   assert.equal(refusal(catalog.apply(remove({ name: "d/x", isRevert: true }))), "precondition-failed");
 
   setRules(catalog, "b/", { s3Versions: "enabled" });
@@ -212,7 +212,7 @@ test("History: a restore takes nothing from outside its folder, no version of S3
   assert.equal(refusal(catalog.apply(restore(name, 4))), "precondition-failed");
 });
 
-test("History: a revert while versioning is suspended keeps the current bytes, under an id of their own", () => {
+test("History: a revert while versioning is suspended keeps the current bytes as a version with its own id", () => {
   const catalog = versioned();
   put(catalog, name, "draft", 1);
   setRules(catalog, "b/", { s3Versions: "suspended" });
@@ -221,7 +221,7 @@ test("History: a revert while versioning is suspended keeps the current bytes, u
   assert.equal(historyOf(catalog, name), "3* 2 1");
 });
 
-test("History: a file without any replica is not kept, and replaces no other", () => {
+test("History: a file without any replica is not kept as a version, and cannot replace another file", () => {
   const catalog = withUndo();
   put(catalog, "a", "one", 1);
   put(catalog, "b", "two", 2);
@@ -231,7 +231,7 @@ test("History: a file without any replica is not kept, and replaces no other", (
   assert.equal(historyOf(catalog, "a"), "(-)");
 });
 
-test("History: a command that was made for level 3 and is decided later changes nothing", () => {
+test("History: a command that was built for level 3 is refused after the level is raised", () => {
   const catalog = withUndo();
   put(catalog, "a", "one", 1);
   put(catalog, "a", "two", 2);

@@ -1,4 +1,4 @@
-/** The rules of level 3, by which a cluster is decided until its level is raised. Those of today are in `history.test.ts`. */
+/** Tests of level 3, which applies until a cluster's level is raised. `history.test.ts` covers the current level. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Command } from "../../../../node/catalog/commands/command-types.ts";
@@ -33,14 +33,14 @@ import {
 } from "../../support/fixture.ts";
 import { checkCatalog } from "../../support/invariant-checker.ts";
 
-/** A client whose folder `kept/` keeps former versions. */
+/** A catalog in which the folder `kept/` keeps noncurrent versions. */
 function keeping(): TestCatalog {
   const catalog = atLevel3();
   catalog.apply({ type: "set-rules", clientId: ann, folder: "kept/", keepFormerMs: 7 });
   return catalog;
 }
 
-/** Former versions as text, the newest of each name first: `kept/a x replaced`. */
+/** Noncurrent versions as text, the newest of each name first: `kept/a x replaced`. */
 function formerIn(catalog: TestCatalog, contents: readonly string[], prefix = ""): readonly string[] {
   return formerFiles(catalog, noncurrentPrefixOf(prefix)).map(({ name, blob, ended }) => {
     return `${originalName(name)} ${contents.find((content) => sha(content) === blob.sha256)} ${ended?.how}`;
@@ -50,7 +50,7 @@ function formerFiles(catalog: TestCatalog, prefix: string): readonly FileRecord[
   return catalog.range(fileRange(ann, prefix, undefined)).map(fileOfRow);
 }
 
-test("Former versions: what is replaced or removed stays, with its replicas, where a rule says so", () => {
+test("Noncurrent versions: a replaced or removed file is kept with its replicas if a rule requires it", () => {
   const catalog = keeping();
   for (const folder of ["kept/", "b/"]) {
     const name = `${folder}a`;
@@ -64,7 +64,7 @@ test("Former versions: what is replaced or removed stays, with its replicas, whe
   checkCatalog(catalog);
 });
 
-test("Former versions: those of a name stand together, the newest first, and in the order of the names", () => {
+test("Noncurrent versions: stored names sort by the original name, then newest first", () => {
   const names = ["a", "a/b", "a\u0001", "ab"].map(parseFileName);
   const stored = names.flatMap((name) => [9, 3].map((version) => noncurrentName(name, version as never)));
   const bytes = (name: string) => Buffer.from(name);
@@ -79,7 +79,7 @@ test("Former versions: those of a name stand together, the newest first, and in 
   );
 });
 
-test("Former versions: the file that a moved one replaces stays, and the moved one leaves none", () => {
+test("Noncurrent versions: a move keeps the file that it overwrites, and leaves no version under the old name", () => {
   const catalog = keeping();
   catalog.deposited(deposit("one", 1, [n1], { name: "kept/a" }));
   catalog.deposited(deposit("two", 2, [n1], { name: "kept/b" }));
@@ -88,7 +88,7 @@ test("Former versions: the file that a moved one replaces stays, and the moved o
   checkCatalog(catalog);
 });
 
-test("Former versions: the same bytes again, and another count, make none", () => {
+test("Noncurrent versions: identical bytes or a new replica count create none", () => {
   const catalog = keeping();
   const name = "kept/a";
   const { record } = catalog.deposited(deposit("one", 1, [n1, n2], { name }));
@@ -98,10 +98,14 @@ test("Former versions: the same bytes again, and another count, make none", () =
   assert.deepEqual(formerIn(catalog, ["one"]), []);
   const now = catalog.file(name);
   assert.ok(now && now.version > record.version);
-  assert.deepEqual(originOf(now), { version: record.version, at: record.updatedAt }, "they are still known by it");
+  assert.deepEqual(
+    originOf(now),
+    { version: record.version, at: record.updatedAt },
+    "the bytes keep their original version and time",
+  );
 });
 
-test("Former versions: one comes back as the file, in the place of what stands there", () => {
+test("Noncurrent versions: a restored version replaces the current file", () => {
   const catalog = keeping();
   const name = parseFileName("kept/a");
   const { record } = catalog.deposited(deposit("one", 1, [n1, n2], { name }));
@@ -113,12 +117,12 @@ test("Former versions: one comes back as the file, in the place of what stands t
   assert.ok(now);
   assert.deepEqual([now.blob, now.ended, now.version > record.version], [record.blob, undefined, true]);
   assert.deepEqual(formerIn(catalog, ["one", "two"]), ["kept/a two replaced"]);
-  assert.equal(now.updatedAt, 5000, "readers who had the other bytes ask again");
+  assert.equal(now.updatedAt, 5000, "readers that cached the other bytes must fetch again");
   assert.deepEqual(now.earlier, [{ from: 1001, to: 1002, how: "replaced" }]);
   checkCatalog(catalog);
 });
 
-test("Former versions: what is removed for good, or had no replica left, stays in none", () => {
+test("Noncurrent versions: a file that is permanently removed or has no replica left is not kept", () => {
   const catalog = keeping();
   catalog.deposited(deposit("one", 1, [n1], { name: "kept/a" }));
   catalog.apply(remove({ name: "kept/a", isPermanent: true }));
@@ -129,7 +133,7 @@ test("Former versions: what is removed for good, or had no replica left, stays i
   checkCatalog(catalog);
 });
 
-test("Former versions: they are repaired like files, and end when their names are removed", () => {
+test("Noncurrent versions: they are repaired like files, and deleted by removing their stored name", () => {
   const catalog = keeping();
   const name = "kept/a";
   catalog.deposited(deposit("one", 1, [n1, n2], { name }));
@@ -146,7 +150,7 @@ test("Former versions: they are repaired like files, and end when their names ar
   checkCatalog(catalog);
 });
 
-test("Former versions: a file without any replica takes the place of no other", () => {
+test("Noncurrent versions: a version or file without any replica cannot replace another file", () => {
   const catalog = keeping();
   const name = parseFileName("kept/a");
   const { record } = catalog.deposited(deposit("one", 1, [n1], { name }));
@@ -159,7 +163,7 @@ test("Former versions: a file without any replica takes the place of no other", 
   assert.deepEqual(catalog.file(name), standing);
 });
 
-test("Former versions: one comes back only as far as the client's quota has room for it", () => {
+test("Noncurrent versions: a restore must fit into the client's quota", () => {
   const catalog = keeping();
   const name = "kept/a";
   catalog.apply({ type: "edit-client", clientId: ann, quotaBytes: 10 });
@@ -177,7 +181,7 @@ test("Former versions: one comes back only as far as the client's quota has room
   checkCatalog(catalog);
 });
 
-test("Former versions: one that comes back is public only if the file that it replaces is", () => {
+test("Noncurrent versions: a restored version is public only if the file that it replaces is public", () => {
   const catalog = keeping();
   const name = "kept/a";
   const isPublicAgain = () => {

@@ -1,4 +1,4 @@
-/** The rules of level 3, by which a cluster is decided until its level is raised. Those of today are in `history.test.ts`. */
+/** Tests of level 3, which applies until a cluster's level is raised. `history.test.ts` covers the current level. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { BlobId } from "../../../../node/base/ids.ts";
@@ -25,11 +25,11 @@ function put(catalog: TestCatalog, content: string, blob: number, fields = {}): 
 function formers(catalog: TestCatalog): readonly FileRecord[] {
   return catalog.range(fileRange(ann, noncurrentPrefixOf(name), undefined)).map(fileOfRow);
 }
-/** The former versions as S3 names them, the newest first. */
+/** The noncurrent versions by their S3 ids, the newest first. */
 function shown(catalog: TestCatalog): readonly (string | undefined)[] {
   return formers(catalog).map(({ s3Version, blob }) => (s3Version === "own" ? blob.blobId : s3Version));
 }
-/** The same of a former version. */
+/** Redirects `command` to a noncurrent version. */
 function onFormer(command: Command, { name: former }: FileRecord): Command {
   return { ...command, name: former } as Command;
 }
@@ -39,18 +39,22 @@ function former(catalog: TestCatalog, at = 0): FileRecord {
   return record;
 }
 
-test("S3's versions: each deposit is one, also of the same bytes, and what was there before is the null version", () => {
+test("S3 versions: every deposit creates one, even with identical bytes, and the pre-existing file is the null version", () => {
   const catalog = bucketWith(null);
   put(catalog, "zero", 1);
   put(catalog, "one", 2);
   bucketWith("enabled", catalog);
   for (const blob of [3, 4]) put(catalog, "two", blob);
-  assert.deepEqual(shown(catalog), [id(3), "null", undefined], "what was replaced before is only deposito's own undo");
+  assert.deepEqual(
+    shown(catalog),
+    [id(3), "null", undefined],
+    "a file replaced before versioning is only undo history",
+  );
   assert.equal(catalog.file(name)?.s3Version, "own");
   checkCatalog(catalog);
 });
 
-test("S3's versions: switched off again, the next content takes the place of the null version, which can be had back all the same", () => {
+test("S3 versions: while versioning is suspended, a deposit supersedes the null version, which can still be restored", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1);
   bucketWith("suspended", catalog);
@@ -65,7 +69,7 @@ test("S3's versions: switched off again, the next content takes the place of the
   checkCatalog(catalog);
 });
 
-test("S3's versions: the null version from before is over as soon as another content without an id comes, however it comes", () => {
+test("S3 versions: a noncurrent null version is superseded by any new content without an id, deposited or moved", () => {
   const elsewhere = parseFileName("elsewhere");
   const arrivals: readonly ((catalog: TestCatalog) => unknown)[] = [
     (catalog) => put(catalog, "two", 3),
@@ -88,7 +92,7 @@ test("S3's versions: the null version from before is over as soon as another con
   }
 });
 
-test("S3's versions: a key that only adds ends none, and of two without an id only the later one stays a version", () => {
+test("S3 versions: an add-only key supersedes no null version, and of two null versions only the newer remains", () => {
   const catalog = bucketWith(null);
   put(catalog, "zero", 1);
   bucketWith("enabled", catalog);
@@ -103,7 +107,7 @@ test("S3's versions: a key that only adds ends none, and of two without an id on
   checkCatalog(catalog);
 });
 
-/** The null version, and one with an id that has followed it, in a bucket whose versions are switched off again. */
+/** A suspended bucket with a noncurrent null version and a current version that has an id. */
 function behindNull(fields = {}): TestCatalog {
   const catalog = bucketWith(null);
   put(catalog, "zero", 1, fields);
@@ -112,7 +116,7 @@ function behindNull(fields = {}): TestCatalog {
   return bucketWith("suspended", catalog);
 }
 
-test("S3's versions: a removal while they are off takes the place of the null version, unless that is locked or to be spared", () => {
+test("S3 versions: a removal while versioning is suspended supersedes the null version, unless it is locked or spared", () => {
   const after = (catalog: TestCatalog, fields = {}) => {
     assert.equal(catalog.apply(remove({ name, ...fields })).type, "done");
     checkCatalog(catalog);
@@ -125,7 +129,7 @@ test("S3's versions: a removal while they are off takes the place of the null ve
   assert.deepEqual(after(bucketWith("enabled", behindNull())), [id(2), "null"]);
 });
 
-test("S3's versions: where the file is removed already, only a deletion by S3 without conditions ends the null version", () => {
+test("S3 versions: if the file is already removed, only an unconditional S3 delete supersedes the null version", () => {
   const catalog = bucketWith("enabled", behindNull());
   catalog.apply(remove({ name }));
   bucketWith("suspended", catalog);
@@ -140,7 +144,7 @@ test("S3's versions: where the file is removed already, only a deletion by S3 wi
   checkCatalog(catalog);
 });
 
-test("S3's versions: they stay for ever, and what S3 does not show as long as the folders around say", () => {
+test("S3 versions: they are kept forever, while the undo history follows the rules of the enclosing folders", () => {
   const catalog = atLevel3();
   const rules = (folder: string, change: RulesChange) =>
     catalog.apply({ type: "set-rules", clientId: ann, folder, ...change });
@@ -155,14 +159,14 @@ test("S3's versions: they stay for ever, and what S3 does not show as long as th
   assert.deepEqual(shown(catalog), ["over", id(4), id(3), "over", undefined]);
   assert.deepEqual(keeps(), [7, foreverMs, foreverMs, 7, 7]);
   rules("photos/", { keepFormerMs: 9 });
-  assert.deepEqual(keeps(), [9, 9, 9, 9, 9], "unless the bucket says it");
+  assert.deepEqual(keeps(), [9, 9, 9, 9, 9], "unless the bucket has its own rule");
   rules("", { keepFormerMs: null });
   rules("photos/", { keepFormerMs: null });
   put(catalog, "content 7", 7);
-  assert.deepEqual(keeps(), [0, foreverMs, foreverMs, 0, 0], "nothing keeps what ends now");
+  assert.deepEqual(keeps(), [0, foreverMs, foreverMs, 0, 0], "without a rule, no undo history is kept");
 });
 
-test("S3's versions: one with an id stays when the same bytes come after they were switched off again", () => {
+test("S3 versions: a version with an id is kept when identical bytes are deposited after versioning is suspended", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1, { attributes: { description: "first" } });
   bucketWith("suspended", catalog);
@@ -175,7 +179,7 @@ test("S3's versions: one with an id stays when the same bytes come after they we
   checkCatalog(catalog);
 });
 
-test("S3's versions: they stay when the rules that the folder had besides are removed", () => {
+test("S3 versions: versioning continues when the folder's other rules are removed", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1);
   catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", replicas: null, keepFormerMs: null });
@@ -184,13 +188,13 @@ test("S3's versions: they stay when the rules that the folder had besides are re
   assert.equal(rulesOf(catalog, { clientId: ann, name }).keepFormerMs, foreverMs);
 });
 
-test("S3's versions: one that comes back in the place of another, which goes for good, is the same one", () => {
+test("S3 versions: a version keeps its id when it becomes current because the newer one is permanently deleted", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1);
   put(catalog, "two", 2);
   const back = (replaces: number) =>
     catalog.apply(onFormer(edit({ newName: name, replaces: id<BlobId>(replaces) }), former(catalog)));
-  assert.equal(refusal(back(7)), "precondition-failed", "another version stands there");
+  assert.equal(refusal(back(7)), "precondition-failed", "a different version is current");
   assert.equal(back(2).type, "edited");
   const now = catalog.file(name);
   assert.deepEqual([now?.blob.blobId, now?.s3Version, shown(catalog)], [id(1), "own", []]);
@@ -201,7 +205,7 @@ test("S3's versions: one that comes back in the place of another, which goes for
   checkCatalog(catalog);
 });
 
-test("S3's versions: one can be deleted though the larger one behind it is above the quota", () => {
+test("S3 versions: the current version can be deleted even if the older one exceeds the quota", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "the larger one", 1);
   put(catalog, "two", 2);
@@ -211,7 +215,7 @@ test("S3's versions: one can be deleted though the larger one behind it is above
   assert.equal(back({ replaces: id<BlobId>(2) }).type, "edited");
 });
 
-test("S3's versions: a delete marker between two goes alone", () => {
+test("S3 versions: a delete marker can be removed without affecting the version before it", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1);
   catalog.apply(remove({ name }));
@@ -221,7 +225,7 @@ test("S3's versions: a delete marker between two goes alone", () => {
   checkCatalog(catalog);
 });
 
-test("S3's versions: the one before a delete marker is not the file again where another one came and ended meanwhile", () => {
+test("S3 versions: the version before a delete marker is not undeleted if a newer one was written and deleted since", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1);
   catalog.apply(remove({ name }));
@@ -235,7 +239,7 @@ test("S3's versions: the one before a delete marker is not the file again where 
   checkCatalog(catalog);
 });
 
-test("S3's versions: a file has a name among them only where it lies", () => {
+test("S3 versions: a file has a version id only while it is in the versioned bucket", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1);
   catalog.apply(edit({ name, newName: parseFileName("elsewhere") }));
@@ -247,7 +251,7 @@ test("S3's versions: a file has a name among them only where it lies", () => {
 const until = 100_000;
 const [governance, compliance] = (["governance", "compliance"] as const).map((mode) => ({ mode, until }));
 
-test("Locks: a locked version outlives every command, with and without rules", () => {
+test("Locks: a locked version survives every command, with and without rules", () => {
   for (const attributes of [{ retention: compliance }, { isHeld: true }]) {
     const catalog = bucketWith("enabled");
     put(catalog, "one", 1, { attributes });
@@ -256,7 +260,7 @@ test("Locks: a locked version outlives every command, with and without rules", (
     isRefused(edit({ name, newName: parseFileName("elsewhere") }));
     catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", keepFormerMs: null, s3Versions: null });
     put(catalog, "one", 2);
-    assert.deepEqual(shown(catalog), [id(1)], "the same bytes do not take its lock away");
+    assert.deepEqual(shown(catalog), [id(1)], "identical bytes do not remove the lock");
     isRefused(onFormer(remove({ isPermanent: true, bypassesGovernance: true }), former(catalog)));
     isRefused(onFormer(remove(), former(catalog)));
     assert.equal(catalog.apply(onFormer(edit({ newName: name }), former(catalog))).type, "edited");
@@ -267,7 +271,7 @@ test("Locks: a locked version outlives every command, with and without rules", (
   }
 });
 
-test("Locks: what comes back may not end a locked version in its place", () => {
+test("Locks: restoring a version may not destroy a locked current version", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1);
   put(catalog, "two", 2, { attributes: { retention: governance } });
@@ -277,7 +281,7 @@ test("Locks: what comes back may not end a locked version in its place", () => {
   assert.equal(back({ bypassesGovernance: true }).type, "edited");
 });
 
-test("Locks: a former version that is ended in spite of its retention is gone, and under no other name", () => {
+test("Locks: a noncurrent version that is deleted by bypassing its retention is not kept under another name", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1, { attributes: { retention: governance } });
   put(catalog, "two", 2);
@@ -286,7 +290,7 @@ test("Locks: a former version that is ended in spite of its retention is gone, a
   checkCatalog(catalog);
 });
 
-test("Locks: a retention can always be made longer; shorter only in governance, by who may", () => {
+test("Locks: a retention can always be extended, but shortened only in governance mode with a bypass", () => {
   const change = (mode: "governance" | "compliance", after: object, fields = {}) => {
     const catalog = bucketWith("enabled");
     put(catalog, "one", 1, { attributes: { retention: { mode, until } } });
@@ -302,10 +306,10 @@ test("Locks: a retention can always be made longer; shorter only in governance, 
     assert.equal(change("governance", less), "refused");
     assert.equal(change("governance", less, { bypassesGovernance: true }), "edited");
   }
-  assert.equal(change("compliance", { until: 0 }, { at: until }), "edited", "it is over");
+  assert.equal(change("compliance", { until: 0 }, { at: until }), "edited", "the retention has expired");
 });
 
-test("Locks: a folder's usual retention is that of each new file that says nothing else", () => {
+test("Locks: a folder's default retention applies to each new file that specifies none", () => {
   const catalog = bucketWith("enabled");
   const retention = { mode: "compliance", forMs: 5000 } as const;
   catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", hasLocks: true, retention });
