@@ -40,7 +40,7 @@ import { backupOf, catalogWith, rowsOf } from "./support.ts";
 
 const fails = (code: ErrorCode, text: RegExp) => (error: unknown) => hasCode(error, code) && text.test(error.message);
 
-/** The command line's choice of a node whose API answers like this. */
+/** Starts a mock node whose API is served by `answer`, and returns backup options that point at it. */
 async function choosing(t: TestContext, answer: RequestListener): Promise<BackupOptions> {
   const folder = temporaryFolder(t);
   const server = createServer(answer);
@@ -52,7 +52,7 @@ async function choosing(t: TestContext, answer: RequestListener): Promise<Backup
 
 const filesOf = ({ out }: BackupOptions) => readdirSync(join(out, "..")).filter((name) => name.startsWith("a.backup"));
 
-/** A configuration of the one node. */
+/** Writes a configuration file for the single node, and returns its path. */
 function configOf({ self, out }: BackupOptions): string {
   const path = join(out, "..", "cluster.json");
   const secrets = { secret: "s".repeat(16), adminToken: "t".repeat(16) };
@@ -66,7 +66,7 @@ function slotsOf(path: string): readonly Buffer[] {
   return [0, 4096].map((at) => bytes.subarray(at, at + slotBytes));
 }
 
-/** With the rest of its page. */
+/** Re-encodes a slot as the first release wrote it, padded to a full page. */
 function slotOfFirstRelease(slot: Buffer): Buffer {
   const { sequence, state } = decodeSlot(slot) ?? assert.fail("a slot is damaged");
   const { refused: _, ...known } = state;
@@ -74,7 +74,7 @@ function slotOfFirstRelease(slot: Buffer): Buffer {
 }
 
 describe("saving a backup", () => {
-  test("asks the node as an operator, and keeps what is whole under its name, readable by its owner alone", async (t) => {
+  test("authenticates with the admin token, and saves the complete backup in a file that only its owner can read", async (t) => {
     const bytes = await backupOf(catalogWith(10).catalog);
     const asked: unknown[] = [];
     const options = await choosing(t, (request, response) => {
@@ -101,21 +101,26 @@ describe("saving a backup", () => {
       /404/,
     ],
     [
-      "a connection that breaks",
+      "a broken connection",
       (_request, response) => response.write("depo", () => response.destroy()),
       "peer-unreachable",
-      /broke off/,
+      /did not complete the request/,
     ],
     [
-      "half a backup",
+      "a truncated backup",
       async (_request, response) => void response.end((await whole).subarray(0, -9)),
       "backup-damaged",
       /not complete/,
     ],
-    ["something else", (_request, response) => void response.end("hello"), "backup-damaged", /not begin/],
+    [
+      "a response that is not a backup",
+      (_request, response) => void response.end("hello"),
+      "backup-damaged",
+      /not begin/,
+    ],
   ];
   for (const [what, answer, code, text] of broken)
-    test(`changes nothing where it comes to nothing: ${what}`, async (t) => {
+    test(`keeps the existing file on failure: ${what}`, async (t) => {
       const options = await choosing(t, answer);
       writeFileSync(options.out, "an older one");
       await assert.rejects(saveBackup(options), fails(code, text));
@@ -123,7 +128,7 @@ describe("saving a backup", () => {
       assert.deepEqual(filesOf(options), ["a.backup"]);
     });
 
-  test("is not disturbed by a second one to the same file, which the node refuses meanwhile", async (t) => {
+  test("is unaffected by a concurrent backup to the same file, which the node refuses", async (t) => {
     const bytes = await backupOf(catalogWith(10).catalog);
     const begun = Promise.withResolvers<ServerResponse>();
     let asked = 0;
@@ -140,7 +145,7 @@ describe("saving a backup", () => {
     assert.deepEqual(filesOf(options), ["a.backup"]);
   });
 
-  test("leaves nothing half written when it is told to end", async (t) => {
+  test("leaves no partial file after SIGTERM", async (t) => {
     const begun = Promise.withResolvers<void>();
     const options = await choosing(t, (_request, response) => response.write("depo", () => begun.resolve()));
     const choice = ["--config", configOf(options), "--node", "n1", "--out", options.out];
@@ -166,28 +171,28 @@ describe("saving a backup", () => {
     assert.equal((await saveBackup(options)).sizeBytes, bytes.length);
   });
 
-  test("of a node that does not run says how to do it without", async (t) => {
+  test("suggests --offline if the node is not running", async (t) => {
     const options = await choosing(t, () => undefined);
     const self = { ...options.self, api: { host: "::1", port: 1 } };
-    await assert.rejects(saveBackup({ ...options, self }), fails("peer-unreachable", /does not run.*--offline/));
+    await assert.rejects(saveBackup({ ...options, self }), fails("peer-unreachable", /is not running.*--offline/));
     assert.equal(existsSync(options.out), false);
   });
 
-  test("to a pipe or a device leaves that what it is, and says so", async (t) => {
+  test("refuses to replace a pipe or a device", async (t) => {
     const bytes = await backupOf(catalogWith(10).catalog);
     const options = await choosing(t, (_request, response) => void response.end(bytes));
     execFileSync("mkfifo", [options.out]);
-    await assert.rejects(saveBackup(options), fails("config-invalid", /a\.backup is no file/));
+    await assert.rejects(saveBackup(options), fails("config-invalid", /a\.backup is not a regular file/));
     assert.ok(statSync(options.out).isFIFO());
   });
 
-  test("to a link makes or replaces the file that it leads to, which may be on another disk", async (t) => {
+  test("creates or replaces the target of a symlink, which may be on another disk", async (t) => {
     const bytes = await backupOf(catalogWith(10).catalog);
     const options = await choosing(t, (_request, response) => void response.end(bytes));
     const disk = join(temporaryFolder(t), "disk");
     const elsewhere = join(disk, "latest");
     symlinkSync(elsewhere, options.out);
-    await assert.rejects(saveBackup(options), /ENOENT.*disk/, "it is not mounted");
+    await assert.rejects(saveBackup(options), /ENOENT.*disk/, "the target disk is not mounted");
     mkdirSync(disk);
     await saveBackup(options);
     writeFileSync(elsewhere, "an older one");
@@ -195,7 +200,7 @@ describe("saving a backup", () => {
     assert.ok(lstatSync(options.out).isSymbolicLink() && readFileSync(elsewhere).equals(bytes));
   });
 
-  test("to where nothing can be written says so", async (t) => {
+  test("fails if the output path cannot be written", async (t) => {
     const options = await choosing(t, (_request, response) => void response.end());
     writeFileSync(options.out, "no folder");
     await assert.rejects(saveBackup({ ...options, out: join(options.out, "nowhere", "b") }), { code: "ENOTDIR" });
@@ -203,7 +208,7 @@ describe("saving a backup", () => {
 });
 
 describe("saving a backup from a directory", () => {
-  test("that belongs to no group, or has lost its catalog, says so", async (t) => {
+  test("fails with a clear error if the directory belongs to no cluster or has lost its catalog", async (t) => {
     const options = { ...(await choosing(t, () => undefined)), offline: true };
     await assert.rejects(saveBackup(options), fails("data-directory-foreign", /no metadata/));
     await (await openNodeDirectory(options.self.dataDir, foundingOf("n1"), options.self.id)).close();
@@ -213,7 +218,7 @@ describe("saving a backup from a directory", () => {
     await assert.rejects(saveBackup(options), fails("no-catalog", /another node/));
   });
 
-  test("of the first release leaves it as it is: that release opens it again", async (t) => {
+  test("does not migrate a directory of the first release, so that release can still open it", async (t) => {
     const options = { ...(await choosing(t, () => undefined)), offline: true };
     const { dataDir, id } = options.self;
     const folders = () => readdirSync(dataDir).filter((name) => name.startsWith("catalog-"));
@@ -234,12 +239,12 @@ describe("saving a backup from a directory", () => {
     const former = folders();
     assert.equal((await saveBackup(options)).header.applied.index, 1);
     assert.deepEqual(folders(), former);
-    // To that release a field that it does not know is damage.
+    // That release treats an unknown field as damage.
     for (const slot of slotsOf(hardState)) assert.ok(decodeSlot(slot) !== undefined && !slot.includes("refused"));
     await openCatalog(async (_, catalog) => assert.ok(isFirstFormat(catalog)));
   });
 
-  test("says how far it goes as elections do, by term and entry: the longer log may be the older one", async (t) => {
+  test("reports both term and index, because a longer log may be the older one", async (t) => {
     const options = await choosing(t, () => undefined);
     const { self, out } = options;
     await (await openNodeDirectory(self.dataDir, foundingOf("n1"), self.id)).close();
@@ -251,8 +256,8 @@ describe("saving a backup from a directory", () => {
   });
 });
 
-test("Commands of root on the data directory of a node leave nothing there that the node's account cannot open", {
-  skip: process.getuid?.() === 0 ? false : "NOT RUN: only root can give files away",
+test("Backup and restore: running as root leaves no files in the data directory that the node's user does not own", {
+  skip: process.getuid?.() === 0 ? false : "NOT RUN: only root can change file ownership",
 }, async (t) => {
   const options = { ...(await choosing(t, () => undefined)), offline: true };
   const { self, out, logger } = options;
@@ -275,18 +280,18 @@ test("Commands of root on the data directory of a node leave nothing there that 
   while (filesOf(options).length === 1 && command.exitCode === null) await delay(1); // until it writes
   command.kill("SIGTERM");
   await ended;
-  assert.deepEqual(ofOthers(), [], "told to end in the middle");
+  assert.deepEqual(ofOthers(), [], "after SIGTERM during the backup");
   await assert.rejects(
     restoreNode({ self, from: out, replace: false, logger }),
-    fails("data-directory-foreign", /say --replace/),
+    fails("data-directory-foreign", /Pass --replace/),
   );
   assert.deepEqual(ofOthers(), []);
   await restoreNode({ self, from: out, replace: true, logger });
   assert.deepEqual(ofOthers(), []);
 });
 
-test("Restore: what root makes on a new machine belongs to the account that owns the folder above", {
-  skip: process.getuid?.() === 0 ? false : "NOT RUN: only root can give files away",
+test("Restore: files that root creates on a new machine belong to the owner of the parent directory", {
+  skip: process.getuid?.() === 0 ? false : "NOT RUN: only root can change file ownership",
 }, async (t) => {
   const options = { ...(await choosing(t, () => undefined)), offline: true };
   const { self, out, logger } = options;
@@ -302,7 +307,7 @@ test("Restore: what root makes on a new machine belongs to the account that owns
   for (const { uid, gid } of made.map((path) => statSync(path))) assert.deepEqual([uid, gid], [65_534, 65_533]);
 });
 
-/** Told to end when it looks for the n-th time whether it is. */
+/** Returns a signal that aborts on the n-th call of `throwIfAborted`. */
 function toldAt(n: number): AbortSignal {
   const stop = new AbortController();
   let left = n;
@@ -314,7 +319,7 @@ function toldAt(n: number): AbortSignal {
   return Object.assign(stop.signal, { throwIfAborted });
 }
 
-test("Told to end at whatever moment, backup and restore leave the data directory as it was", async (t) => {
+test("Backup and restore: an abort at any point leaves the data directory unchanged", async (t) => {
   const options = { ...(await choosing(t, () => undefined)), offline: true };
   const { self, out, logger } = options;
   await (await openNodeDirectory(self.dataDir, foundingOf("n1"), self.id)).close();
@@ -341,7 +346,7 @@ test("Told to end at whatever moment, backup and restore leave the data director
 });
 
 describe("restoring", () => {
-  test("a file that is not there, or damaged, changes nothing", async (t) => {
+  test("a missing or damaged file changes nothing", async (t) => {
     const { self, out, logger } = await choosing(t, () => undefined);
     const restore = () => restoreNode({ self, from: out, replace: true, logger });
     await assert.rejects(restore(), fails("config-invalid", /cannot read .*a\.backup/));
@@ -352,7 +357,7 @@ describe("restoring", () => {
     assert.equal(existsSync(self.dataDir), false);
   });
 
-  test("a backup of a group that this release cannot follow changes nothing", async (t) => {
+  test("a backup from a newer release changes nothing", async (t) => {
     const { self, out, logger } = await choosing(t, () => undefined);
     const { catalog, meta } = catalogWith(10);
     const level = { key: levelKey, value: encodeLevel(currentLevel + 1) };
@@ -366,12 +371,12 @@ describe("restoring", () => {
     assert.equal(existsSync(self.dataDir), false);
   });
 
-  test("a file that another backup takes the place of meanwhile changes nothing", async (t) => {
+  test("a file that is replaced by another backup during the restore changes nothing", async (t) => {
     const { self, out, logger } = await choosing(t, () => undefined);
     const { dataDir } = self;
     writeFileSync(out, await wholeBackup());
     const newer = await backupOf(catalogWith(11).catalog);
-    // The directory is looked for once the backup was checked, before it is read again.
+    // `dataDir` is accessed after the backup is verified, and before it is read a second time.
     const whileRestoring = {
       ...self,
       get dataDir() {
@@ -380,7 +385,7 @@ describe("restoring", () => {
       },
     };
     const restoring = restoreNode({ self: whileRestoring, from: out, replace: false, logger });
-    await assert.rejects(restoring, fails("backup-damaged", /changed while it was read/));
+    await assert.rejects(restoring, fails("backup-damaged", /changed while it was being read/));
     assert.equal(existsSync(join(dataDir, "hard-state")), false);
     assert.equal((await restoreNode({ self, from: out, replace: false, logger })).applied.index, 12);
   });

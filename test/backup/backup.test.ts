@@ -16,7 +16,7 @@ const fails = (code: ErrorCode, text: RegExp) => (error: unknown) => {
 };
 const damaged = (text: RegExp) => fails("backup-damaged", text);
 
-/** The frames of a backup, each with where it begins and ends. */
+/** The frames of a backup, with their start and end offsets. */
 function framesOf(backup: Buffer) {
   const frames: { readonly start: number; readonly end: number; readonly kind: number }[] = [];
   for (let start = 18; start < backup.length; ) {
@@ -27,7 +27,7 @@ function framesOf(backup: Buffer) {
   return frames;
 }
 
-/** A backup of frames that a test makes up; every checksum is right. */
+/** Builds a backup from arbitrary frames, with valid checksums. */
 function forged(...frames: readonly (readonly [kind: number, payload: Buffer | string])[]): Buffer {
   const magic = Buffer.from("deposito backup 1\n");
   let checksum = crc32(magic);
@@ -53,8 +53,8 @@ function row(key: Uint8Array, value: Uint8Array): Buffer {
 }
 
 describe("a backup", () => {
-  test("holds every row of the catalog, however the file is cut into chunks", async () => {
-    const { catalog, meta } = catalogWith(6000); // some 3 MiB
+  test("contains every row of the catalog, whatever chunk size it is read in", async () => {
+    const { catalog, meta } = catalogWith(6000); // about 3 MiB
     const backup = await backupOf(catalog);
     assert.ok(framesOf(backup).length >= 4);
     for (const chunkBytes of [7_919, 65_536, 100 << 20]) {
@@ -68,7 +68,7 @@ describe("a backup", () => {
     }
   });
 
-  test("of the same state has the same id, whenever it was made; of another state another one", async () => {
+  test("has an id that depends on the catalog's state, not on the time it was made", async () => {
     const { catalog } = catalogWith(3);
     const one = (await contentOf(await backupOf(catalog))).header;
     const two = { ...one, madeAt: "2026-01-01T00:00:00.000Z" };
@@ -86,14 +86,14 @@ describe("a backup", () => {
     }
   });
 
-  test("cut off anywhere is refused as not complete", async () => {
+  test("that is truncated at any point is refused as incomplete", async () => {
     const backup = await backupOf(catalogWith(3).catalog);
     for (let size = 18; size < backup.length; size += 1)
       await assert.rejects(contentOf(backup.subarray(0, size)), damaged(/not complete/), `${size} bytes`);
     for (const size of [0, 17]) await assert.rejects(contentOf(backup.subarray(0, size)), damaged(/not begin/));
   });
 
-  test("with a part lost, doubled or moved is refused, though each part is whole", async () => {
+  test("with a missing, duplicated or reordered frame is refused, although each frame is intact", async () => {
     const backup = await backupOf(catalogWith(6000).catalog);
     const frames = framesOf(backup);
     const [one, two] = frames.filter(({ kind }) => kind === 2);
@@ -102,7 +102,7 @@ describe("a backup", () => {
     const [before, after] = [backup.subarray(0, one.start), backup.subarray(two.end)];
     for (const parts of [[part(two)], [part(one), part(one), part(two)], [part(two), part(one)]])
       await assert.rejects(contentOf(Buffer.concat([before, ...parts, after])), damaged(/checksum/));
-    await assert.rejects(contentOf(Buffer.concat([backup, Buffer.of(0)])), damaged(/goes on after its end/));
+    await assert.rejects(contentOf(Buffer.concat([backup, Buffer.of(0)])), damaged(/has extra data after its end/));
   });
 
   test("that contradicts itself is refused, though every checksum is right", async () => {
@@ -112,7 +112,7 @@ describe("a backup", () => {
     const all = Buffer.concat(rows.map(({ key, value }) => row(key, value)));
     const end = JSON.stringify({ rows: rows.length });
     const head = (changes: object = {}) => [1, JSON.stringify({ ...header, ...changes })] as const;
-    await contentOf(forged(head(), [2, all], [3, end])); // this one is right
+    await contentOf(forged(head(), [2, all], [3, end])); // the valid baseline
 
     const without = (lost: Uint8Array) =>
       Buffer.concat(rows.filter(({ key }) => Buffer.compare(key, lost) !== 0).map(({ key, value }) => row(key, value)));
@@ -123,28 +123,31 @@ describe("a backup", () => {
       [forged([1, "{}"], [2, all], [3, end]), /no header/],
       [forged([1, "not JSON"], [3, end]), /no header/],
       [forged(head(), head(), [2, all], [3, end]), /two headers/],
-      [forged(head(), [9, all], [3, end]), /none/],
+      [forged(head(), [9, all], [3, end]), /invalid kind or length/],
       [forged(head(), [2, reversed], [3, end]), /not in order/],
-      [forged(head(), [2, all], [3, fewer]), /rows, and should have/],
-      [forged(head(), [2, all], [3, "{}"]), /rows, and should have undefined/],
+      [forged(head(), [2, all], [3, fewer]), /expected \d+ rows, found/],
+      [forged(head(), [2, all], [3, "{}"]), /expected undefined rows, found/],
       [forged(head(), [2, all.subarray(0, -1)], [3, end]), /cut off/],
       [forged(head(), [2, all.subarray(0, 5)], [3, end]), /cut off/],
       [forged(head(), [2, without(metaKey)], [3, fewer]), /no meta row/],
       [forged(head(), [2, without(membersKey)], [3, fewer]), /no members/],
       [forged(head({ digest: "0".repeat(32) }), [2, all], [3, end]), /digest/],
-      [forged(head({ applied: { index: 99, term: 1 } }), [2, all], [3, end]), /another catalog/],
-      [forged(head({ clusterId: "00000000-0000-0000-0000-000000000000" }), [2, all], [3, end]), /another catalog/],
+      [forged(head({ applied: { index: 99, term: 1 } }), [2, all], [3, end]), /does not match its catalog/],
+      [
+        forged(head({ clusterId: "00000000-0000-0000-0000-000000000000" }), [2, all], [3, end]),
+        /does not match its catalog/,
+      ],
     ];
     for (const [bytes, text] of cases) await assert.rejects(contentOf(bytes), damaged(text), String(text));
   });
 
-  test("with a part of absurd size is refused before anything is made for it", async () => {
+  test("with an absurd frame size is refused before memory is allocated for the frame", async () => {
     const bytes = forged([1, "{}"]);
     bytes.writeUInt32BE(0xffff_fff0, 19);
-    await assert.rejects(contentOf(bytes), damaged(/none/));
+    await assert.rejects(contentOf(bytes), damaged(/invalid kind or length/));
   });
 
-  test("is not read on when its rows cannot be taken", async () => {
+  test("is not read further once the consumer of its rows fails", async () => {
     const backup = await backupOf(catalogWith(6000).catalog);
     let taken = 0;
     const full = new Error("no space left");
@@ -156,15 +159,15 @@ describe("a backup", () => {
     assert.equal(taken, 1);
   });
 
-  test("of a catalog whose rows end with a page is whole", async () => {
+  test("is complete if the catalog's rows end exactly at a page boundary", async () => {
     const { catalog } = catalogWith(1);
     const rows = await rowsOf(catalog);
     const padded = new MapCatalog();
     padded.write(rows);
-    // With 256 rows to a page, the second one is empty.
+    // With 256 rows per page, the second page is empty.
     for (let at = rows.length; at < 256; at += 1) padded.write([{ key: Buffer.from([0x70, at]), value: Buffer.of(1) }]);
     const backup = await backupOf(padded);
-    await assert.rejects(contentOf(backup), damaged(/digest/)); // rows that were not counted, but all of them are there
+    await assert.rejects(contentOf(backup), damaged(/digest/)); // the digest omits the padding rows, but the backup has them all
     const frames = framesOf(backup);
     const last = frames.at(-1);
     assert.equal(JSON.parse(backup.subarray((last?.start ?? 0) + 5, (last?.end ?? 0) - 4).toString()).rows, 256);

@@ -13,7 +13,7 @@ import { commandEntry, foundingOf, registerClient, temporaryFolder, withDisk } f
 import { MapCatalog } from "../support/map-catalog.ts";
 import { backupOf, catalogWith, contentOf, rowsOf } from "./support.ts";
 
-/** A log of nothing but these entries. */
+/** A stub log that contains only these entries. */
 function logOf(entries: ReturnType<typeof commandEntry>[]): LogStore {
   return {
     read: async (from: number, maxBytes: number) =>
@@ -34,8 +34,8 @@ async function inPages(catalog: CatalogReader, range: Parameters<CatalogReader["
   }
 }
 
-describe("the catalog of a node that does not run", () => {
-  test("shows what its log has beyond it, and the disk stays as it is", async (t) => {
+describe("the catalog of a stopped node", () => {
+  test("includes unapplied log entries without modifying the disk", async (t) => {
     const clientId = newClientId();
     await withDisk(join(temporaryFolder(t), "n1"), foundingOf("n1"), async ({ catalog, log }) => {
       const entries = [commandEntry(2), commandEntry(3, registerClient(clientId)), commandEntry(4)];
@@ -51,12 +51,12 @@ describe("the catalog of a node that does not run", () => {
     });
   });
 
-  test("with an empty rest of the log is the catalog as it is", async () => {
+  test("is unchanged if the log has no unapplied entries", async () => {
     const { catalog } = catalogWith(5);
     assert.deepEqual(await rowsOf(await withLogTail(catalog, logOf([]))), await rowsOf(catalog));
   });
 
-  test("does not show what the rest of its log removes", async () => {
+  test("omits rows that unapplied entries delete", async () => {
     const founded = new TestCatalog();
     for (let at = 0; at < 40; at += 1) founded.apply(deposit(`bytes ${at}`, at + 1, nodes(2), { name: `f${at}` }));
     const catalog = new MapCatalog();
@@ -73,7 +73,7 @@ describe("the catalog of a node that does not run", () => {
     assert.deepEqual(rows, await inPages(tail, { ...files, limit: 1000 }));
   });
 
-  test("is read in pages that hold changed and new rows, each once and in order", async () => {
+  test("returns changed and new rows exactly once and in order when read in pages", async () => {
     const { catalog, meta } = catalogWith(600);
     const entries = Array.from({ length: 500 }, (_, at) => commandEntry(meta.applied.index + 1 + at));
     const expected = new MapCatalog();

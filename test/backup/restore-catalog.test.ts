@@ -11,7 +11,7 @@ import { commandEntry, foundingOf, registerClient } from "../consensus/support/n
 import { MapCatalog } from "../support/map-catalog.ts";
 import { backupOf, catalogWith, contentOf, rowsOf } from "./support.ts";
 
-/** A backup, and what a node has of it that was restored from it. */
+/** Makes a backup, and returns its id and a function that creates one node's restored copy of the catalog. */
 async function restored(): Promise<{ readonly id: BackupId; readonly copy: () => Promise<MapCatalog> }> {
   const { header, catalog } = await contentOf(await backupOf(catalogWith(5).catalog));
   const copy = async () => {
@@ -22,8 +22,8 @@ async function restored(): Promise<{ readonly id: BackupId; readonly copy: () =>
   return { id: backupId(header), copy };
 }
 
-describe("the first catalog of a restored group", () => {
-  test("goes on far behind what the former group reached, and elsewhere in each group that begins with one backup", async () => {
+describe("the first catalog of a restored cluster", () => {
+  test("starts far past the old cluster's log index, and at a different index for each cluster restored from one backup", async () => {
     const { id, copy } = await restored();
     const catalog = await copy();
     const before = readMeta(catalog).applied.index;
@@ -37,7 +37,7 @@ describe("the first catalog of a restored group", () => {
     assert.notEqual(starts[0], starts[1]);
   });
 
-  test("takes commands like any other, and members begin another membership in it", async () => {
+  test("accepts commands normally, and starts a new membership epoch for its members", async () => {
     const { id, copy } = await restored();
     const catalog = await copy();
     const founding = foundingOf("n1", "n2");
@@ -52,7 +52,7 @@ describe("the first catalog of a restored group", () => {
     );
   });
 
-  test("is written once, by a node that was killed behind it too; on what another group began there is none", async () => {
+  test("is written only once, even if the node restarts afterwards, and a copy used by another cluster is refused", async () => {
     const { id, copy } = await restored();
     const catalog = await copy();
     const founding = foundingOf("n1", "n2");

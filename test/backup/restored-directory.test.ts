@@ -42,7 +42,7 @@ function opened(path: string): Promise<DataDirectory> {
   return openDataDirectory({ path, nodeId: n1, disk: systemDisk, logger: silentLogger, readApplied });
 }
 
-/** The directory of n1 in use by a group, with a blob in it. */
+/** Creates a directory for n1 that belongs to a cluster and contains one blob. */
 async function inUse(t: TestContext, founding: Founding = foundingOf("n1", "n2", "n3")): Promise<string> {
   const path = join(temporaryFolder(t), "n1");
   await (await openNodeDirectory(path, founding, n1)).close();
@@ -54,7 +54,7 @@ async function inUse(t: TestContext, founding: Founding = foundingOf("n1", "n2",
 const namesOf = (path: string) => readdirSync(path).sort();
 
 describe("a restored directory", () => {
-  test("has another identity, the catalog of the backup, and no log; it founds another group on them", async (t) => {
+  test("has a new incarnation, the backup's catalog and no log, and can bootstrap a new cluster", async (t) => {
     const path = await inUse(t);
     const before = await opened(path);
     const { identity, boots } = before;
@@ -67,7 +67,7 @@ describe("a restored directory", () => {
     const directory = await opened(path);
     assert.equal(directory.identity?.clusterId, undefined);
     assert.notEqual(directory.identity?.incarnation, identity?.incarnation);
-    // The blobs that are there were staged with the numbers of those boots: only greater ones let the garbage collection reach them.
+    // Existing blobs have sequence numbers from earlier boots. Garbage collection reaches them only with higher ones.
     assert.deepEqual([directory.restored, directory.boots], [restored, boots + 1]);
     const founding = foundingOf("n1", "n2");
     await directory.bootstrapFromBackup(founding, (backup) => restoredWrites(backup, founding));
@@ -86,7 +86,7 @@ describe("a restored directory", () => {
     await again.close();
   });
 
-  test("is made of a blank one, of one whose metadata is gone, and of one restored before, without further ado", async (t) => {
+  test("needs no --replace if the directory is blank, has lost its metadata, or was restored before", async (t) => {
     const rows = await rowsOf(catalogWith(1).catalog);
     const path = join(temporaryFolder(t), "deep", "n1");
     await restore(path, rows);
@@ -99,10 +99,10 @@ describe("a restored directory", () => {
     assert.deepEqual(namesOf(emptied), ["blobs", "catalog-1", "hard-state", "lock"]);
   });
 
-  test("is refused where metadata would be lost, unless that is said", async (t) => {
+  test("requires --replace if existing metadata would be lost", async (t) => {
     const rows = await rowsOf(catalogWith(1).catalog);
     const path = await inUse(t);
-    await assert.rejects(restore(path, rows), fails("data-directory-foreign", /metadata of the group .*--replace/));
+    await assert.rejects(restore(path, rows), fails("data-directory-foreign", /metadata of cluster .*--replace/));
     rmSync(join(path, "hard-state"));
     await assert.rejects(restore(path, rows), fails("data-directory-foreign", /metadata of a node.*--replace/));
     await restore(path, rows, { replace: true });
@@ -112,7 +112,7 @@ describe("a restored directory", () => {
     await restore(broken, rows, { replace: true });
   });
 
-  test("is never made of another node's directory, of another program's, or of one that is in use", async (t) => {
+  test("never replaces another node's directory, another program's directory, or one that is in use", async (t) => {
     const rows = await rowsOf(catalogWith(1).catalog);
     const path = await inUse(t);
     const options = { replace: true };
@@ -127,7 +127,7 @@ describe("a restored directory", () => {
     await assert.rejects(restore(path, rows, options), fails("data-directory-foreign", /thesis\.txt/));
   });
 
-  test("stays as it was when the backup turns out to be damaged half way", async (t) => {
+  test("is left unchanged if the backup turns out to be damaged midway", async (t) => {
     const path = await inUse(t);
     const names = namesOf(path);
     const fill: RestoreOptions["fill"] = async (write) => {
@@ -141,7 +141,7 @@ describe("a restored directory", () => {
     await directory.close();
   });
 
-  test("without the rows that every catalog has is not relied on", async (t) => {
+  test("is not activated if its catalog lacks the mandatory rows", async (t) => {
     const path = await inUse(t);
     await assert.rejects(restore(path, [], { replace: true }), fails("storage-failed", /cannot be read back/));
     const directory = await opened(path);
@@ -149,7 +149,7 @@ describe("a restored directory", () => {
     await directory.close();
   });
 
-  test("that could not be completed is as blank as before, and can be restored", async (t) => {
+  test("is blank again after a failed restore, and the restore can be retried", async (t) => {
     const path = join(temporaryFolder(t), "n1");
     const disk = spyDisk();
     disk.before = ({ operation }) => {
@@ -161,17 +161,17 @@ describe("a restored directory", () => {
     await restore(path, rows);
   });
 
-  test("whose catalog is damaged before the group is founded says so", async (t) => {
+  test("fails to bootstrap with a clear error if its catalog is damaged", async (t) => {
     const path = join(temporaryFolder(t), "n1");
     await restore(path, await rowsOf(catalogWith(1).catalog));
     writeFileSync(join(levelDbFolder(path, "catalog"), "CURRENT"), "");
     const directory = await opened(path);
     const found = directory.bootstrapFromBackup(foundingOf("n1"), () => []);
-    await assert.rejects(found, fails("backup-damaged", /restore it again/));
+    await assert.rejects(found, fails("backup-damaged", /restore the backup again/));
     await directory.close();
   });
 
-  test("that joins a group after all gives its catalog up, and its replicas are still to be compared", async (t) => {
+  test("discards its catalog if it joins an existing cluster, and still has to reconcile its replicas", async (t) => {
     const path = join(temporaryFolder(t), "n1");
     await restore(path, await rowsOf(catalogWith(1).catalog));
     const directory = await opened(path);
@@ -182,8 +182,8 @@ describe("a restored directory", () => {
   });
 });
 
-describe("the first catalog of a group that begins with a backup", () => {
-  test("goes on at the same entry with the same rows, but with its own members in a life of their own", () => {
+describe("the first catalog of a cluster bootstrapped from a backup", () => {
+  test("keeps the applied position and totals, but has its own members in a new membership epoch", () => {
     const { catalog, meta } = catalogWith(3);
     const founding = foundingOf("n1", "n4");
     catalog.write(restoredWrites(catalog, founding));
@@ -203,7 +203,7 @@ describe("the first catalog of a group that begins with a backup", () => {
     );
   });
 
-  test("has the digest of its rows, also when it is made twice", async () => {
+  test("has a digest that matches its rows, even if it is written twice", async () => {
     const { catalog } = catalogWith(3);
     const founding = foundingOf("n1", "n4");
     for (const time of ["once", "twice"]) {

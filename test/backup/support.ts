@@ -1,3 +1,5 @@
+/** Helpers for the backup tests: building catalogs, and writing and reading backups in memory. */
+
 import { readBackup } from "../../node/backup/read.ts";
 import { writeBackup } from "../../node/backup/write.ts";
 import { newClientId } from "../../node/base/ids.ts";
@@ -6,7 +8,7 @@ import type { CatalogReader } from "../../node/catalog/model/types.ts";
 import { commandEntry, foundingOf, registerClient } from "../consensus/support/node-disk.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
 
-/** A catalog of three members and so many clients. */
+/** A catalog with three members and the given number of clients. */
 export function catalogWith(clients: number): { readonly catalog: MapCatalog; readonly meta: CatalogMeta } {
   const catalog = new MapCatalog();
   const { writes, meta } = foundingWrites(foundingOf("n1", "n2", "n3"));
@@ -25,12 +27,12 @@ export async function backupOf(catalog: CatalogReader): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** Cut into chunks of this size. */
+/** Yields `bytes` in chunks of `chunkBytes`. */
 export async function* chunksOf(bytes: Buffer, chunkBytes = 65_536): AsyncGenerator<Buffer> {
   for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
 }
 
-/** Everything that a backup holds. */
+/** Reads a backup, and returns its header and catalog. */
 export async function contentOf(backup: Buffer, chunkBytes?: number) {
   const catalog = new MapCatalog();
   const header = await readBackup(chunksOf(backup, chunkBytes), async (rows) => catalog.write(rows));

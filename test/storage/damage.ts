@@ -1,7 +1,9 @@
+/** Helpers that find and damage LevelDB files on the real disk. */
+
 import { open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 
-/** The files of one kind in a LevelDB folder, by a part of their names, with their sizes. */
+/** The paths and sizes of the files in `folder` whose names contain `part`. */
 export async function filesOf(folder: string, part: string): Promise<{ path: string; sizeBytes: number }[]> {
   const names = (await readdir(folder)).filter((name) => name.includes(part)).sort();
   return Promise.all(
@@ -9,7 +11,6 @@ export async function filesOf(folder: string, part: string): Promise<{ path: str
   );
 }
 
-/** Flips one bit. */
 export async function flipBit(path: string, offset: number, bit: number): Promise<void> {
   const handle = await open(path, "r+");
   try {
@@ -21,7 +22,6 @@ export async function flipBit(path: string, offset: number, bit: number): Promis
   }
 }
 
-/** Cuts a file. */
 export async function truncateFile(path: string, sizeBytes: number): Promise<void> {
   const handle = await open(path, "r+");
   try {

@@ -27,7 +27,7 @@ async function opened(directory: DataDirectory) {
 }
 
 onEachDisk((newLocation) => {
-  test("data directory: a missing one is blank, and gets nothing but the lock before it is claimed", async () => {
+  test("data directory: a missing directory is blank, and contains only the lock until it is claimed", async () => {
     const { path, disk } = await newLocation();
     const directory = await openDirectory({ path, disk });
     assert.equal(directory.identity, undefined);
@@ -44,7 +44,7 @@ onEachDisk((newLocation) => {
     await directory.close();
   });
 
-  test("data directory: one that joined has no catalog until it installs one, and then goes on after it", async () => {
+  test("data directory: after joining there is no catalog until one is installed, and the log then continues from it", async () => {
     const place = await newLocation();
     const first = await openDirectory(place);
     const { incarnation } = await first.claim(newIncarnation());
@@ -52,7 +52,7 @@ onEachDisk((newLocation) => {
     assert.deepEqual(first.identity, { nodeId: "n1", incarnation, clusterId: founding.clusterId });
     await first.close();
 
-    // Ended before it had installed anything, it is where it was.
+    // A restart before any installation changes nothing.
     const second = await openDirectory(place);
     const { log, catalog, installCatalog } = await opened(second);
     assert.deepEqual(log.recovered.base, { ...log.recovered.base, index: 0, term: 0 });
@@ -72,7 +72,7 @@ onEachDisk((newLocation) => {
     await third.close();
   });
 
-  test("data directory: claim, found and open survive restarts, and every boot is counted once", async () => {
+  test("data directory: claim and bootstrap survive restarts, and every boot is counted once", async () => {
     const place = await newLocation();
     const incarnation = newIncarnation();
     const first = await openDirectory(place);
@@ -96,13 +96,13 @@ onEachDisk((newLocation) => {
     await third.close();
   });
 
-  test("data directory: founding that was cut off is done again from the start", async () => {
+  test("data directory: an interrupted bootstrap is redone from scratch", async () => {
     const { path, disk } = await newLocation();
     const failing = spyDisk(disk);
     const cut = await openDirectory({ path, disk: failing });
     await cut.claim(newIncarnation());
     failing.before = ({ operation, path: file }) => {
-      // This write would make the founding count.
+      // This write would commit the bootstrap.
       if (operation === "write" && basename(file) === "hard-state") throw systemError("EIO");
     };
     await assert.rejects(cut.bootstrap(founding, [appliedRow(base)], base), { code: "storage-failed" });
@@ -110,7 +110,7 @@ onEachDisk((newLocation) => {
     await withStores({ path, disk }, async ({ log }) => assert.deepEqual(log.recovered.base, base));
   });
 
-  test("data directory: one that holds other files is refused, and nothing is left in it", async () => {
+  test("data directory: a directory with unrelated files is refused and left unchanged", async () => {
     const { path, disk } = await newLocation();
     await disk.makeDirectory(path);
     await putFile(disk, join(path, "thesis.tex"), Buffer.alloc(0));
@@ -121,7 +121,7 @@ onEachDisk((newLocation) => {
     assert.deepEqual([...(await disk.names(path))], ["thesis.tex"]);
   });
 
-  test("data directory: one without its hard-state file is refused, never taken for blank", async () => {
+  test("data directory: a directory without its hard-state file is refused, not treated as blank", async () => {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: undefined, append: entries(2, 9, 0 + 1) }));
     await disk.unlink(join(path, "hard-state"));
@@ -131,7 +131,7 @@ onEachDisk((newLocation) => {
     );
   });
 
-  test("data directory: an emptied one has no identity any more", async () => {
+  test("data directory: an emptied directory has no identity", async () => {
     const { path, disk } = await newLocation();
     await (await openStores({ path, disk })).directory.close();
     for (const name of await disk.names(path)) await disk.removeTree(join(path, name));
@@ -140,7 +140,7 @@ onEachDisk((newLocation) => {
     await directory.close();
   });
 
-  test("data directory: another node's is refused, naming both", async () => {
+  test("data directory: another node's directory is refused, and the error names both nodes", async () => {
     const { path, disk } = await newLocation();
     await (await openStores({ path, disk })).directory.close();
     await assert.rejects(
@@ -150,7 +150,7 @@ onEachDisk((newLocation) => {
     await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
   });
 
-  test("data directory: two opens at the same moment give one owner", async () => {
+  test("data directory: only one of two concurrent opens succeeds", async () => {
     const place = await newLocation();
     await (await openStores(place)).directory.close();
     const results = await Promise.allSettled([openDirectory(place), openDirectory(place)]);
@@ -158,7 +158,7 @@ onEachDisk((newLocation) => {
     for (const result of results) if (result.status === "fulfilled") await result.value.close();
   });
 
-  test("data directory: what an unfinished switch left is removed on open", async () => {
+  test("data directory: opening removes unused log and catalog generations", async () => {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: undefined, append: entries(2, 9, 1) }));
     for (const name of ["log-2", "catalog-7"]) await disk.makeDirectory(join(path, name));
@@ -167,7 +167,7 @@ onEachDisk((newLocation) => {
   });
 });
 
-test("data directory: a second open in the same process is refused, by another path too, and does not loosen the lock", async () => {
+test("data directory: a second open in the same process is refused, even through a symlink, and does not release the lock", async () => {
   const path = await temporaryDirectory();
   const { directory } = await openStores(path);
   const alias = `${path}-alias`;
@@ -179,27 +179,27 @@ test("data directory: a second open in the same process is refused, by another p
   assert.equal(await openInChild(path), "opened");
 });
 
-test("data directory: a damaged lock is told, with what to do", async () => {
+test("data directory: the error for a damaged lock explains how to fix it", async () => {
   const path = await temporaryDirectory();
   await (await openStores(path)).directory.close();
   await writeFile(join(path, "lock", "CURRENT"), "MANIFEST-9\n");
   await assert.rejects(
     openDirectory(path),
-    (error) => hasCode(error, "data-directory-foreign") && /remove that folder/.test(error.message),
+    (error) => hasCode(error, "data-directory-foreign") && /remove the lock folder/.test(error.message),
   );
 });
 
-test("data directory: a lock that cannot be taken, such as one of another account, is told with what to look at", async () => {
+test("data directory: the error for a lock that cannot be acquired, such as another user's, lists what to check", async () => {
   const path = await temporaryDirectory();
   await mkdir(path);
   await writeFile(join(path, "lock"), "");
   await assert.rejects(openDirectory(path), {
     code: "storage-failed",
-    message: /Look at its owner and rights, whether its disk has room/,
+    message: /Check its owner and permissions, that its disk is mounted, healthy and not full/,
   });
 });
 
-test("data directory: the lock of a killed process is free at once", async () => {
+test("data directory: the lock of a killed process is released immediately", async () => {
   const path = await temporaryDirectory();
   await (await openStores(path)).directory.close();
   const holder = child(path);
@@ -210,7 +210,7 @@ test("data directory: the lock of a killed process is free at once", async () =>
   await withStores(path, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
 });
 
-/** A process that opens `path`, says how that went, and stays. */
+/** Starts a process that opens `path`, prints the result, and keeps running. */
 function child(path: string) {
   const process = spawn(globalThis.process.execPath, [join(import.meta.dirname, "open-child.ts"), path], {
     stdio: ["ignore", "pipe", "inherit"],

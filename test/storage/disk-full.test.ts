@@ -11,7 +11,7 @@ import { appliedRow, contentOf, entry, lineOf, openStores, temporaryDirectory, w
 const skip = await whyNoSmallDisk();
 const data = "x".repeat(2000);
 
-test("full disk: after the first failure nothing is accepted, with space free again too, and nothing acknowledged is lost", {
+test("full disk: after the first failure all writes are rejected, even once space is freed, and nothing acknowledged is lost", {
   skip,
 }, async (t) => {
   const { path, filler } = await smallDisk(4);
@@ -40,13 +40,13 @@ test("full disk: after the first failure nothing is accepted, with space free ag
   await withStores(path, async ({ log }) => {
     assert.equal(log.recovered.lostAcks, false);
     assert.deepEqual(await contentOf(log, 2, acknowledged.length + 1), acknowledged);
-    assert.ok(log.recovered.lastIndex <= acknowledged.length + 2, "at most the one under way besides");
+    assert.ok(log.recovered.lastIndex <= acknowledged.length + 2, "at most the in-flight entry is extra");
   });
   t.diagnostic(`${acknowledged.length} entries acknowledged before ENOSPC`);
   assert.ok(acknowledged.length > 100);
 });
 
-test("full disk: a write that LevelDB refuses ends all writing (without a small disk at hand)", async () => {
+test("full disk: a write that LevelDB rejects stops all further writes (injected error)", async () => {
   const path = await temporaryDirectory();
   const disk = spyDisk();
   await withStores({ path, disk }, async ({ log, catalog }) => {
@@ -63,7 +63,7 @@ test("full disk: a write that LevelDB refuses ends all writing (without a small 
   await withStores(path, async ({ log }) => assert.equal(log.recovered.lastIndex, 2));
 });
 
-test("full disk: a start without space fails, and takes neither log nor catalog for damaged", {
+test("full disk: a start without free space fails, and marks neither the log nor the catalog as damaged", {
   skip,
 }, async () => {
   const { path, filler } = await smallDisk(4);
@@ -82,7 +82,7 @@ test("full disk: a start without space fails, and takes neither log nor catalog 
   });
 });
 
-test("full disk: an installation that runs out of space leaves the former catalog, and a node that can write", {
+test("full disk: an installation that runs out of space keeps the previous catalog, and the node can still write", {
   skip,
 }, async () => {
   const { path } = await smallDisk(4);
@@ -103,7 +103,7 @@ test("full disk: an installation that runs out of space leaves the former catalo
   });
 });
 
-test("full disk: another catalog is not begun where it has no room beside the present one, and ends before it takes the last", async () => {
+test("full disk: a catalog installation does not start without enough space, and stops before it fills the disk", async () => {
   const path = await temporaryDirectory();
   const disk = spyDisk();
   const noRoom = { code: "not-enough-space" };
@@ -114,11 +114,11 @@ test("full disk: another catalog is not begun where it has no room beside the pr
     const rows = Array.from({ length: 9 }, (_, at) => ({ key: Buffer.of(at), value: Buffer.alloc(1 << 20) }));
     await assert.rejects(installer.write(rows), noRoom);
     await installer.cancel();
-    await log.persist({ hardState: undefined, append: [entry(2, 1)] }); // nothing has failed
+    await log.persist({ hardState: undefined, append: [entry(2, 1)] }); // storage has not stopped
   });
 });
 
-test("full disk: another catalog leaves the room that LevelDB needs to merge its tables afterwards", async () => {
+test("full disk: a catalog installation leaves enough space for LevelDB's later compaction", async () => {
   const path = await temporaryDirectory();
   const disk = spyDisk();
   await withStores({ path, disk, tuning: { installWriteBufferBytes: 1 << 20 } }, async ({ installCatalog }) => {
@@ -128,13 +128,13 @@ test("full disk: another catalog leaves the room that LevelDB needs to merge its
     disk.space = async () => ({ freeBytes: 6 << 20, totalBytes: 1 << 30 });
     await write(6);
     disk.space = async () => ({ freeBytes: 4 << 20, totalBytes: 1 << 30 });
-    await assert.rejects(write(7), { code: "not-enough-space", message: /at least 6 MiB .* and 4 MiB are free/ });
+    await assert.rejects(write(7), { code: "not-enough-space", message: /at least 6 MiB .* but only 4 MiB are free/ });
     disk.space = async () => ({ freeBytes: 0, totalBytes: 1 << 30 });
-    await assert.rejects(write(7), /no room or too few inodes/);
+    await assert.rejects(write(7), /no free space or too few inodes/);
   });
 });
 
-test("full disk: a catalog that is given up makes room at the next start, which has the log and all promises", async () => {
+test("full disk: a discarded catalog is deleted at the next start, and the log keeps all acknowledged entries", async () => {
   const path = await temporaryDirectory();
   const catalogs = async () => (await readdir(path)).filter((name) => name.startsWith("catalog"));
   await withStores(path, async ({ log, discardCatalog }) => {
@@ -151,11 +151,11 @@ test("full disk: a catalog that is given up makes room at the next start, which 
   });
   await withStores(path, async ({ log, catalog }) => {
     assert.notEqual(catalog, undefined);
-    assert.equal(log.recovered.hardState.term, 5, "that of its source");
+    assert.equal(log.recovered.hardState.term, 5, "the term of the catalog's source");
   });
 });
 
-test("full disk: room for a newer catalog that cannot be measured now is a disk's refusal, not a bug", async () => {
+test("full disk: a failure to measure the space for a new catalog is reported as a disk error, not as a bug", async () => {
   const refused = Object.assign(new Error("EACCES"), { code: "EACCES" });
   const disk = { ...spyDisk(), levelDbBytes: () => Promise.reject(refused) };
   await withStores({ path: await temporaryDirectory(), disk }, ({ installCatalog }) =>
@@ -163,7 +163,7 @@ test("full disk: room for a newer catalog that cannot be measured now is a disk'
   );
 });
 
-/** A disk of its own, of `sizeMiB`, with a data directory and a place for what fills it. */
+/** Mounts a disk of `sizeMiB`, and returns paths on it for a data directory and a filler file. */
 async function smallDisk(sizeMiB: number): Promise<{ path: string; filler: string }> {
   const disk = await openSmallDisk(sizeMiB);
   after(() => disk.close());

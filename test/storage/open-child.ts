@@ -1,7 +1,8 @@
+/** A child process that opens the data directory in its first argument, prints the result, and runs until killed. */
+
 import { DepositoError } from "../../node/base/errors.ts";
 import { openDirectory } from "./support.ts";
 
-// Opens the data directory named by the first argument, says how that went, and stays until it is killed.
 const path = process.argv[2] ?? "";
 try {
   await openDirectory(path);

@@ -21,12 +21,12 @@ import { lastStepOfGroup, rowsOf, writesOf } from "./workload.ts";
 
 const seeds = examples(4, 16);
 
-/** Made outside of any test, it stays until the last of them. */
+/** Created outside any test, so that it exists until the last test has finished. */
 const ownFolder = await temporaryDirectory();
 type When = Parameters<typeof runWorkload>[1];
 const worked = new Map<When, Promise<{ readonly path: string; readonly taken: WorkloadResult }>>();
 
-/** What a killed process left after 100 groups of turns: one process for all tests, each of which has a copy. */
+/** Returns a copy of what a killed process left after 100 groups of steps. The process runs once for each `when`. */
 async function workedBy(when: When): Promise<{ readonly path: string; readonly taken: WorkloadResult }> {
   const take = async () => {
     const path = `${ownFolder}-${when}`;
@@ -39,7 +39,7 @@ async function workedBy(when: When): Promise<{ readonly path: string; readonly t
 }
 
 for (const when of ["one-file", "two-files", "two-synced"] as const) {
-  test(`power cut (${when}): whatever pages were lost, the catalog is the state after some write since the last synced one, and the log has the rest`, async (t) => {
+  test(`power cut (${when}): whichever pages are lost, the catalog recovers to the last synced write or a later one, and the log has the rest`, async (t) => {
     const { path, taken } = await workedBy(when);
     const files = await filesOf(layout(path).catalog(1), ".log");
     assert.equal(files.length, when === "one-file" ? 1 : 2);
@@ -51,7 +51,7 @@ for (const when of ["one-file", "two-files", "two-synced"] as const) {
         const lost = await cutPower(copy, taken, randomFrom(seed));
         await withStores(copy, async (stores) => {
           const turn = await appliedStepOf(stores);
-          assert.ok(turn >= taken.turn, `turn ${turn}, ${taken.turn} was synced`);
+          assert.ok(turn >= taken.turn, `recovered step ${turn}, but step ${taken.turn} was synced`);
           if (lost === 0) assert.equal(turn, taken.taken);
           if (turn < taken.taken) earlier += 1;
           ends.add(turn);
@@ -64,12 +64,12 @@ for (const when of ["one-file", "two-files", "two-synced"] as const) {
       });
       await rm(copy, { recursive: true });
     }
-    t.diagnostic(`${earlier} of ${seeds} cuts cost writes; ${ends.size} different states`);
+    t.diagnostic(`${earlier} of ${seeds} cuts lost writes; ${ends.size} different states`);
     assert.ok(earlier > seeds / 4 && ends.size > examples(0, 2), `${earlier} cuts, ${ends.size} states`);
   });
 }
 
-test("power cut: with a hole in the catalogs of all three nodes at once, each has every acknowledged entry in log and catalog", async () => {
+test("power cut: even if all three nodes have a hole in their catalog, each recovers every acknowledged entry from its log", async () => {
   const nodes = await Promise.all(
     (["one-file", "two-files", "two-files"] as const).map(async (when, at) => {
       if (!isLongForm) return workedBy(when);
@@ -81,13 +81,16 @@ test("power cut: with a hole in the catalogs of all three nodes at once, each ha
     await loseOnePage(path, taken);
     await withStores(path, async (stores) => {
       const turn = await appliedStepOf(stores);
-      assert.ok(turn >= taken.turn && turn < taken.taken, `turn ${turn} of ${taken.turn} to ${taken.taken}`);
+      assert.ok(
+        turn >= taken.turn && turn < taken.taken,
+        `recovered step ${turn}, expected ${taken.turn} to ${taken.taken}`,
+      );
       await replay(stores, taken, turn);
     });
   }
 });
 
-/** Zeros one page that was not synced; what lies behind it stays. */
+/** Zeros one unsynced page, and keeps the pages after it. */
 async function loseOnePage(path: string, taken: WorkloadResult): Promise<void> {
   for (const { path: file, sizeBytes } of await filesOf(layout(path).catalog(1), ".log")) {
     const page = Math.ceil((taken.walBytes[basename(file)] ?? 0) / pageBytes) * pageBytes;
@@ -97,10 +100,10 @@ async function loseOnePage(path: string, taken: WorkloadResult): Promise<void> {
     await handle.close();
     return;
   }
-  assert.fail("nothing would lie behind the hole");
+  assert.fail("no data would follow the hole");
 }
 
-test("power cut: a flipped bit at rest, also where it was synced, gives an earlier state or none, never a mixture or one that the log does not reach", async (t) => {
+test("power cut: a flipped bit, even in synced data, yields an earlier state or no catalog, never a mixed state or one that the log cannot replay from", async (t) => {
   const { path, taken } = await workedBy("one-file");
   const [wal] = await filesOf(layout(path).catalog(1), ".log");
   assert.ok(wal !== undefined);
@@ -122,18 +125,18 @@ test("power cut: a flipped bit at rest, also where it was synced, gives an earli
   assert.ok(count.none > 2 && count.earlier > 2, JSON.stringify(count));
 });
 
-test("power cut: with the older file of the write-ahead log empty the newer one counts for nothing", async () => {
+test("power cut: if the older write-ahead log file is empty, the newer one is ignored", async () => {
   const { path } = await workedBy("two-files");
   const [older] = await filesOf(layout(path).catalog(1), ".log");
   await truncate(older?.path ?? assert.fail());
   await withStores(path, async ({ catalog, log }) => {
-    // The log was trimmed for what that file held.
+    // The log was trimmed on the strength of the writes in that file.
     assert.ok(log.recovered.base.index > 1);
     assert.equal(catalog, undefined);
   });
 });
 
-test("power cut: cutting that was itself cut off, with the newer file gone and the older still damaged, is done again", async () => {
+test("power cut: an interrupted write-ahead log repair, with the newer file deleted and the older still damaged, is redone", async () => {
   const { path, taken } = await workedBy("two-files");
   const [older, newer] = await filesOf(layout(path).catalog(1), ".log");
   assert.ok(older !== undefined && newer !== undefined);
@@ -145,7 +148,10 @@ test("power cut: cutting that was itself cut off, with the newer file gone and t
   assert.ok(turns[0] === turns[1] && (turns[0] ?? 0) >= taken.turn, `${turns.join(", ")} of ${taken.turn}`);
 });
 
-/** A catalog with some writes in its write-ahead log, all in one block, and its batches with the turns they end at. */
+/**
+ * Creates a catalog whose write-ahead log has a few batches in one block. Returns each batch's end offset and last
+ * step.
+ */
 async function someWrites() {
   const path = await temporaryDirectory();
   const turns: number[] = [];
@@ -165,20 +171,20 @@ async function someWrites() {
   return { path, wal: wal.path, file, ends: records.map(({ end }) => end), turns };
 }
 
-test("power cut: a write that is missing where all that is left has right checksums ends the history there", async () => {
+test("power cut: recovery stops at a missing write, even if all remaining checksums are valid", async () => {
   const { path, wal, file, ends, turns } = await someWrites();
   await writeFile(wal, Buffer.concat([file.subarray(0, ends[2]), file.subarray(ends[3])]));
   assert.equal(await withStores(path, appliedStepOf), turns[2]);
 });
 
-test("power cut: batches of a former file behind the last one are not taken for new ones", async () => {
+test("power cut: stale batches from a previous file after the last batch are not replayed", async () => {
   const { path, wal, file, ends, turns } = await someWrites();
   await appendFile(wal, file.subarray(ends[0], ends[1]));
-  assert.match((await repairWal(layout(path).catalog(1)))?.finding ?? "", /is due/);
+  assert.match((await repairWal(layout(path).catalog(1)))?.finding ?? "", /expected sequence number/);
   assert.equal(await withStores(path, appliedStepOf), turns.at(-1));
 });
 
-test("power cut: zeros from one batch to the end of another, or behind the last, cost nothing but what they cover", async () => {
+test("power cut: zeros after the last batch lose nothing, and a zeroed batch keeps the batches before it", async () => {
   const { path, wal, file, ends, turns } = await someWrites();
   const copy = await copyOf(path);
   await appendFile(wal, Buffer.alloc(100_000));
@@ -188,13 +194,13 @@ test("power cut: zeros from one batch to the end of another, or behind the last,
   assert.equal(await withStores(copy, appliedStepOf), turns[1]);
 });
 
-test("power cut: nothing is cut from a whole write-ahead log", async () => {
+test("power cut: an intact write-ahead log is not truncated", async () => {
   const { path } = await workedBy("two-files");
   assert.equal(await repairWal(layout(path).catalog(1)), undefined);
 });
 
-test("catalog: a synced write syncs every file of the write-ahead log that still counts, and the folder", {
-  skip: process.platform !== "linux" && "NOT RUN: only Linux says which file a descriptor is of",
+test("catalog: a synced write syncs every live write-ahead log file and the folder", {
+  skip: process.platform !== "linux" && "NOT RUN: only Linux reports the path of a descriptor",
 }, async (t) => {
   const path = await temporaryDirectory();
   const synced = new Set<string>();
@@ -217,7 +223,7 @@ test("catalog: a synced write syncs every file of the write-ahead log that still
         ["catalog-1", ...counting].filter((name) => !synced.has(name)),
         [],
       );
-      // Otherwise the table of the older one was ready in the meantime.
+      // Otherwise the older file was flushed to a table in the meantime.
       if (counting.length === 2) return;
     }
     assert.fail("there were never two files");

@@ -1,3 +1,5 @@
+/** Simulates a power cut on the files of a killed process, and checks the catalog and log that are recovered. */
+
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -9,18 +11,18 @@ import { filesOf } from "./damage.ts";
 import { contentOf, layout, lineOf, type OpenDirectory } from "./support.ts";
 import { entryOf, lastStepOfGroup, rowsAfter, rowsOf, writesOf } from "./workload.ts";
 
-/** What a killed process left, and which part of it a power cut may not take. */
+/** What a killed process wrote, and how much of it was synced and must survive a power cut. */
 export interface WorkloadResult {
-  /** Turns in the catalog, and of them those up to its last synced write. */
+  /** The number of steps in the catalog (`taken`), and the last step that was synced (`turn`). */
   readonly taken: number;
   readonly turn: number;
-  /** How much of each file of the catalog's write-ahead log was synced with that. */
+  /** The size of each of the catalog's write-ahead log files at the last sync. */
   readonly walBytes: Readonly<Record<string, number>>;
-  /** Turns in the log, all synced. */
+  /** The number of steps in the log, all of them synced. */
   readonly logged: number;
 }
 
-/** Lets another process take turns in the blank data directory until it is killed. */
+/** Runs the workload in a blank data directory, in a child process that kills itself. */
 export async function runWorkload(
   path: string,
   when: "one-file" | "two-files" | "two-synced",
@@ -36,7 +38,7 @@ export async function runWorkload(
   return JSON.parse(output);
 }
 
-/** What the process held LevelDB's tables back with. */
+/** Removes the named pipes with which the child blocked LevelDB's table writes. */
 async function removePipes(folder: string): Promise<void> {
   for (const name of await readdir(folder)) {
     if ((await lstat(join(folder, name))).isFIFO()) await rm(join(folder, name));
@@ -54,12 +56,12 @@ export function randomFrom(seed: number): () => number {
   };
 }
 
-/** What a disk or page cache loses at once. */
+/** The unit in which a disk or page cache loses data. */
 export const pageBytes = 4096;
 
 /**
- * Cuts the power: of the catalog's write-ahead log, any page that was not synced may not have reached the disk, in any
- * order; a file may be shorter, and a new one not there at all. Returns how many bytes were lost.
+ * Simulates a power cut on the catalog's write-ahead log: any unsynced page may be lost, a file may be truncated, and a
+ * new file may be missing. Returns the number of bytes lost.
  */
 export async function cutPower(path: string, result: WorkloadResult, random: () => number): Promise<number> {
   const lossRate = [0.02, 0.2, 0.6][Math.floor(random() * 3)] ?? 1;
@@ -89,19 +91,19 @@ export async function cutPower(path: string, result: WorkloadResult, random: () 
   return lost;
 }
 
-/** The turn at which the catalog stands, after checking that it is the state after exactly that group of turns. */
+/** Returns the catalog's last step, after asserting that it ends a group and that the rows match it exactly. */
 export async function appliedStepOf({ catalog }: OpenDirectory): Promise<number> {
   assert.ok(catalog !== undefined, "no catalog");
   const rows = await rowsOf(catalog);
   const step = JSON.parse(rows.get("applied") ?? "").index - 1;
   let ends = 0;
   while (ends < step) ends = lastStepOfGroup(ends + 1);
-  assert.equal(ends, step, "a group of turns was torn");
+  assert.equal(ends, step, "a group of steps was torn");
   assert.deepEqual(rows, rowsAfter(step));
   return step;
 }
 
-/** Replays the log behind the catalog, after checking that it holds all that is not in the catalog. */
+/** Asserts that the log has every step that the catalog lacks, and replays those steps. */
 export async function replay({ log, catalog }: OpenDirectory, result: WorkloadResult, step: number): Promise<void> {
   assert.equal(log.recovered.lostAcks, false);
   assert.ok(log.recovered.base.index <= step + 1, `the log starts at ${log.recovered.base.index}`);

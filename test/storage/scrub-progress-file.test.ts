@@ -16,7 +16,7 @@ onEachDisk((newLocation) => {
     return { ...options, path: layoutOf(dataDir).scrub, open: () => openScrubProgressFile(options) };
   }
 
-  test("Scrub file: what was saved last is found again", async () => {
+  test("Scrub file: the last saved progress is read back", async () => {
     const { open } = await place();
     assert.equal((await open()).saved, undefined);
     const first = { roundStartedAt: 5, cursor: undefined, previousRoundStartedAt: undefined };
@@ -30,7 +30,7 @@ onEachDisk((newLocation) => {
     assert.deepEqual([saved, comparedUpTo], [last, file.comparedUpTo]);
   });
 
-  test("Scrub file: a damaged one, or one of anything else, is as none, and is replaced", async () => {
+  test("Scrub file: a damaged or invalid file is ignored, and the next save replaces it", async () => {
     const { open, disk, path } = await place();
     const progress = { roundStartedAt: 5, cursor: newBlobId(), previousRoundStartedAt: 3 };
     const file = await open();
@@ -51,7 +51,7 @@ onEachDisk((newLocation) => {
   });
 });
 
-test("Scrub file: one that cannot be written ends nothing", async () => {
+test("Scrub file: a failed write is not fatal", async () => {
   const disk = spyDisk();
   disk.before = () => {
     throw systemError("ENOSPC");
@@ -60,7 +60,7 @@ test("Scrub file: one that cannot be written ends nothing", async () => {
   await file.save({ roundStartedAt: 5, cursor: undefined, previousRoundStartedAt: undefined });
 });
 
-/** With the checksum of a file that was written as it is. */
+/** Prefixes `json` with a valid checksum. */
 function sealed(json: string): string {
   return `${crc32(json).toString(16).padStart(8, "0")} ${json}`;
 }

@@ -1,3 +1,5 @@
+/** A `StorageDisk` wrapper that records calls, and lets tests delay them or inject failures. */
+
 import type { LevelDbHandle, LevelDbReader, StorageDisk } from "../../node/storage/disk/storage-disk.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 
@@ -21,27 +23,26 @@ export type DiskOperation =
 
 export interface DiskCall {
   readonly operation: DiskOperation;
-  /** What it is done to; the new name of a rename. */
+  /** The target of the call; for a rename, the new name. */
   readonly path: string;
-  /** Of a read or a write of a file. */
+  /** The size of a file read or write. */
   readonly bytes: number;
 }
 
-/** Any call can be put in another's place. */
+/** A disk whose methods a test can replace. */
 export interface SpyDisk extends Mutable<StorageDisk> {
-  /** Calls that have ended well, in the order they ended. */
+  /** The successful calls, in order of completion. */
   readonly done: DiskCall[];
-  /** Called before each call; what it throws is the call's failure, what it awaits holds the call up. */
+  /** Runs before each call. Throwing fails the call, and a pending promise delays it. */
   before: (call: DiskCall) => void | Promise<void>;
-  /** Who answers reads of a LevelDB: as a rule itself. */
+  /** Overrides the read methods of a LevelDB; by default none. */
   reads: (path: string, level: LevelDbReader) => Partial<LevelDbReader>;
-  /** Likewise for what a LevelDB was at one moment. */
+  /** Overrides the read methods of a LevelDB snapshot; by default none. */
   snapshots: (level: LevelDbReader) => Partial<LevelDbReader>;
 }
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
-/** Another disk, watched and disturbed. */
 export function spyDisk(inner: StorageDisk = systemDisk): SpyDisk {
   const paths = new Map<number, string>();
   const watch = async <Result>(
@@ -129,7 +130,7 @@ export function isChange({ operation }: DiskCall): boolean {
   return !["open", "read", "open-level", "cut-level"].includes(operation);
 }
 
-/** The error the system gives for `code`. */
+/** Creates a system error with the given code. */
 export function systemError(code: string): Error {
   return Object.assign(new Error(`${code}: injected`), { code });
 }

@@ -9,7 +9,7 @@ import { requireCatalog, rows } from "./catalog/catalog-rows.ts";
 import { type SpyDisk, spyDisk } from "./spy-disk.ts";
 import { openStores, temporaryDirectory } from "./support.ts";
 
-/** Counts the rows that are read of any LevelDB. */
+/** Counts the rows read from any LevelDB. */
 function countReads(disk: SpyDisk): { rows: number } {
   const read = { rows: 0 };
   disk.reads = (_, level): LevelDbReader => ({
@@ -32,7 +32,7 @@ function countReads(disk: SpyDisk): { rows: number } {
   return read;
 }
 
-/** Gives no turn: what is done in spare time is no part of a start. */
+/** A throttle that never runs its work, because background work is not part of the startup cost. */
 const never: Throttle = {
   run: (signal) =>
     new Promise((_, reject) => {
@@ -40,14 +40,14 @@ const never: Throttle = {
     }),
 };
 
-test("Storage: a start reads as few rows, however many versions there are, and blobs were removed", async (t) => {
+test("Storage: the number of rows read at startup does not grow with the number of versions or removed blobs", async (t) => {
   const disk = spyDisk();
   const read = countReads(disk);
   const path = await temporaryDirectory();
   const harness = await blobHarness({ disk, segments: tinySegments, throttle: never });
   t.after(() => harness.close());
 
-  /** Of a node that has stored one blob since the start before. */
+  /** The number of rows read at startup by a node that has stored one blob since its previous start. */
   const startCost = async () => {
     await (await harness.reopen()).store([blobOf(100)]);
     const before = read.rows;
@@ -68,7 +68,7 @@ test("Storage: a start reads as few rows, however many versions there are, and b
     await store.store(blobs);
     await store.remove(blobs.slice(50).map(({ info }) => info.blobId));
   }
-  // A segment that was being given back has a note of its own.
+  // A segment that was being compacted has one extra row.
   const last = await startCost();
   assert.ok(last <= first + 1, `${last} rows, not ${first}`);
 });

@@ -24,13 +24,13 @@ import {
 } from "./support.ts";
 import { type DiskLocation, onEachDisk, putFile } from "./test-disks.ts";
 
-// What becomes of a data directory when the disk below it refuses, or tells of damage by itself.
+// How a data directory handles disk errors, and damage that LevelDB reports itself.
 
 const memory = { writeBufferBytes: 1 << 16, cacheBytes: 1 << 16 };
 const failed = { code: "storage-failed" };
 const noticed = new Error("Corruption: block checksum mismatch");
 
-/** Reads that end with this error. */
+/** A reader whose reads all fail with `error`. */
 function failing(error: Error): LevelDbReader {
   return {
     get() {
@@ -47,13 +47,13 @@ interface Disturbed extends DiskLocation {
   readonly disk: SpyDisk;
 }
 
-/** From now on, reads of the first log or catalog are answered so. */
+/** Overrides the reads of the first log or catalog generation. */
 function disturb({ path, disk }: Disturbed, what: "log" | "catalog", reads: Partial<LevelDbReader>): void {
   disk.reads = (level) => (level === layout(path)[what](1) ? reads : {});
 }
 
 onEachDisk((newLocation) => {
-  test("catalog: after a batch that failed every read says so, or shows what was put last", async () => {
+  test("catalog: after a failed batch, every read either fails or returns the latest put", async () => {
     const { path, disk: bare } = await newLocation();
     const disk = spyDisk(bare);
     const { catalog, directory } = await openStores({ path, disk });
@@ -71,7 +71,7 @@ onEachDisk((newLocation) => {
     await directory.close();
   });
 
-  /** A directory with entries 2 to 20 and some rows, and its disk to be disturbed. */
+  /** Creates a directory with entries 2 to 20 and some rows, on a disk that allows fault injection. */
   async function filled(): Promise<Disturbed> {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, async ({ log, catalog }) => {
@@ -82,11 +82,11 @@ onEachDisk((newLocation) => {
   }
 
   for (const [what, value] of [
-    ["gone", undefined],
+    ["missing", undefined],
     ["damaged", Buffer.alloc(48)],
-    ["cut", Buffer.alloc(47)],
+    ["truncated", Buffer.alloc(47)],
   ] as const)
-    test(`log failure: with its base row ${what} it begins anew, and promises are lost`, async () => {
+    test(`log failure: with its base row ${what}, the log starts empty and sets lostAcks`, async () => {
       const { path, disk } = await filled();
       const level: LevelDbHandle = await disk.openLevelDb(layout(path).log(1), memory);
       await level.write([{ key: baseKey, value }], { sync: true });
@@ -97,7 +97,7 @@ onEachDisk((newLocation) => {
       await directory.close();
     });
 
-  test("log failure: what LevelDB itself notices on the start is damage like any other", async () => {
+  test("log failure: corruption that LevelDB reports at startup is treated like any other damage", async () => {
     for (const reads of [failing(noticed), { rows: failing(noticed).rows }]) {
       const place = await filled();
       disturb(place, "log", reads);
@@ -107,7 +107,7 @@ onEachDisk((newLocation) => {
     }
   });
 
-  test("log failure: a start that is broken off is not called damage", async () => {
+  test("log failure: an interrupted start is not treated as damage", async () => {
     const place = await filled();
     const closed = new LevelDbClosedError("closed");
     disturb(place, "log", { rows: failing(closed).rows });
@@ -117,7 +117,7 @@ onEachDisk((newLocation) => {
   });
 
   for (const what of ["log", "catalog"] as const)
-    test(`${what} failure: rows that LevelDB passes over, because it cannot read them now, end the start and are not called lost`, async () => {
+    test(`${what} failure: temporarily unreadable rows that LevelDB skips fail the start, and are not treated as lost`, async () => {
       const place = await filled();
       await withStores(place, async ({ catalog }) => {
         for (const value of ["3", "4"]) await requireCatalog(catalog).write([put("k1", value)], { sync: true });
@@ -138,7 +138,7 @@ onEachDisk((newLocation) => {
       });
     });
 
-  test("log failure: one that cannot be opened ends the start, and the catalog is closed again", async () => {
+  test("log failure: a log that cannot be opened fails the start, and the catalog is closed again", async () => {
     const { path, disk } = await filled();
     disk.before = (call) => {
       if (call.operation === "open-level" && call.path === layout(path).log(1)) throw systemError("EMFILE");
@@ -150,7 +150,7 @@ onEachDisk((newLocation) => {
     await directory.close();
   });
 
-  test("log failure: an entry that is damaged or gone while the node runs is not built upon", async () => {
+  test("log failure: nothing is appended after an entry that is found damaged or missing at run time", async () => {
     for (const get of [() => Buffer.alloc(60), () => undefined, failing(noticed).get]) {
       const place = await filled();
       const { log, directory } = await openStores(place);
@@ -161,7 +161,7 @@ onEachDisk((newLocation) => {
     }
   });
 
-  test("log failure: a read while entries are replaced hears that this failed, and holds up nothing", async () => {
+  test("log failure: a read that waits for a failing replacement of entries fails too, instead of hanging", async () => {
     const { path, disk } = await filled();
     const { log, directory } = await openStores({ path, disk });
     const begun = Promise.withResolvers<void>();
@@ -174,14 +174,14 @@ onEachDisk((newLocation) => {
     };
     const replacing = assert.rejects(log.persist({ hardState: vote(3), append: [entry(10, 3)] }), failed);
     await begun.promise;
-    await Promise.resolve(); // it is known now that entries are being replaced
+    await Promise.resolve(); // lets the store register the replacement
     const reading = assert.rejects(log.read(logIndex(5), 1 << 20), failed);
     full.resolve();
     await Promise.all([replacing, reading]);
     await directory.close();
   });
 
-  test("log failure: a walk that ends before the last entry is not taken for the end of the log", async () => {
+  test("log failure: an iteration that ends early is not mistaken for the end of the log", async () => {
     const place = await filled();
     const { log, directory } = await openStores(place);
     disturb(place, "log", { async *rows() {} });
@@ -189,14 +189,14 @@ onEachDisk((newLocation) => {
     await directory.close();
   });
 
-  test("log failure: reads of a log that was closed say that, and not that it is damaged", async () => {
+  test("log failure: reads of a closed log report that it is closed, not damaged", async () => {
     const { path, disk } = await filled();
     const { log, directory } = await openStores({ path, disk });
     await directory.close();
     await assert.rejects(log.read(logIndex(5), 1 << 20), { code: "storage-failed", message: "the log is closed" });
   });
 
-  test("log: when nothing was lost, the word that all is refilled changes nothing", async () => {
+  test("log: markAcksRestored writes nothing if no acknowledgements were lost", async () => {
     const { path, disk } = await filled();
     const { log, directory } = await openStores({ path, disk });
     disk.done.length = 0;
@@ -205,7 +205,7 @@ onEachDisk((newLocation) => {
     await directory.close();
   });
 
-  test("catalog failure: what LevelDB itself notices is damage, on the start and while the node runs", async () => {
+  test("catalog failure: corruption that LevelDB reports is damage, both at startup and at run time", async () => {
     const place = await filled();
     const running = await openStores(place);
     disturb(place, "catalog", failing(noticed));
@@ -216,7 +216,7 @@ onEachDisk((newLocation) => {
     await withStores(place, async ({ catalog }) => assert.equal(catalog, undefined));
   });
 
-  test("catalog failure: a start that is broken off while it is read is not called damage", async () => {
+  test("catalog failure: a start that is interrupted while reading the catalog is not treated as damage", async () => {
     const place = await filled();
     disturb(place, "catalog", failing(new LevelDbClosedError("closed")));
     await assert.rejects(openStores(place), LevelDbClosedError);
@@ -224,7 +224,7 @@ onEachDisk((newLocation) => {
     await withStores(place, async ({ catalog }) => assert.notEqual(catalog, undefined));
   });
 
-  test("catalog failure: an installed one that cannot be read back does not take the place of the former", async () => {
+  test("catalog failure: an installed catalog that cannot be read back does not replace the previous one", async () => {
     const { path, disk } = await filled();
     const { installCatalog, directory } = await openStores({ path, disk });
     const installer = await installCatalog();
@@ -240,7 +240,7 @@ onEachDisk((newLocation) => {
     );
   });
 
-  test("catalog failure: one that cannot be opened for want of something else ends the start", async () => {
+  test("catalog failure: running out of file descriptors while opening the catalog fails the start", async () => {
     const { path, disk } = await filled();
     disk.before = (call) => {
       if (call.operation === "open-level" && call.path === layout(path).catalog(1)) throw systemError("EMFILE");
@@ -248,7 +248,7 @@ onEachDisk((newLocation) => {
     await assert.rejects(openStores({ path, disk }), failed);
   });
 
-  test("catalog: an installation that has ended takes nothing more", async () => {
+  test("catalog: a cancelled installation rejects further calls", async () => {
     const { path, disk } = await filled();
     const { installCatalog, directory } = await openStores({ path, disk });
     const installer = await installCatalog();
@@ -258,7 +258,7 @@ onEachDisk((newLocation) => {
     await directory.close();
   });
 
-  test("data directory: a path that is a file is refused as foreign; a blank one was never booted", async () => {
+  test("data directory: a path that is a file is refused as foreign, and a blank directory has zero boots", async () => {
     const { path, disk } = await newLocation();
     const blank = await openDirectory({ path, disk });
     assert.equal(blank.boots, 0);
@@ -267,14 +267,14 @@ onEachDisk((newLocation) => {
     await assert.rejects(openDirectory({ path: join(path, "file"), disk }), { code: "data-directory-foreign" });
   });
 
-  test("data directory: a lock that cannot be made ends the start", async () => {
+  test("data directory: a lock that cannot be created fails the start", async () => {
     const { path, disk } = await newLocation();
     await disk.makeDirectory(path);
     await putFile(disk, join(path, "lock"), Buffer.of(1));
     await assert.rejects(openDirectory({ path, disk }), failed);
   });
 
-  test("data directory: a hard-state file that cannot be opened or read ends the start, and says nothing of its content", async () => {
+  test("data directory: an unreadable hard-state file fails the start, and is not treated as damaged", async () => {
     for (const operation of ["open", "read"]) {
       const { path, disk } = await filled();
       disk.before = (call) => {
@@ -286,7 +286,7 @@ onEachDisk((newLocation) => {
     }
   });
 
-  test("data directory: a failed claim is told, whatever the disk throws", async () => {
+  test("data directory: a failed claim is reported, even if the disk throws something other than an Error", async () => {
     const { path, disk: bare } = await newLocation();
     const disk = spyDisk(bare);
     const directory = await openDirectory({ path, disk });

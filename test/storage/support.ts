@@ -1,3 +1,5 @@
+/** Helpers for the storage tests: opening data directories, and building and reading log entries. */
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,7 +29,7 @@ invariant(clusterId !== undefined, () => "cluster id");
 export const founding: Founding = { clusterId, clusterName: "test", members: [], level: currentLevel };
 export const base: LogPosition = { index: logIndex(1), term: term(1) };
 
-/** A folder that goes away with the test file; `name` inside it does not exist yet. */
+/** Returns the path `name`, which does not exist yet, in a temporary directory that is cleaned up automatically. */
 export async function temporaryDirectory(name = "data"): Promise<string> {
   const parent = await mkdtemp(join(tmpdir(), "deposito-storage-"));
   after(() => rm(parent, { recursive: true, force: true }));
@@ -36,7 +38,7 @@ export async function temporaryDirectory(name = "data"): Promise<string> {
 
 const appliedKey = Buffer.from("applied");
 
-/** The row in which these tests' catalogs say what is applied. */
+/** The row in which test catalogs store their applied position. */
 export function appliedRow(position: LogPosition): Write {
   return { key: appliedKey, value: Buffer.from(JSON.stringify(position)) };
 }
@@ -47,7 +49,7 @@ function appliedOf(catalog: CatalogView): LogPosition {
   return JSON.parse(Buffer.from(value).toString());
 }
 
-/** Where a data directory is, and how it is opened; a path alone: on the real disk, by node n1. */
+/** The location and settings of a data directory. A plain path means the real disk and node n1. */
 export type OpenOptions =
   | string
   | {
@@ -62,12 +64,12 @@ export function openDirectory(options: OpenOptions): Promise<DataDirectory> {
   return openDataDirectory({ path, nodeId: node(nodeId), disk, logger: silentLogger, readApplied: appliedOf, tuning });
 }
 
-/** A directory in use, with its stores. */
+/** An open data directory with its stores. */
 export interface OpenDirectory extends OpenedStores {
   readonly directory: DataDirectory;
 }
 
-/** Claims and founds the directory when it is blank, and opens its stores. */
+/** Claims and bootstraps the directory if it is blank, and opens its stores. */
 export async function openStores(options: OpenOptions): Promise<OpenDirectory> {
   const directory = await openDirectory(options);
   try {
@@ -89,7 +91,7 @@ export async function openStores(options: OpenOptions): Promise<OpenDirectory> {
   }
 }
 
-/** Opens the stores of a directory for as long as `work` takes. */
+/** Opens the stores of a directory, runs `work`, and closes them. */
 export async function withStores<T>(options: OpenOptions, work: (stores: OpenDirectory) => Promise<T>): Promise<T> {
   const stores = await openStores(options);
   try {
@@ -141,5 +143,5 @@ export function lineOf(logEntry: Entry): string {
   return `${logEntry.index}/${logEntry.term} ${logEntry.kind} ${Buffer.from(logEntry.data).toString()}`;
 }
 
-/** Where things lie in `path`. */
+/** The paths inside a data directory. */
 export const layout = layoutOf;

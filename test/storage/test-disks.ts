@@ -1,3 +1,5 @@
+/** Runs tests on both the real and the simulated disk, and provides file helpers that work on either. */
+
 import { describe } from "node:test";
 import type { StorageDisk } from "../../node/storage/disk/storage-disk.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
@@ -6,13 +8,13 @@ import { AutoAdvancingClock } from "../simulator/disk/auto-advancing-clock.ts";
 import { SimulatedDisk } from "../simulator/disk/simulated-disk.ts";
 import { temporaryDirectory } from "./support.ts";
 
-/** A place for a data directory that does not exist yet, and the disk that it is on. */
+/** The path of a data directory that does not exist yet, and the disk that it is on. */
 export interface DiskLocation {
   readonly path: string;
   readonly disk: StorageDisk;
 }
 
-/** Defines the same tests for the real disk and for the simulated one: the simulator proves what it resembles. */
+/** Defines the same tests for the real and the simulated disk, since simulation is valid only if both behave alike. */
 export function onEachDisk(define: (newLocation: () => Promise<DiskLocation>) => void): void {
   describe("on the real disk", () => define(async () => ({ path: await temporaryDirectory(), disk: systemDisk })));
   describe("on the simulated disk", () => define(async () => simulatedLocation()));
@@ -20,14 +22,14 @@ export function onEachDisk(define: (newLocation: () => Promise<DiskLocation>) =>
 
 let seed = 0;
 
-/** A simulated disk that was never used. */
+/** A location on a fresh simulated disk. */
 export function simulatedLocation(): DiskLocation {
   seed += 1;
   const simulated = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(seed), walBytes: 20_000 });
   return { path: "/data", disk: simulated.boot() };
 }
 
-/** The bytes of a file, from its start. */
+/** Reads the first `sizeBytes` bytes of a file. */
 export async function bytesOf(disk: StorageDisk, path: string, sizeBytes: number): Promise<Buffer> {
   const fd = await disk.open(path, "read");
   const bytes = Buffer.alloc(sizeBytes);
@@ -36,7 +38,7 @@ export async function bytesOf(disk: StorageDisk, path: string, sizeBytes: number
   return bytes;
 }
 
-/** Puts a file of these bytes in the place of another, or of none. */
+/** Creates or replaces a file. */
 export async function putFile(disk: StorageDisk, path: string, bytes: Uint8Array): Promise<void> {
   await disk.unlink(path);
   const fd = await disk.create(path);

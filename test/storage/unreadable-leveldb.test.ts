@@ -6,10 +6,10 @@ import { test } from "node:test";
 import { put, requireCatalog } from "./catalog/catalog-rows.ts";
 import { entries, layout, openStores, temporaryDirectory, vote, withStores } from "./support.ts";
 
-/** A directory with something in tables and in write-ahead logs. */
+/** Creates a directory with data in both tables and write-ahead logs. */
 async function written(): Promise<string> {
   const path = await temporaryDirectory();
-  for (const from of [2, 12]) // the second start makes a table of the former write-ahead log
+  for (const from of [2, 12]) // the second start flushes the previous write-ahead log to a table
     await withStores(path, async ({ log, catalog }) => {
       await log.persist({ hardState: vote(2), append: entries(from, from + 9, 2) });
       await requireCatalog(catalog).write([put(`k${from}`, "v")], { sync: true });
@@ -25,7 +25,7 @@ async function assertWhole(path: string): Promise<void> {
 }
 
 for (const what of ["log", "catalog"] as const)
-  test(`Start: a file of the ${what} that is missing, as in a directory copied by half, ends it by name, and all is there when the copy is whole`, async () => {
+  test(`Start: a missing ${what} file, as in a partial copy, fails the start with the file's name, and nothing is lost once it is restored`, async () => {
     const path = await written();
     const folder = layout(path)[what](1);
     const names = await readdir(folder);
@@ -44,7 +44,7 @@ for (const what of ["log", "catalog"] as const)
 
 for (const what of ["log", "catalog"] as const)
   for (const ending of [".ldb", ".log"])
-    test(`Start: a ${ending} file of the ${what} that cannot be read ends it, and all is there when it can be read again`, async () => {
+    test(`Start: an unreadable ${ending} file of the ${what} fails the start, and nothing is lost once it is readable again`, async () => {
       const [path, away] = [await written(), await temporaryDirectory()];
       await mkdir(away);
       const folder = layout(path)[what](1);

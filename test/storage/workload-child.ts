@@ -1,16 +1,19 @@
+/**
+ * A child process that writes as a node does (the log synced, the catalog mostly not), prints a `WorkloadResult` as one
+ * line of JSON, and kills itself.
+ *
+ *   argv: data directory, when, minimum number of groups to write
+ *   when: "one-file"    the catalog's write-ahead log is one file
+ *         "two-files"   it is two files, and the last synced write is in the older one or earlier
+ *         "two-synced"  it is two files, and the last synced write is in the newer one
+ */
+
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { layout, openStores, position } from "./support.ts";
 import { entryOf, lastStepOfGroup, writesOf } from "./workload.ts";
-
-// Takes turns as a node does: the log synced, the catalog mostly not, and kills itself.
-//   argv: data directory · when · groups to write, at least
-//   when: "one-file"    the catalog's write-ahead log is one file
-//         "two-files"   it is two, the last synced write in the older or before it
-//         "two-synced"  it is two, the last synced write in the newer
-// Says as a line of JSON what a power cut may not take, after each synced write of the catalog and at the end.
 
 const [path = "", when = "one-file", groups = "0"] = process.argv.slice(2);
 const stepsPerPersist = 100;
@@ -29,7 +32,7 @@ writeSync(1, `${JSON.stringify({ ...synced, taken: step, logged })}\n`);
 process.kill(process.pid, "SIGKILL");
 
 async function writeGroup(sync: boolean): Promise<void> {
-  assert.ok(step < 20_000, "it was never so");
+  assert.ok(step < 20_000, "the workload never reached the requested state");
   const last = lastStepOfGroup(step + 1);
   while (logged < last) {
     const append = Array.from({ length: stepsPerPersist }, (_, offset) => entryOf(logged + 1 + offset));
@@ -44,7 +47,7 @@ async function writeGroup(sync: boolean): Promise<void> {
   if (step > 30) await log.trim(position(step - 30, 1));
 }
 
-/** Goes on until the write-ahead log is two files, which it stays, and there are some writes in the newer one. */
+/** Writes until the write-ahead log is pinned at two files, with some writes in the newer one. */
 async function enterSecondFile(): Promise<void> {
   while (walNames().length < 2) {
     blockTableWrites();
@@ -56,8 +59,8 @@ async function enterSecondFile(): Promise<void> {
 }
 
 /**
- * Makes LevelDB wait for ever with its next table, and so keep the older file of its log: opening a named pipe for writing
- * waits for a reader. Which number the table will have is not known, only that it is one of the next.
+ * Blocks LevelDB's next table write forever, so that it keeps the older log file: opening a named pipe for writing
+ * waits for a reader. The table's number is not known in advance, so the next 40 names all become pipes.
  */
 function blockTableWrites(): void {
   const newest = Math.max(...walNames().map((name) => Number.parseInt(name, 10)));

@@ -1,15 +1,17 @@
+/** A deterministic workload in which every state is distinct. Step n is log entry n + 1. */
+
 import type { CatalogReader, Write } from "../../node/catalog/model/types.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { appliedRow, entry, position } from "./support.ts";
 
-// A history whose every state differs from all others: turn n is entry n + 1 of the log, and changes these rows.
-
-/** The entry of the log that stands for a turn. */
+/** The log entry of a step. */
 export function entryOf(step: number): Entry {
   return entry(step + 1, 1, `turn ${step}`);
 }
 
-/** What a turn writes into the catalog: some rows anew, one away; now and then much more than a block of LevelDB's log. */
+/**
+ * The catalog writes of a step: some puts and one delete. Occasionally a value is much larger than a LevelDB log block.
+ */
 export function writesOf(step: number): Write[] {
   const sizeBytes = step % 23 === 0 ? 70_000 : (step * 7919) % 3000;
   return [
@@ -20,12 +22,12 @@ export function writesOf(step: number): Write[] {
   ];
 }
 
-/** Turns come in groups, one write each; the last turn of the group that starts with this one. */
+/** Steps are written in groups, one batch each. Returns the last step of the group that starts at `step`. */
 export function lastStepOfGroup(step: number): number {
   return step + ((step * 31) % 5);
 }
 
-/** The rows after a turn, as text. */
+/** The expected rows after a step, as text. */
 export function rowsAfter(step: number): Map<string, string> {
   const rows = new Map<string, string>([["applied", JSON.stringify(position(1, 1))]]);
   for (let done = 1; done <= step; done += 1) {

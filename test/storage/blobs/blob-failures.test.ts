@@ -15,7 +15,7 @@ import { onEachDisk } from "../test-disks.ts";
 import { type BlobHarness, blobHarness, onlyFiles, tinySegments } from "./blob-harness.ts";
 import { blobOf, readBack, rejectsWith, stream } from "./builders.ts";
 
-// What a blob store makes of a disk that refuses to show what lies on it.
+// How the blob store handles disk errors.
 
 const isShelf = (path: string) => /\/blobs\/[0-9a-f]{2}$/.test(path);
 
@@ -27,9 +27,9 @@ onEachDisk((newLocation) => {
     return { ...(await blobHarness({ dataDir: path, disk, segments: onlyFiles })), disk };
   }
 
-  test("blob failure: a file that the disk will not open cannot be read now, one that ends too early is damaged, and the rest is served", async () => {
+  test("blob failure: a file that cannot be opened is unreadable, a short read is damage, and other blobs are still served", async () => {
     const { store, disk, close } = await opened();
-    // Larger than what opening reads at once.
+    // Larger than the first read, which `open` performs.
     const [bad, good] = [blobOf(3_000_000), blobOf(300_000)];
     await stream(store, bad);
     await stream(store, good);
@@ -55,7 +55,7 @@ onEachDisk((newLocation) => {
     await close();
   });
 
-  test("blob failure: a list that cannot be made for want of descriptors says so, and leaves nothing out", async () => {
+  test("blob failure: a listing that runs out of file descriptors fails instead of omitting blobs", async () => {
     const { store, disk, close } = await opened();
     await store.store([blobOf(10)]);
     disk.before = ({ operation }) => {
@@ -67,7 +67,7 @@ onEachDisk((newLocation) => {
     await close();
   });
 
-  test("blob failure: blobs that cannot be counted are served all the same", async () => {
+  test("blob failure: blobs are served even if they cannot be counted", async () => {
     const harness = await opened();
     const blob = blobOf(10);
     await harness.store.store([blob]);
@@ -81,7 +81,7 @@ onEachDisk((newLocation) => {
     await harness.close();
   });
 
-  test("blob failure: where the disk does not say how long a blob is, more may lie there than was counted", async () => {
+  test("blob failure: a blob whose size cannot be read is left out of the usage and sets hasUnknownBlobs", async () => {
     const harness = await opened();
     const [unsized, other] = [blobOf(10), blobOf(20)];
     await harness.store.store([unsized, other]);
@@ -104,7 +104,7 @@ onEachDisk((newLocation) => {
     await harness.close();
   });
 
-  test("blob failure: what could not be counted is counted as soon as the disk shows it", async () => {
+  test("blob failure: blobs that could not be counted are counted once the disk recovers", async () => {
     const { path, disk: bare } = await newLocation();
     await bare.makeDirectory(path);
     const disk = spyDisk(bare);
@@ -127,7 +127,7 @@ onEachDisk((newLocation) => {
     await harness.close();
   });
 
-  test("blob failure: small blobs are counted as soon as the disk shows where they lie, each once", async () => {
+  test("blob failure: small blobs are counted exactly once after the segment index becomes readable again", async () => {
     const { path, disk: bare } = await newLocation();
     await bare.makeDirectory(path);
     const disk = spyDisk(bare);
@@ -145,7 +145,7 @@ onEachDisk((newLocation) => {
     });
     const store = await harness.reopen();
     await store.counted;
-    assert.ok(!store.isCounted, "a node that is being removed would be taken for empty");
+    assert.ok(!store.isCounted, "otherwise a node that is being removed would appear empty");
     clock.advance(60_000);
     await store.counted;
     assert.ok(store.isCounted);
@@ -153,7 +153,7 @@ onEachDisk((newLocation) => {
     await harness.close();
   });
 
-  test("blob failure: an index of the segments that has rotted ends the node, and the next start makes it anew", async () => {
+  test("blob failure: a damaged segment index is fatal, and the next start rebuilds it", async () => {
     const { path: dataDir, disk: bare } = await newLocation();
     await bare.makeDirectory(dataDir);
     const disk = spyDisk(bare);
@@ -161,7 +161,7 @@ onEachDisk((newLocation) => {
     const harness = await blobHarness({ dataDir, disk, onFatal: (error) => failed.push(error) });
     const blob = blobOf(10);
     await harness.store.store([blob]);
-    await harness.store.list(undefined, 1); // the index has it on the disk now
+    await harness.store.list(undefined, 1); // flushes the index row to disk
     const damage = new LevelDbDamagedError("a table is damaged");
     disk.reads = () => ({
       get() {
@@ -169,7 +169,7 @@ onEachDisk((newLocation) => {
       },
     });
     await rejectsWith("storage-failed", harness.store.open(blob.info.blobId));
-    assert.match(String(failed), /index of the segments is damaged.*start this node again/);
+    assert.match(String(failed), /segment index is damaged.*restart this node/);
     disk.reads = () => ({});
     disk.before = ({ operation }) => {
       if (operation === "open-level") throw damage;
@@ -178,7 +178,7 @@ onEachDisk((newLocation) => {
     await harness.close();
   });
 
-  test("blob failure: who shares a round with a count that fails is served, durably", async () => {
+  test("blob failure: a publish that is batched with a failing count still succeeds and is synced", async () => {
     const { path, disk: bare } = await newLocation();
     await bare.makeDirectory(path);
     const disk = spyDisk(bare);
@@ -202,7 +202,7 @@ onEachDisk((newLocation) => {
     bare.close(parent);
   });
 
-  test("blob failure: a segment that cannot be begun for want of descriptors is begun by the next who stores", async () => {
+  test("blob failure: if creating a segment runs out of file descriptors, the next write creates it", async () => {
     const { path, disk: bare } = await newLocation();
     await bare.makeDirectory(path);
     const disk = spyDisk(bare);
@@ -218,7 +218,7 @@ onEachDisk((newLocation) => {
     await close();
   });
 
-  test("blob failure: an upload whose write failed goes on failing so, and leaves no stage", async () => {
+  test("blob failure: after a failed write an upload keeps returning that error and leaves no staging file", async () => {
     const { store, disk, close, stagesOnDisk } = await opened();
     const blob = blobOf(300_000);
     const writer = await store.stage(blob.info.blobId, undefined);
@@ -226,7 +226,7 @@ onEachDisk((newLocation) => {
       if (operation === "write") throw systemError("ENOSPC");
     };
     await writer.write(blob.bytes.subarray(0, 150_000));
-    await writer.write(blob.bytes.subarray(150_000)); // on its way to the disk
+    await writer.write(blob.bytes.subarray(150_000)); // returns while the disk write is in flight
     await rejectsWith("not-enough-space", writer.write(blob.bytes));
     disk.before = () => undefined;
     await rejectsWith("not-enough-space", writer.write(blob.bytes));
@@ -235,7 +235,7 @@ onEachDisk((newLocation) => {
     await close();
   });
 
-  test("blob usage: is exact once counted, whatever was stored and removed while it was being counted", async () => {
+  test("blob usage: the total is exact even if blobs are stored and removed during the count", async () => {
     const harness = await opened();
     const onShelf = (size: number) => {
       const blob = blobOf(size);
@@ -249,7 +249,7 @@ onEachDisk((newLocation) => {
       if (isShelf(path)) await gate.promise;
       return await names(path);
     };
-    // The shelf of these is counted last; one before it holds the count up.
+    // Shard ff is counted last; a blob in shard 00 blocks the count before that.
     const other = blobOf(7);
     const early = { ...other, info: { ...other.info, blobId: `00${other.info.blobId.slice(2)}` as BlobId } };
     await harness.store.store([early]);
@@ -265,7 +265,7 @@ onEachDisk((newLocation) => {
     await harness.close();
   });
 
-  test("blob failure: a disk that failed is told once, whichever call meets it, and takes nothing more", async () => {
+  test("blob failure: a disk failure is reported once, and all later writes are rejected", async () => {
     const { path: dataDir, disk: bare } = await newLocation();
     await bare.makeDirectory(dataDir);
     const disk = spyDisk(bare);
@@ -285,10 +285,10 @@ onEachDisk((newLocation) => {
   });
 
   for (const [what, fails] of [
-    ["the index of the segments", ({ operation }) => operation === "level-write"],
-    ["the rewriter of segments", ({ operation, path }) => operation === "unlink" && path.includes("segments")],
+    ["the segment index", ({ operation }) => operation === "level-write"],
+    ["the segment compactor", ({ operation, path }) => operation === "unlink" && path.includes("segments")],
   ] as const satisfies readonly (readonly [string, (call: DiskCall) => boolean])[])
-    test(`blob failure: what ${what} cannot write is told at once, though it is not awaited`, async () => {
+    test(`blob failure: a failed background write of ${what} is reported immediately`, async () => {
       const { path: dataDir, disk: bare } = await newLocation();
       await bare.makeDirectory(dataDir);
       const disk = spyDisk(bare);
@@ -305,7 +305,7 @@ onEachDisk((newLocation) => {
       await harness.close();
     });
 
-  test("blob metrics: tell how many blobs and bytes there are, and what was done", async () => {
+  test("blob metrics: report the number of blobs, bytes, commits and syncs", async () => {
     const { path: dataDir, disk } = await newLocation();
     await disk.makeDirectory(dataDir);
     const metrics = createMetrics();

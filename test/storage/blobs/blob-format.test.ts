@@ -21,7 +21,7 @@ const sha256 = "0f".repeat(32) as Sha256;
 const header = { blob: { blobId, sizeBytes: 70_000, sha256, staged: staged(3 * 2 ** 30 + 5) }, tableCrc: 0xdeadbeef };
 
 describe("Blob format", () => {
-  test("the header is the one that is drawn, byte for byte", () => {
+  test("the header matches the documented layout byte for byte", () => {
     const drawn =
       "6465706f7369746f" + // deposito
       "00000001" + // version
@@ -36,13 +36,13 @@ describe("Blob format", () => {
     assert.equal(encodeHeader(header).toString("hex"), drawn + crc);
   });
 
-  test("a header comes back as it was written, up to the largest numbers", () => {
+  test("a header round-trips, even with the largest numbers", () => {
     const large = { blob: { ...header.blob, sizeBytes: 2 ** 50, staged: staged(2 ** 53 - 1) }, tableCrc: 0 };
     for (const some of [header, large])
       assert.deepEqual(decodeHeader(encodeHeader(some), blobId, fileBytes(some.blob.sizeBytes)), some);
   });
 
-  test("any flipped bit of a header, another id and another length are damage", () => {
+  test("a flipped header bit, a wrong id or a wrong length is detected as damage", () => {
     const isDamaged = (error: unknown) => hasCode(error, "blob-damaged");
     for (let bit = 0; bit < headerBytes * 8; bit += 1) {
       const flipped = encodeHeader(header);
@@ -52,7 +52,7 @@ describe("Blob format", () => {
     assert.throws(() => decodeHeader(encodeHeader(header), newBlobId(), fileBytes(70_000)), isDamaged);
     assert.throws(() => decodeHeader(encodeHeader(header), blobId, fileBytes(70_001)), isDamaged);
     assert.throws(() => decodeHeader(encodeHeader(header).subarray(0, 100), blobId, 100), isDamaged);
-    // Under a right checksum: another kind of file, another version, other blocks.
+    // Valid checksum, but a wrong magic, version or block size.
     for (const at of [0, 11, 15]) {
       const other = encodeHeader(header);
       other.writeUInt8(other.readUInt8(at) ^ 1, at);
@@ -61,7 +61,7 @@ describe("Blob format", () => {
     }
   });
 
-  test("plainBytes undoes fileBytes", () => {
+  test("payloadBytes is the inverse of fileBytes", () => {
     const sizes = fc.oneof(
       fc.nat(10 * blockBytes),
       fc.nat(50).map((blocks) => blocks * blockBytes),
@@ -75,7 +75,7 @@ describe("Blob format", () => {
     );
   });
 
-  test("the table does not depend on how the bytes are cut, and goes beyond one page of it", () => {
+  test("the CRC table is independent of chunk boundaries and can grow beyond one page", () => {
     const bytes = Buffer.alloc(3 * blockBytes + 17, 7);
     const whole = new BlockTable(blobId);
     whole.add(bytes);
@@ -96,7 +96,7 @@ describe("Blob format", () => {
     assert.equal(table.readUInt32BE(4099 * 4), crc32(block, checksums.seed(4099)));
   });
 
-  test("equal blocks have different checksums in another place and in another blob", () => {
+  test("identical blocks have different checksums at different offsets and in different blobs", () => {
     const [here, there] = [new BlockChecksums(blobId), new BlockChecksums(newBlobId())];
     const seeds = new Set(Array.from({ length: 1000 }, (_, block) => here.seed(block)));
     assert.equal(seeds.size, 1000);

@@ -1,3 +1,5 @@
+/** Opens an on-disk blob store for a test, with helpers to restart it and to locate and damage its blobs. */
+
 import { join } from "node:path";
 import type { Clock } from "../../../node/base/clock.ts";
 import type { Throttle } from "../../../node/base/flow/background-throttle.ts";
@@ -13,20 +15,20 @@ import { bytesOf, flipByte } from "../test-disks.ts";
 import type { BlobStoreHarness } from "./blob-store-conformance.ts";
 import { temporaryFolder } from "./builders.ts";
 
-/** A blob store in a folder of its own. */
+/** A blob store in its own directory. */
 export interface BlobHarness extends BlobStoreHarness {
   readonly store: BlobStoreOnDisk;
   readonly dataDir: string;
   reopen(): Promise<BlobStoreOnDisk>;
-  /** Of a blob that is a file. */
+  /** The path of a blob that is stored as its own file. */
   pathOf(blobId: BlobId): string;
-  /** Where a blob lies. */
+  /** The file and byte range in which a blob is stored. */
   locate(blobId: BlobId): Promise<SmallBlobOnDisk>;
 }
 
 export interface BlobHarnessOptions {
   readonly disk: StorageDisk;
-  /** Undefined: a folder of its own on the real disk, removed at the end. */
+  /** If undefined, a temporary directory on the real disk, which `close` removes. */
   readonly dataDir: string | undefined;
   readonly segments: Partial<SegmentTuning>;
   readonly createsMissingFolders: boolean;
@@ -35,10 +37,10 @@ export interface BlobHarnessOptions {
   readonly onFatal: (error: unknown) => void;
 }
 
-/** Every blob is a file. */
+/** Stores every blob as its own file. */
 export const onlyFiles: Partial<SegmentTuning> = { limitBytes: -1 };
 
-/** Segments so small that every test fills some. */
+/** Segments small enough that every test fills several. */
 export const tinySegments: Partial<SegmentTuning> = {
   limitBytes: 100_000,
   segmentBytes: 150_000,

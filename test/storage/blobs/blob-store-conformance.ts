@@ -1,3 +1,5 @@
+/** The conformance suite that every `BlobStore` must pass, whatever its layout and disk. */
+
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { after, before, describe, test } from "node:test";
@@ -9,25 +11,25 @@ import type { BlobStore } from "../../../node/storage/types.ts";
 import { type CrashOptions, describeCrashes } from "./blob-store-crashes.ts";
 import { blobOf, readBack, rejectsWith, stream, type TestBlob } from "./builders.ts";
 
-/** A store under test, in a place of its own. */
+/** A store under test, in its own directory. */
 export interface BlobStoreHarness {
   readonly store: BlobStore;
-  /** Closes the store that is open and opens another on the same place, as the next boot. */
+  /** Closes the store and reopens it in the same directory, as the next boot. */
   reopen(): Promise<BlobStore>;
-  /** Flips one bit on the disk: of what describes the blob, of its bytes, or of their checksums. */
+  /** Flips one bit on disk, in the blob's header, payload or CRC table. */
   damage(blobId: BlobId, where: "header" | "bytes" | "table"): Promise<void>;
   /** Resolves when `usage` of the open store is complete. */
   counted(): Promise<void>;
-  /** How many blobs are staged and neither committed nor removed, as the disk shows it. */
+  /** The number of staging files on disk. */
   stagesOnDisk(): Promise<number>;
-  /** Closes the store and removes the place. */
+  /** Closes the store and removes its directory. */
   close(): Promise<void>;
 }
 
 const KiB = 1024;
 const blockBytes = 64 * KiB;
 const boundarySizes = [
-  // On both sides of what is small: with tiny segments, and as nodes have it.
+  // Both sides of the small-blob limit, for tiny segments and for the default settings.
   ...[100_000, 256 * KiB].flatMap((limit) => [limit, limit + 1]),
   0,
   1,
@@ -40,7 +42,7 @@ const boundarySizes = [
   9 * blockBytes + 7,
 ];
 
-/** What every blob store must do; `crash` for those that outlive their process. */
+/** Defines the suite. Pass `crash` to include the tests that kill the store's process. */
 export function describeBlobStore(
   name: string,
   open: () => Promise<BlobStoreHarness>,
@@ -71,7 +73,7 @@ export function describeBlobStore(
 
 function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness): void {
   for (const size of boundarySizes)
-    test(`a blob of ${size} bytes comes back bit for bit, streamed or stored`, async () => {
+    test(`a blob of ${size} bytes round-trips exactly, whether streamed or stored in one call`, async () => {
       const [streamed, stored] = [blobOf(size), blobOf(size)];
       await stream(store(), streamed);
       await store().store([stored]);
@@ -79,7 +81,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
         assert.ok((await readBack(store(), info.blobId)).equals(bytes), `${size} bytes`);
     });
 
-  test("any cutting into chunks gives the same blob", async () => {
+  test("chunk boundaries do not affect the stored blob", async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.nat(90_000), { maxLength: 8 }), async (sizes) => {
         const blob = blobOf(sizes.reduce((sum, size) => sum + size, 0));
@@ -102,7 +104,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
     assert.ok((await readBack(store(), blob.info.blobId)).equals(blob.bytes));
   });
 
-  test("a wrong digest or size at commit keeps nothing", async () => {
+  test("a commit with a wrong digest or size stores nothing", async () => {
     for (const [code, wrong] of [
       ["digest-mismatch", { sha256: "0".repeat(64) as Sha256 }],
       ["size-mismatch", { sizeBytes: 3 }],
@@ -116,7 +118,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
     }
   });
 
-  test("a blob that comes with a checksum is kept if its bytes have it, and else not", async () => {
+  test("a blob streamed with a checksum is stored only if its bytes match the checksum", async () => {
     const { info, bytes } = blobOf(600_000);
     const table = new BlockTable(info.blobId);
     table.add(bytes);
@@ -139,7 +141,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
     }
   });
 
-  test("of blobs that are stored with their checksum, only wrong bytes are refused, and not a wrong checksum", async () => {
+  test("a batch with checksums rejects a blob with wrong bytes, but accepts correct bytes with a wrong checksum", async () => {
     const [right, damaged, mistaken] = [blobOf(70_000), blobOf(70_000), blobOf(70_000)];
     const withChecksum = ({ info, bytes }: typeof right) => {
       const checksum = checksumsOf(info.blobId, bytes).tableCrc;
@@ -156,7 +158,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
     for (const { info, bytes } of [right, mistaken]) assert.ok((await readBack(store(), info.blobId)).equals(bytes));
   });
 
-  test("a wrong digest among stored blobs is told of that one only", async () => {
+  test("a wrong digest in a batch fails only that blob", async () => {
     const [first, wrong, last] = [blobOf(10), blobOf(10), blobOf(10)];
     const results = await store().store([first, { ...wrong, bytes: Buffer.alloc(10) }, last]);
     assert.deepEqual(results[1], { failed: "digest-mismatch" });
@@ -166,7 +168,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
     assert.equal(await harness().stagesOnDisk(), 0);
   });
 
-  test("cancel keeps nothing, may be repeated, and does nothing after commit", async () => {
+  test("cancel discards the blob, is idempotent, and has no effect after commit", async () => {
     const [given, kept] = [blobOf(100_000), blobOf(100_000)];
     const writer = await store().stage(given.info.blobId, undefined);
     const written = writer.write(given.bytes);
@@ -183,7 +185,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
     assert.equal(await harness().stagesOnDisk(), 0);
   });
 
-  test("a writer takes nothing more once it is being cancelled", async () => {
+  test("a writer rejects writes as soon as cancel is called", async () => {
     for (const expectedBytes of [undefined, 600_000]) {
       const blob = blobOf(600_000);
       const writer = await store().stage(blob.info.blobId, expectedBytes);
@@ -195,7 +197,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
     }
   });
 
-  test("staged numbers grow with every commit", async () => {
+  test("staging sequence numbers increase with every commit", async () => {
     const first = await stream(store(), blobOf(5));
     const [second] = await store().store([blobOf(5)]);
     const third = await stream(store(), blobOf(5));
@@ -203,7 +205,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
     assert.ok((second as StoredBlob).staged < third.staged);
   });
 
-  test("a hundred writers, readers and removers at once do not disturb each other", async () => {
+  test("a hundred concurrent writers, readers and removers do not interfere", async () => {
     const blobs = Array.from({ length: 100 }, (_, at) => blobOf((at * 7919) % 150_000));
     await Promise.all(
       blobs.map(async (blob, at) => {
@@ -218,7 +220,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
       else assert.equal((await readBack(store(), info.blobId)).length, info.sizeBytes);
   });
 
-  test("the same blob stored many times at once is one blob", async () => {
+  test("concurrent writes of the same blob store it once", async () => {
     const blob = blobOf(1000);
     await harness().counted();
     const before = store().usage();
@@ -229,7 +231,7 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
 }
 
 function describeReading(store: () => BlobStore): void {
-  test("any range equals the slice", async () => {
+  test("reading any range returns the matching slice", async () => {
     const blobs = await Promise.all(
       [...boundarySizes, 20 * blockBytes + 3].map(async (size) => {
         const blob = blobOf(size);
@@ -251,7 +253,7 @@ function describeReading(store: () => BlobStore): void {
     );
   });
 
-  test("a range that does not fit is refused", async () => {
+  test("an invalid or out-of-bounds range is rejected", async () => {
     const blob = blobOf(10);
     await store().store([blob]);
     for (const range of [
@@ -269,7 +271,7 @@ function describeReading(store: () => BlobStore): void {
     }
   });
 
-  test("chunks are 1 MiB at most, and 12 MiB pass through in bounded memory", async () => {
+  test("chunks are at most 1 MiB, and 12 MiB are streamed in bounded memory", async () => {
     const part = blobOf(1024 * KiB).bytes;
     const whole = Buffer.alloc(12 * part.length, part);
     const info = { blobId: newBlobId(), sizeBytes: whole.length, sha256: hash("sha256", whole, "hex") as Sha256 };
@@ -289,7 +291,7 @@ function describeReading(store: () => BlobStore): void {
     await store().remove([info.blobId]);
   });
 
-  test("a reader outlives the removal of its blob", async () => {
+  test("an open reader still works after its blob is removed", async () => {
     const blob = blobOf(300_000);
     await stream(store(), blob);
     const reader = await store().open(blob.info.blobId);
@@ -317,7 +319,7 @@ function describeDamage(store: () => BlobStore, harness: () => BlobStoreHarness)
         assert.ok(prefix.length < size && prefix.equals(blob.bytes.subarray(0, prefix.length)));
       });
 
-  test("a damaged blob is whole again once it is stored anew", async () => {
+  test("storing a damaged blob again repairs it", async () => {
     const blob = blobOf(blockBytes);
     await store().store([blob]);
     await harness().damage(blob.info.blobId, "bytes");
@@ -328,7 +330,7 @@ function describeDamage(store: () => BlobStore, harness: () => BlobStoreHarness)
 }
 
 function describeNames(store: () => BlobStore, harness: () => BlobStoreHarness): void {
-  test("remove is durable, counted once, and fine for a blob that is not there", async () => {
+  test("remove is idempotent, reduces the usage once, and ignores unknown blobs", async () => {
     const [kept, removed] = [blobOf(10), blobOf(20)];
     await store().store([kept, removed]);
     await harness().counted();
@@ -341,7 +343,7 @@ function describeNames(store: () => BlobStore, harness: () => BlobStoreHarness):
     assert.deepEqual(store().usage(), { files: before.files - 1, bytes: before.bytes - 20 });
   });
 
-  test("list goes through every blob in id order, whatever the page size", async () => {
+  test("list returns every blob in id order, whatever the page size", async () => {
     const stored = await store().store(Array.from({ length: 40 }, (_, at) => blobOf(at)));
     const all = await store().list(undefined, 10_000);
     const ids = all.map((blob) => blob.blobId);
@@ -369,7 +371,7 @@ function describeCollection(store: () => BlobStore, harness: () => BlobStoreHarn
     return false;
   }
 
-  test("names go through every blob in id order", async () => {
+  test("blobIds yields every blob in id order", async () => {
     await store().store(Array.from({ length: 20 }, () => blobOf(3)));
     const named: BlobId[] = [];
     for await (const blobIds of store().blobIds()) named.push(...blobIds);
@@ -381,7 +383,7 @@ function describeCollection(store: () => BlobStore, harness: () => BlobStoreHarn
     assert.deepEqual(named, [...named].sort());
   });
 
-  test("a garbage collection removes what was staged up to a number, counts it, and tells the lowest that is left", async () => {
+  test("garbage collection removes blobs up to the fence, and reports totals and the lowest remaining sequence number", async () => {
     await harness().counted();
     const [old, young] = [blobOf(1000), blobOf(2000)];
     const { staged } = await stream(store(), old);
@@ -394,7 +396,7 @@ function describeCollection(store: () => BlobStore, harness: () => BlobStoreHarn
     assert.deepEqual([await exists(old.info.blobId), await exists(young.info.blobId)], [false, true]);
   });
 
-  test("a garbage collection leaves the blob that took the place of the one it was to remove", async () => {
+  test("garbage collection keeps a blob that is stored again concurrently", async () => {
     const blob = blobOf(5000);
     const { staged } = await stream(store(), blob);
     const [replaced, collected] = await Promise.all([
@@ -410,21 +412,25 @@ function describeCollection(store: () => BlobStore, harness: () => BlobStoreHarn
     });
   });
 
-  test("a file whose header is damaged is collected once the number of the day it was first met is behind the fence", async () => {
+  test("a file with a damaged header is collected once the fence reaches the sequence number at which it was first seen", async () => {
     const blob = blobOf(500_000);
     const { staged } = await stream(store(), blob);
     await harness().damage(blob.info.blobId, "header");
     const { staged: firstSeen } = await stream(store(), blobOf(1));
     assert.equal((await store().collect([blob.info.blobId], staged)).lowestRemaining, firstSeen);
     await stream(store(), blobOf(1));
-    assert.equal((await store().collect([blob.info.blobId], staged)).lowestRemaining, firstSeen, "it is remembered");
+    assert.equal(
+      (await store().collect([blob.info.blobId], staged)).lowestRemaining,
+      firstSeen,
+      "the number is remembered",
+    );
     assert.equal((await store().collect([blob.info.blobId], firstSeen)).files, 1);
     assert.equal(await exists(blob.info.blobId), false);
   });
 }
 
 function describeReopening(store: () => BlobStore, harness: () => BlobStoreHarness, reopen: () => Promise<void>): void {
-  test("a reopened store has the committed blobs, counted, and forgets the staged ones", async () => {
+  test("a reopened store keeps and counts committed blobs, and discards staged ones", async () => {
     const kept: TestBlob[] = [blobOf(0), blobOf(1000), blobOf(200_000)];
     await store().store(kept);
     const lost = blobOf(200_000);
@@ -439,10 +445,10 @@ function describeReopening(store: () => BlobStore, harness: () => BlobStoreHarne
     for (const { info, bytes } of kept) assert.ok((await readBack(store(), info.blobId)).equals(bytes));
     await rejectsWith("blob-not-found", store().open(lost.info.blobId));
     assert.equal(await harness().stagesOnDisk(), 0);
-    assert.ok((await stream(store(), blobOf(0))).staged > staged, "staged numbers grow across a restart");
+    assert.ok((await stream(store(), blobOf(0))).staged > staged, "sequence numbers increase across a restart");
   });
 
-  test("a writer whose store was closed keeps nothing", async () => {
+  test("a writer cannot commit after its store is closed", async () => {
     const blob = blobOf(10);
     const writer = await store().stage(blob.info.blobId, undefined);
     await writer.write(blob.bytes);

@@ -1,3 +1,5 @@
+/** Crash tests for a blob store: a child process writes until it is killed, and the parent checks what survived. */
+
 import assert from "node:assert/strict";
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
@@ -8,19 +10,19 @@ import { blobOf, readBack, rejectsWith, stream, temporaryFolder } from "./builde
 
 /** How to run a store in a process that can be killed. */
 export interface CrashOptions {
-  /** A module that opens a store at `argv[2]` as boot `argv[3]` and gives it to `depositUntilKilled`. */
+  /** A module that opens a store at `argv[2]` as boot `argv[3]` and passes it to `depositUntilKilled`. */
   readonly child: URL;
   open(dataDir: string, boots: number): Promise<BlobStore>;
 }
 
-/** What the child tells its parent, each after the store has acknowledged it. */
+/** A message from the child to its parent, sent after the store has acknowledged an operation. */
 interface Ack {
   readonly info: BlobInfo;
-  /** `passing`: stored, and perhaps removed by the time the kill strikes. */
+  /** `passing`: stored, but possibly removed before the kill. */
   readonly state: "kept" | "passing" | "removed";
 }
 
-/** Stores, streams and removes blobs without end; tells the parent of each acknowledgement. */
+/** Stores, streams and removes blobs forever, and reports each acknowledgement to the parent. */
 export async function depositUntilKilled(store: BlobStore): Promise<never> {
   const sendAck = (ack: Ack) => process.send?.(ack);
   const runWriter = async (sizes: readonly number[], isBatched: boolean): Promise<never> => {
@@ -41,9 +43,9 @@ export async function depositUntilKilled(store: BlobStore): Promise<never> {
   ]);
 }
 
-/** Facts that hold after `kill -9`, whenever it strikes. */
+/** Tests the guarantees that hold after a `kill -9` at any point. */
 export function describeCrashes({ child, open }: CrashOptions): void {
-  describe("killed in the middle", () => {
+  describe("killed while writing", () => {
     let folder: Awaited<ReturnType<typeof temporaryFolder>>;
     let running: ChildProcess | undefined;
     before(async () => {
@@ -54,7 +56,7 @@ export function describeCrashes({ child, open }: CrashOptions): void {
       await folder.remove();
     });
 
-    test("every acknowledged blob is whole after kill -9, every removed one is gone, nothing is half there", async () => {
+    test("after kill -9, acknowledged blobs are intact, removed blobs are gone, and no blob is partial", async () => {
       const acked = new Map<string, Ack>();
       for (const [round, acksBeforeKill] of [40, 13, 71].entries()) {
         running = fork(child, [folder.path, String(round * 2 + 1)], { stdio: ["ignore", "inherit", "inherit", "ipc"] });
@@ -76,7 +78,7 @@ export function describeCrashes({ child, open }: CrashOptions): void {
 
 async function checkAfterCrash(store: BlobStore, acked: readonly Ack[]): Promise<void> {
   const listed = await store.list(undefined, 1_000_000);
-  // What was stored but not told of any more must be whole, too.
+  // Blobs that were stored but not yet reported must be intact too.
   for (const blob of listed) assert.equal(blobOf(await readBack(store, blob.blobId)).info.sha256, blob.sha256);
   const ids = new Set(listed.map(({ blobId }) => blobId));
   for (const { info, state } of acked) {

@@ -5,7 +5,7 @@ import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import { blobHarness } from "./blob-harness.ts";
 import { describeBlobStore } from "./blob-store-conformance.ts";
 
-describeBlobStore("as nodes have it", () => blobHarness(), {
+describeBlobStore("default settings", () => blobHarness(), {
   child: new URL("./crash-child.ts", import.meta.url),
   open: (dataDir, boots) =>
     openBlobStore({

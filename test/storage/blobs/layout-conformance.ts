@@ -1,3 +1,5 @@
+/** Runs the blob store conformance suite with given segment settings. */
+
 import type { SegmentTuning } from "../../../node/storage/blobs/segments/segment-tuning.ts";
 import { simulatedLocation } from "../test-disks.ts";
 import { blobHarness } from "./blob-harness.ts";
@@ -5,12 +7,12 @@ import { describeBlobStore } from "./blob-store-conformance.ts";
 
 type Layout = Partial<SegmentTuning>;
 
-/** What every blob store does, with blobs laid out in one way on the real disk. */
+/** Runs the suite on the real disk. */
 export function describeLayout(name: string, segments: Layout): void {
   describeBlobStore(name, () => blobHarness({ segments }), undefined);
 }
 
-/** The same on a simulated disk. */
+/** Runs the suite on a simulated disk. */
 export function describeSimulatedLayout(name: string, segments: Layout): void {
   const open = async () => {
     const { path: dataDir, disk } = simulatedLocation();

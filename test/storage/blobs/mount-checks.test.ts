@@ -11,7 +11,7 @@ for (const [folder, isEmptied] of [
   ["blobs", false],
   ["blobs", true],
 ] as const)
-  test(`Blobs: a store whose ${folder}/ is ${isEmptied ? "empty" : "missing"} is refused, and opens when it is back, or is said to be lost`, async () => {
+  test(`Blobs: a store with ${isEmptied ? "an empty" : "a missing"} ${folder}/ refuses to open until the folder is restored or declared lost`, async () => {
     const harness = await blobHarness({ segments: tinySegments, createsMissingFolders: false });
     const blobs = [blobOf(10_000), blobOf(300_000)];
     await harness.store.store(blobs);
@@ -36,11 +36,11 @@ for (const [folder, isEmptied] of [
     await harness.close();
   });
 
-test("Blobs: what a killed store had acknowledged last is there after a start that was refused for want of segments/", async () => {
+test("Blobs: the last blobs acknowledged before a kill survive a start that fails on an empty segments/", async () => {
   const killed = await blobHarness({ segments: tinySegments });
   const blobs = [blobOf(10_000), blobOf(10_000)];
   for (const blob of blobs) {
-    await killed.store.list(undefined, 10); // the index has the first one on the disk, and the second in memory
+    await killed.store.list(undefined, 10); // the first blob's index row is on disk, the second's only in memory
     await killed.store.store([blob]);
   }
   const { path: dataDir, remove } = await temporaryFolder();
@@ -64,7 +64,7 @@ for (const [folder, sizeBytes] of [
   ["segments", 10_000],
   ["blobs", 300_000],
 ] as const)
-  test(`Blobs: what lay in ${folder}/ is not called gone when the volume goes away under a running store, and nothing is stored in its place`, async () => {
+  test(`Blobs: if ${folder}/ is unmounted at run time, its blobs are unreadable rather than missing, and nothing is written to the mount point`, async () => {
     const fatal: unknown[] = [];
     const harness = await blobHarness({ segments: tinySegments, onFatal: (error) => fatal.push(error) });
     const { store, dataDir } = harness;
@@ -97,9 +97,9 @@ for (const [folder, sizeBytes] of [
     await harness.close();
   });
 
-test("Blobs: blobs/ may lie on another file system than the rest of the data directory", async (t) => {
+test("Blobs: blobs/ may be on a different file system from the rest of the data directory", async (t) => {
   const other = await mkdtemp("/dev/shm/deposito-").catch(() => undefined);
-  if (other === undefined) return t.skip("NOT RUN: there is no /dev/shm here");
+  if (other === undefined) return t.skip("NOT RUN: /dev/shm is not available");
   const { path: dataDir, remove } = await temporaryFolder();
   await symlink(other, join(dataDir, "blobs"));
   const fatal: unknown[] = [];
@@ -113,7 +113,7 @@ test("Blobs: blobs/ may lie on another file system than the rest of the data dir
   await remove();
 });
 
-test("Blobs: a store starts without segments that were removed by hand, were they all there were", async () => {
+test("Blobs: a store starts even if all its segment files were deleted by hand", async () => {
   const harness = await blobHarness({ segments: tinySegments, createsMissingFolders: false });
   const blob = blobOf(10_000);
   await harness.store.store([blob]);

@@ -7,12 +7,12 @@ import { spyDisk, systemError } from "../spy-disk.ts";
 import { onEachDisk } from "../test-disks.ts";
 
 onEachDisk((newLocation) => {
-  test("Staged numbers: grow across starts, whether a start ended in order or was killed, and never run out of starts", async () => {
+  test("Staging sequence: numbers increase across clean and unclean restarts, and the boot count does not exhaust them", async () => {
     const { path, disk } = await newLocation();
     await disk.makeDirectory(path);
     const open = (boots: number) =>
       StagingSequence.open({ layout: layoutOf(path), disk, failStop: new FailStop(), boots });
-    // The last that a release without the file could start, and some that it could not.
+    // The last boot that a release without the sequence file could handle, followed by some that it could not.
     let last = 262_143 * 2 ** 35;
     for (let boots = 262_144; boots < 262_244; boots += 1) {
       const numbers = await open(boots);
@@ -23,10 +23,10 @@ onEachDisk((newLocation) => {
       if (boots % 2 === 0) await numbers.close();
     }
     assert.ok(Number.MAX_SAFE_INTEGER - last > 2 ** 33);
-    assert.equal((await open(262_244)).last, (await open(300_000)).last, "a start that stores nothing takes none");
+    assert.equal((await open(262_244)).last, (await open(300_000)).last, "a boot that stores nothing uses no numbers");
   });
 
-  test("Staged numbers: a start without the file begins behind what every start before it can have given", async () => {
+  test("Staging sequence: without its file, the sequence resumes above any number that an earlier boot could have issued", async () => {
     const { path, disk } = await newLocation();
     await disk.makeDirectory(path);
     const layout = layoutOf(path);
@@ -39,7 +39,7 @@ onEachDisk((newLocation) => {
     assert.ok((await open(8)).last > given);
   });
 
-  test("Staged numbers: where there is no room to reserve any, the store opens, and says so to who stores", async () => {
+  test("Staging sequence: on a full disk, opening succeeds and reserving fails with not-enough-space", async () => {
     const { path, disk: bare } = await newLocation();
     await bare.makeDirectory(path);
     const disk = spyDisk(bare);

@@ -5,14 +5,14 @@ import { spyDisk, systemError } from "../spy-disk.ts";
 import { blobHarness, onlyFiles } from "./blob-harness.ts";
 import { blobOf, readBack } from "./builders.ts";
 
-// One thing on the disk that cannot be read costs no more than itself.
+// An unreadable file must not affect anything else in the store.
 
 for (const code of ["EIO", "EUCLEAN", "EACCES"])
   for (const [what, sizeBytes] of [
-    ["file of a blob", 300_000],
+    ["blob file", 300_000],
     ["segment", 20_000],
   ] as const)
-    test(`Blobs: a ${what} whose inode answers ${code} ends no store, at no start`, async () => {
+    test(`Blobs: a ${what} whose inode fails with ${code} is not fatal, however often the store restarts`, async () => {
       const disk = spyDisk();
       const fatal: unknown[] = [];
       const harness = await blobHarness({ disk, onFatal: (error) => fatal.push(error) });
@@ -39,7 +39,7 @@ for (const code of ["EIO", "EUCLEAN", "EACCES"])
       await harness.close();
     });
 
-test("Blobs: who stores and removes does not wait until a folder is counted, and the count is right", async () => {
+test("Blobs: writes and removals do not wait for a shard to be counted, and the count is correct", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: onlyFiles });
   const onShelf = (sizeBytes: number) => {

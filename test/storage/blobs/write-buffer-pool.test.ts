@@ -11,7 +11,7 @@ const mostHeldBytes = 1 << 20;
 const chunkBytes = 50_000;
 const count = 100;
 
-describe("Blob store: many clients that stop in the middle", () => {
+describe("Blob store: many stalled uploads", () => {
   let disk: SpyDisk;
   let store: BlobStoreOnDisk;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -39,7 +39,7 @@ describe("Blob store: many clients that stop in the middle", () => {
     ["of known size", 1_000_000],
     ["of unknown size", undefined],
   ] as const) {
-    test(`of blobs ${what} they leave no more in memory than the store may hold back, and each is whole in the end`, async () => {
+    test(`blobs ${what} stay within the write buffer limit, and each is intact after commit`, async () => {
       disk.done.length = 0;
       const blobs = Array.from({ length: count }, () => blobOf(5 * chunkBytes));
       const writers: BlobWriter[] = [];
@@ -48,7 +48,7 @@ describe("Blob store: many clients that stop in the middle", () => {
         await write(writer, blob, 0, 4);
         writers.push(writer);
       }
-      // One chunk of each may still be on its way.
+      // One chunk of each blob may still be in flight.
       const written = disk.done.reduce((sum, { operation, bytes }) => sum + (operation === "write" ? bytes : 0), 0);
       assert.ok(written >= count * 3 * chunkBytes - mostHeldBytes, `${written} bytes were written`);
       for (const [at, writer] of writers.entries()) {
@@ -60,7 +60,7 @@ describe("Blob store: many clients that stop in the middle", () => {
     });
   }
 
-  test("large chunks between small ones are written in their order, and are not needed afterwards", async () => {
+  test("mixed large and small chunks are written in order, and the caller may reuse each buffer afterwards", async () => {
     const sizes = [200_000, 300_000, 10, 1 << 20, 256 << 10, 100_000, 200_000, 400_000, 7];
     const blob = blobOf(sizes.reduce((sum, size) => sum + size));
     const writer = await store.stage(blob.info.blobId, undefined);
@@ -75,7 +75,7 @@ describe("Blob store: many clients that stop in the middle", () => {
     assert.ok((await readBack(store, blob.info.blobId)).equals(blob.bytes));
   });
 
-  test("what was held back for blobs that have ended is free again", async () => {
+  test("the buffer memory of finished blobs is released", async () => {
     disk.done.length = 0;
     const blob = blobOf(2 * chunkBytes);
     const writer = await store.stage(blob.info.blobId, undefined);
@@ -92,6 +92,6 @@ async function write(writer: BlobWriter, { bytes }: TestBlob, from: number, unti
   for (let at = from; at < until; at++) {
     const chunk = Buffer.from(bytes.subarray(at * chunkBytes, (at + 1) * chunkBytes));
     await writer.write(chunk);
-    chunk.fill(0); // it is needed no more
+    chunk.fill(0); // the writer must not use the chunk after `write` returns
   }
 }

@@ -8,19 +8,19 @@ import { key, put, requireCatalog } from "./catalog-rows.ts";
 
 const memory = { writeBufferBytes: 1 << 16, cacheBytes: 1 << 16 };
 
-/** Where the mark of a write lies (batch-markers.ts). */
+/** The key of a batch marker (see batch-markers.ts). */
 function markOf(number: number): Buffer {
   const mark = Buffer.of(0xff, 0, 0, 0, 0, 0, 0, 0, 0);
   mark.writeBigUInt64BE(BigInt(number), 1);
   return mark;
 }
 
-test("write marks: only the latest 65,536 stay, and a catalog that lacks the first of those is not used", async () => {
+test("batch markers: only the latest 65,536 are kept, and a catalog that lacks the oldest of those is rejected", async () => {
   const { path, disk } = simulatedLocation();
   const folder = layout(path).catalog(1);
   const total = 66_000;
   await withStores({ path, disk }, async () => undefined);
-  // What so many writes would leave; the last ten are made.
+  // Fake the markers of all but the last ten writes.
   const marks = Array.from({ length: total - 12 }, (_, at) => markerWrites(at + 2));
   await behind((level) => level.write(marks.flat(), { sync: true }));
   await withStores({ path, disk }, async ({ catalog }) => {
@@ -46,7 +46,7 @@ test("write marks: only the latest 65,536 stay, and a catalog that lacks the fir
   }
 });
 
-test("write marks: one that does not match its number, or has another length, counts as missing", async () => {
+test("batch markers: a marker that does not match its number or has the wrong length counts as missing", async () => {
   for (const [mark, value] of [
     [markOf(3), Buffer.of(1, 2, 3, 4)],
     [Buffer.concat([markOf(3), Buffer.of(0)]), Buffer.of(1, 2, 3, 4)],

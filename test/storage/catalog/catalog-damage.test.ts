@@ -9,7 +9,7 @@ import { filesOf, flipBit, truncateFile } from "../damage.ts";
 import { appliedRow, layout, openStores, position, temporaryDirectory, withStores } from "../support.ts";
 import { everything, key, put, requireCatalog, rows } from "./catalog-rows.ts";
 
-test("catalog damage: with CURRENT emptied there is none, it is never created empty, and the log stays whole", async () => {
+test("catalog damage: an empty CURRENT yields no catalog rather than an empty one, and the log stays intact", async () => {
   const path = await temporaryDirectory();
   await withStores(path, async ({ catalog }) => requireCatalog(catalog).write(rows(1, 10), { sync: true }));
   await writeFile(join(layout(path).catalog(1), "CURRENT"), "");
@@ -21,7 +21,7 @@ test("catalog damage: with CURRENT emptied there is none, it is never created em
   }
 });
 
-test("catalog damage: no flipped bit in a table file makes it serve a wrong value, or hide one", async (t) => {
+test("catalog damage: a flipped bit in a table file never causes a wrong or silently missing value", async (t) => {
   const path = await temporaryDirectory();
   const tuning = { catalogWriteBufferBytes: 16 * 1024 };
   const written = rows(1, 800);
@@ -44,7 +44,7 @@ test("catalog damage: no flipped bit in a table file makes it serve a wrong valu
   assert.ok(count.noticed > 10 && count.missing === 0, JSON.stringify(count));
 });
 
-test("catalog damage: a value that goes bad while running, or lies under another's key, is not served", async () => {
+test("catalog damage: a value that is corrupted at run time or stored under the wrong key is not served", async () => {
   const path = await temporaryDirectory();
   const tuning = { catalogWriteBufferBytes: 16 * 1024 };
   await withStores({ path, tuning }, async ({ catalog }) =>
@@ -96,10 +96,10 @@ async function checkValues(catalog: CatalogStore | undefined, expected: Readonly
   return result;
 }
 
-test("catalog damage: a flipped bit in the write-ahead log, or a lost tail, leaves the state before the write that it hit", async () => {
+test("catalog damage: a flipped bit or a lost tail in the write-ahead log rolls back to before the affected write", async () => {
   const path = await temporaryDirectory();
   await withStores(path, async ({ catalog }) => {
-    // Overwritten again and again, so that a later write behind a missing one would be seen.
+    // The same keys are overwritten repeatedly, which would expose a write that is applied after a missing one.
     for (let turn = 1; turn <= 400; turn += 1) {
       await requireCatalog(catalog).write([put("k", String(turn)), put(`k${turn % 7}`, `${turn} ${"x".repeat(200)}`)], {
         sync: false,
@@ -112,7 +112,10 @@ test("catalog damage: a flipped bit in the write-ahead log, or a lost tail, leav
   const check = async (copy: string, offset: number) =>
     withStores(copy, async ({ catalog }) => {
       const turn = Number(requireCatalog(catalog).get(key("k"))?.toString() ?? 0);
-      assert.ok(Math.abs(turn - turnAt(offset)) <= 3, `turn ${turn} where ${turnAt(offset)} was hit`);
+      assert.ok(
+        Math.abs(turn - turnAt(offset)) <= 3,
+        `recovered write ${turn}, but the damage hit write ${turnAt(offset)}`,
+      );
       for (let before = turn; before > Math.max(0, turn - 7); before -= 1) {
         const value = requireCatalog(catalog).get(key(`k${before % 7}`));
         assert.equal(value?.toString().split(" ")[0], String(before));
@@ -131,7 +134,7 @@ test("catalog damage: a flipped bit in the write-ahead log, or a lost tail, leav
   }
 });
 
-test("catalog damage: one that has forgotten what the log was trimmed for is not used", async () => {
+test("catalog damage: a catalog that is behind the start of the trimmed log is rejected", async () => {
   const path = await temporaryDirectory();
   const saved = `${path}-saved`;
   await withStores(path, async ({ log }) => {

@@ -1,3 +1,5 @@
+/** Helpers that build and read rows in the catalog store tests. */
+
 import assert from "node:assert/strict";
 import type { CatalogReader, Write } from "../../../node/catalog/model/types.ts";
 import type { CatalogStore } from "../../../node/storage/types.ts";
@@ -10,7 +12,7 @@ export function put(name: string, value: string): Write {
   return { key: key(name), value: key(value) };
 }
 
-/** Rows whose values tell of their key, so that a wrong one is seen. */
+/** Rows whose values contain their key, so that a misplaced value is detected. */
 export function rows(from: number, through: number): Write[] {
   return Array.from({ length: through - from + 1 }, (_, offset) => {
     const name = `k${String(from + offset).padStart(6, "0")}`;

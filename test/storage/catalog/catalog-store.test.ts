@@ -12,7 +12,7 @@ import { onEachDisk } from "../test-disks.ts";
 import { everything, key, put, requireCatalog, rows, textOf } from "./catalog-rows.ts";
 
 onEachDisk((newLocation) => {
-  test("catalog: puts and removals are all there after a restart, in key order by bytes", async () => {
+  test("catalog: puts and deletes survive a restart, and keys are in byte order", async () => {
     const place = await newLocation();
     await withStores(place, async ({ catalog }) => {
       await requireCatalog(catalog).write([put("kb", "2"), put("ka", ""), put("kab", "1"), put("k\u00ff", "3")], {
@@ -27,7 +27,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("catalog: a range honours its bounds and limit, and never shows the store's own rows", async () => {
+  test("catalog: a range honours its bounds and limit, and never returns the store's internal rows", async () => {
     const place = await newLocation();
     await withStores(place, async ({ catalog }) => {
       await requireCatalog(catalog).write([put("a", "1"), put("b", "2"), put("c", "3")], { sync: false });
@@ -52,7 +52,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("catalog: recent commands and their answers are found as soon as they are put, and after a restart", async () => {
+  test("catalog: recent commands and their stored responses are found right after a put, and after a restart", async () => {
     const place = await newLocation();
     const model = new TestCatalog();
     const founded = [...model.rows.values()];
@@ -79,7 +79,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("catalog: a row that was read before is read as it was written last", async () => {
+  test("catalog: a cached row is updated by later writes", async () => {
     const place = await newLocation();
     await withStores(place, async (stores) => {
       const catalog = requireCatalog(stores.catalog);
@@ -88,14 +88,14 @@ onEachDisk((newLocation) => {
         const written = catalog.write([value === undefined ? { key: key("k"), value } : put("k", value)], {
           sync: false,
         });
-        read(); // as it was, or as it will be
+        read(); // may return the old or the new value
         await written;
         assert.deepEqual([read(), read()], [value, value]);
       }
     });
   });
 
-  test("catalog: what was put is shown at once by every read, the last of each row, and is there after a restart", async () => {
+  test("catalog: every kind of read sees the latest put immediately, and puts survive a restart", async () => {
     const place = await newLocation();
     await withStores(place, async (stores) => {
       const catalog = requireCatalog(stores.catalog);
@@ -118,7 +118,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("catalog: a snapshot does not move, whatever is written after it", async () => {
+  test("catalog: a snapshot is unaffected by later writes", async () => {
     const place = await newLocation();
     await withStores(place, async ({ catalog }) => {
       await requireCatalog(catalog).write(rows(1, 2500), { sync: false });
@@ -134,7 +134,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("catalog: an installed one replaces the former at once, and the former goes away", async () => {
+  test("catalog: an installed catalog replaces the previous one atomically, and the previous one is deleted", async () => {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, async ({ catalog, installCatalog }) => {
       await requireCatalog(catalog).write(rows(1, 10), { sync: true });
@@ -156,7 +156,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("catalog: an installation that was cancelled or cut off leaves the former, and nothing else", async () => {
+  test("catalog: a cancelled or interrupted installation leaves only the previous catalog", async () => {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, async ({ catalog, installCatalog }) => {
       await requireCatalog(catalog).write(rows(1, 10), { sync: true });
@@ -176,7 +176,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("catalog: a condemned one is not opened again; the one installed after it is", async () => {
+  test("catalog: a catalog marked as damaged is not reopened, but a newly installed one is", async () => {
     const place = await newLocation();
     await withStores(place, ({ markCatalogDamaged }) => markCatalogDamaged());
     await withStores(place, async ({ catalog, installCatalog }) => {
@@ -188,7 +188,7 @@ onEachDisk((newLocation) => {
     await withStores(place, async ({ catalog }) => assert.notEqual(catalog, undefined));
   });
 
-  test("catalog: reads after the directory was closed say so, and are not called damage", async () => {
+  test("catalog: reads after the directory is closed fail with no-quorum, not as damage", async () => {
     const place = await newLocation();
     const directory = await openDirectory(place);
     await directory.close();
@@ -198,7 +198,7 @@ onEachDisk((newLocation) => {
     assert.throws(() => requireCatalog(catalog).get(key("k")), { code: "no-quorum" });
   });
 
-  test("catalog damage: one that lacks a write before its last is not used, whatever else is right", async () => {
+  test("catalog damage: a catalog with a gap in its writes is rejected, even if all its rows are valid", async () => {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, async ({ catalog }) => {
       for (let turn = 1; turn <= 20; turn += 1)

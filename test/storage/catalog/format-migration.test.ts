@@ -33,7 +33,10 @@ async function leaveFirstFormat(place: DiskLocation): Promise<void> {
   await directory.close();
 }
 
-/** What a start finds in the end, and how far it said to be; `begins` is called when the stores are open, and `ends` before they are closed. */
+/**
+ * Starts up, migrates, and returns the resulting rows and the reported progress. `begins` is called after the stores
+ * are opened, and `ends` before they are closed.
+ */
 async function start(
   place: DiskLocation,
   { begins, ends }: { begins(): void; ends(): void } = { begins: () => undefined, ends: () => undefined },
@@ -57,7 +60,7 @@ async function start(
   }
 }
 
-/** Starts on a disk that does nothing more from its change number `moment` on. Whether it came to that. */
+/** Starts up on a disk that fails every change from number `moment` on. Returns whether that point was reached. */
 async function dieAt(place: DiskLocation, moment: number): Promise<boolean> {
   const disk = spyDisk(place.disk);
   let [touched, isArmed, hasDied] = [0, false, false];
@@ -78,7 +81,7 @@ async function dieAt(place: DiskLocation, moment: number): Promise<boolean> {
 }
 
 onEachDisk((newLocation) => {
-  test("Format: data of the first release is taken over whole, at whatever moment the process died before", async () => {
+  test("Format: data of the first release is migrated completely, even after a crash at any point of an earlier attempt", async () => {
     const expected = catalog.range(allRowsRange).map(({ key, value }) => [Buffer.from(key), Buffer.from(value)]);
     for (let moment = 1; ; moment += 1) {
       const place = await newLocation();
@@ -91,13 +94,13 @@ onEachDisk((newLocation) => {
         `died at ${moment}`,
       );
       if (hasDied) continue;
-      assert.ok(moment > 8, `${moment} moments`);
-      assert.deepEqual(told, [], "what was taken over stays so");
+      assert.ok(moment > 8, `${moment} crash points`);
+      assert.deepEqual(told, [], "a completed migration is not repeated");
       return;
     }
   });
 
-  test("Format: a node that is stopped meanwhile ends at once, and takes the data over at its next start", async () => {
+  test("Format: stopping the node aborts the migration immediately, and the next start completes it", async () => {
     const place = await newLocation();
     await leaveFirstFormat(place);
     const directory = await open(place);
@@ -110,7 +113,7 @@ onEachDisk((newLocation) => {
     assert.equal((await start(place)).rows.length, catalog.rows.size);
   });
 
-  test("Format: where there is no room for a second catalog, none is begun, and the refusal says how much it takes", async () => {
+  test("Format: without space for a second catalog, the migration does not start, and the error states the space needed", async () => {
     const place = await newLocation();
     await leaveFirstFormat(place);
     const disk = spyDisk(place.disk);
@@ -121,7 +124,7 @@ onEachDisk((newLocation) => {
     const ends = () => assert.equal(changes(), before);
     await assert.rejects(start({ ...place, disk }, { begins, ends }), {
       code: "not-enough-space",
-      message: /takes up to \d+ MiB/,
+      message: /needs up to \d+ MiB/,
     });
     assert.equal((await start(place)).rows.length, catalog.rows.size);
   });

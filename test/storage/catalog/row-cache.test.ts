@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RowCache } from "../../../node/storage/catalog/row-cache.ts";
 
-test("Row cache: hands out the same array until the row is written", () => {
+test("Row cache: returns the same array until the row is written", () => {
   const cache = new RowCache();
   const value = Buffer.from("value");
   cache.set("key", value);
@@ -15,13 +15,13 @@ test("Row cache: hands out the same array until the row is written", () => {
   assert.equal(cache.get("key"), undefined);
 });
 
-test("Row cache: what is written is kept only where it was read before", () => {
+test("Row cache: a write does not cache a row that has not been read", () => {
   const cache = new RowCache();
   cache.update("key", Buffer.from("value"));
   assert.equal(cache.get("key"), undefined);
 });
 
-test("Row cache: what is read again and again stays, what is not makes room", () => {
+test("Row cache: frequently read rows stay cached, and unused rows are evicted", () => {
   const cache = new RowCache();
   const value = Buffer.from("value");
   cache.set("hot", value);
@@ -33,7 +33,7 @@ test("Row cache: what is read again and again stays, what is not makes room", ()
   assert.equal(cache.get("cold"), undefined);
 });
 
-test("Row cache: a row of any age goes when it is removed", () => {
+test("Row cache: deleting a row invalidates it, however old its entry is", () => {
   const cache = new RowCache();
   cache.set("aged", Buffer.from("value"));
   for (let row = 0; row < 16_384; row += 1) cache.set(`row ${row}`, Buffer.from("value"));
@@ -42,7 +42,7 @@ test("Row cache: a row of any age goes when it is removed", () => {
   assert.equal(cache.get("aged"), undefined);
 });
 
-test("Row cache: large values are not kept", () => {
+test("Row cache: large values are not cached", () => {
   const cache = new RowCache();
   cache.set("large", Buffer.alloc(1 << 20));
   assert.equal(cache.get("large"), undefined);

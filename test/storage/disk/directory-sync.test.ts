@@ -15,7 +15,7 @@ function newDisk(seed = 7): SimulatedDisk {
   return new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(seed), walBytes: 20_000 });
 }
 
-/** The disk, of which directories cannot be synced as `fail` says: it throws what then comes of it. */
+/** Wraps `disk` so that `fail` runs before each directory sync, and can fail it by throwing. */
 function withSyncs(disk: StorageDisk, fail: (path: string) => void): StorageDisk {
   const paths = new Map<number, string>();
   return new Proxy(disk, {
@@ -36,7 +36,7 @@ function withSyncs(disk: StorageDisk, fail: (path: string) => void): StorageDisk
   });
 }
 
-test("Durable names: a claimed directory is found after a power cut, with every folder that was made for it", async () => {
+test("Directory sync: a claimed directory and all parents created for it survive a power cut", async () => {
   const simulated = newDisk();
   const directory = await openDirectory({ path, disk: simulated.boot() });
   await directory.claim(newIncarnation());
@@ -44,7 +44,7 @@ test("Durable names: a claimed directory is found after a power cut, with every 
   await directory.close();
 });
 
-test("Durable names: a claim whose process was killed before its name was synced is not told before it is", async () => {
+test("Directory sync: a claim that was killed before its directory sync is made durable before it is reported", async () => {
   for (const unsynced of [path, "/mnt"]) {
     const simulated = newDisk();
     const disk = withSyncs(simulated.boot(), (synced) => {
@@ -62,7 +62,7 @@ test("Durable names: a claim whose process was killed before its name was synced
 });
 
 for (const code of ["EACCES", "EINVAL", "EROFS"])
-  test(`Durable names: a folder above that answers ${code} was not made here, and keeps no node from starting`, async () => {
+  test(`Directory sync: an ancestor whose sync fails with ${code} is assumed to be pre-existing, and does not prevent a start`, async () => {
     const disk = withSyncs(newDisk().boot(), (synced) => {
       if (synced === "/") throw systemError(code);
     });
@@ -71,7 +71,7 @@ for (const code of ["EACCES", "EINVAL", "EROFS"])
     await directory.close();
   });
 
-test("Durable names: after a sync that failed the next one tells nothing: the name may go, and never comes back as another's", async () => {
+test("Directory sync: after a failed sync, a power cut may lose the claim despite later syncs, but never changes its identity", async () => {
   const found = new Set<boolean>();
   for (let seed = 1; seed <= 20; seed++) {
     const simulated = newDisk(seed);
@@ -84,11 +84,11 @@ test("Durable names: after a sync that failed the next one tells nothing: the na
     simulated.crash("kill");
     const again = await openDirectory({ path, disk: simulated.boot() });
     assert.equal(again.identity?.incarnation, incarnation);
-    assert.equal(simulated.isDurable(hardState), false, "though every sync has succeeded since");
+    assert.equal(simulated.isDurable(hardState), false, "not durable, although every later sync succeeded");
     simulated.crash("power-cut");
     const { identity } = await openDirectory({ path, disk: simulated.boot() });
     if (identity !== undefined) assert.equal(identity.incarnation, incarnation);
     found.add(identity !== undefined);
   }
-  assert.equal(found.size, 2, "it is lost with some power cuts, and not with others");
+  assert.equal(found.size, 2, "some power cuts lose the claim, and others do not");
 });

@@ -25,7 +25,7 @@ function optionsFor(path: string): LevelDbOptions {
   };
 }
 
-test("LevelDB: one whose CURRENT is gone, or all of it, is refused, never called damaged, and never created anew", async () => {
+test("LevelDB: a missing CURRENT or folder fails the open, is not reported as damage, and is not recreated", async () => {
   const path = await temporaryDirectory();
   const level = await createLevelDb(optionsFor(path));
   await level.write([{ key: Buffer.of(1), value: Buffer.of(2) }], { sync: true });
@@ -38,14 +38,14 @@ test("LevelDB: one whose CURRENT is gone, or all of it, is refused, never called
   await assert.rejects(openLevelDb(optionsFor(path)), refusal);
 });
 
-test("LevelDB: creating one where something lies already is refused", async () => {
+test("LevelDB: creating a database over existing files is refused", async () => {
   const path = await temporaryDirectory();
   await mkdir(path);
   await writeFile(join(path, "CURRENT"), "");
   await assert.rejects(createLevelDb(optionsFor(path)), { code: "storage-failed" });
 });
 
-test("LevelDB: a second handle on an open one is not called damage", async () => {
+test("LevelDB: opening a database twice fails, but is not reported as damage", async () => {
   const path = await temporaryDirectory();
   const level = await createLevelDb(optionsFor(path));
   await assert.rejects(openLevelDb(optionsFor(path)), { code: "storage-failed" });
@@ -63,12 +63,12 @@ test("LevelDB: half-written tables that a compaction left behind do not count as
   await again.close();
 });
 
-test("LevelDB: where a table cannot be opened, a page of rows says so, and does not go on behind its rows", async () => {
+test("LevelDB: a page read fails if a table cannot be opened, instead of skipping the table's rows", async () => {
   const path = await temporaryDirectory();
   await (await createLevelDb(optionsFor(path))).close();
   const key = (number: number) => Buffer.of(1, number);
   for (const odd of [0, 1]) {
-    const level = await openLevelDb(optionsFor(path)); // makes a table of what the one before has written
+    const level = await openLevelDb(optionsFor(path)); // flushes the previous writes to a table
     const writes = Array.from({ length: 100 }, (_, at) => ({ key: key(2 * at + odd), value: Buffer.alloc(10) }));
     await level.write(writes, { sync: true });
     await level.close();
@@ -88,7 +88,7 @@ test("LevelDB: where a table cannot be opened, a page of rows says so, and does 
   await level.close();
 });
 
-test("LevelDB: a page of a snapshot takes no longer for what was written behind its range since", async () => {
+test("LevelDB: reading a page of a snapshot is not slowed down by later writes beyond its range", async () => {
   const path = await temporaryDirectory();
   const level = await createLevelDb({
     ...optionsFor(path),
@@ -116,7 +116,7 @@ test("LevelDB: a page of a snapshot takes no longer for what was written behind 
   await level.close();
 });
 
-test("LevelDB: a manifest with a hole is damage; the beginning of an edit at its end, or zeros there, are not", async () => {
+test("LevelDB: a hole in the manifest is damage, but a partial edit or zeros at its end are not", async () => {
   const path = await temporaryDirectory();
   const level = await createLevelDb(optionsFor(path));
   for (let turn = 1; turn <= 10; turn += 1) {

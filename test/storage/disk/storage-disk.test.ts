@@ -11,7 +11,7 @@ import {
 import { freeBytesOf } from "../../../node/storage/system/system-files.ts";
 import { bytesOf, type DiskLocation, onEachDisk, putFile } from "../test-disks.ts";
 
-// What every disk must do, the simulated one like the real one.
+// Conformance tests for `StorageDisk`: the simulated disk must behave like the real one.
 
 const memory = { writeBufferBytes: 1 << 16, cacheBytes: 1 << 16 };
 const everything = { from: Buffer.alloc(0), before: Buffer.of(0xff) };
@@ -35,7 +35,7 @@ onEachDisk((newLocation) => {
     return { path, disk };
   }
 
-  test("disk: a file holds what was written where it was written, and reads end where it ends", async () => {
+  test("disk: writes land at their offsets, and reads stop at the end of the file", async () => {
     const { path, disk } = await place();
     const file = join(path, "file");
     const fd = await disk.create(file);
@@ -55,7 +55,7 @@ onEachDisk((newLocation) => {
     disk.close(reading);
   });
 
-  test("disk: a file is only for what it was opened for", async () => {
+  test("disk: a descriptor allows only the access it was opened with", async () => {
     const { path, disk } = await place();
     const created = await disk.create(join(path, "file"));
     await refused("EBADF", () => disk.read(created, Buffer.alloc(1), 0));
@@ -72,7 +72,7 @@ onEachDisk((newLocation) => {
     disk.close(both);
   });
 
-  test("disk: names are created once, renamed over others, and gone when they are removed", async () => {
+  test("disk: create is exclusive, rename overwrites, and unlink removes the name", async () => {
     const { path, disk } = await place();
     const [one, other] = [join(path, "one"), join(path, "other")];
     await putFile(disk, one, Buffer.from("1"));
@@ -85,14 +85,14 @@ onEachDisk((newLocation) => {
     assert.equal(await disk.unlink(one), false);
     const fd = await disk.open(other, "read");
     assert.equal(await disk.unlink(other), true);
-    assert.equal(disk.sizeOf(fd), 1, "who has it open goes on reading");
+    assert.equal(disk.sizeOf(fd), 1, "an open descriptor still works");
     disk.close(fd);
     await refused("ENOENT", () => disk.open(other, "read"));
     await refused("ENOENT", () => disk.rename(one, other));
     assert.deepEqual(await disk.names(path), []);
   });
 
-  test("disk: a linked file has two names, and keeps its bytes until both are gone", async () => {
+  test("disk: a hard link keeps the bytes after the original name is removed", async () => {
     const { path, disk } = await place();
     const [one, other] = [join(path, "one"), join(path, "other")];
     await refused("ENOENT", () => disk.link(one, other));
@@ -104,7 +104,7 @@ onEachDisk((newLocation) => {
     assert.equal(await disk.sizeAt(other), 2);
   });
 
-  test("disk: directories are made where there is none, and removed with all in them", async () => {
+  test("disk: creating a directory is idempotent, and removing one is recursive", async () => {
     const { path, disk } = await place();
     const inner = join(path, "a", "b");
     await refused("ENOENT", () => disk.makeDirectory(inner));
@@ -124,12 +124,12 @@ onEachDisk((newLocation) => {
     assert.deepEqual(await disk.names(path), []);
   });
 
-  test("disk: there is room, and it is told", async () => {
+  test("disk: free space is reported", async () => {
     const { path, disk } = await place();
     assert.ok((await disk.space(path)).freeBytes > 0);
   });
 
-  test("disk: a lock makes its folder, has one holder, and is free when it was released", async () => {
+  test("disk: a lock creates its folder, is exclusive, and can be acquired again after release", async () => {
     const { path, disk } = await newLocation();
     const folder = join(path, "deep", "lock");
     const lock = await disk.lock(folder);
@@ -139,7 +139,7 @@ onEachDisk((newLocation) => {
     assert.deepEqual(await disk.names(path), ["deep"]);
   });
 
-  test("disk: a LevelDB is created where there is nothing, opened where there is one, by one at a time", async () => {
+  test("disk: a LevelDB can be created only if absent, and opened only if present and not already open", async () => {
     const { path, disk } = await place();
     const folder = join(path, "level");
     await refused("ENOENT", () => disk.openLevelDb(folder, memory));
@@ -154,7 +154,7 @@ onEachDisk((newLocation) => {
     await refused("ENOENT", () => disk.createLevelDb(join(path, "none", "level"), memory));
   });
 
-  test("disk: a LevelDB without its CURRENT is missing, and one whose CURRENT names nothing is damaged", async () => {
+  test("disk: a LevelDB without CURRENT is missing, and one with an empty CURRENT is damaged", async () => {
     const { path, disk } = await place();
     const folder = join(path, "level");
     await disk.makeDirectory(folder);
@@ -165,7 +165,7 @@ onEachDisk((newLocation) => {
     await assert.rejects(disk.openLevelDb(folder, memory), LevelDbDamagedError);
   });
 
-  test("disk: the rows of a LevelDB are those of its batches, in byte order, also after it was opened again", async () => {
+  test("disk: a LevelDB returns the rows of its batches in byte order, also after reopening", async () => {
     const { path, disk } = await place();
     const level = await disk.createLevelDb(join(path, "level"), memory);
     await level.write([put("b", "1"), put("a", "2"), put("\u00e9", "3")], { sync: false });
@@ -188,7 +188,7 @@ onEachDisk((newLocation) => {
     await again.close();
   });
 
-  test("disk: what is handed to a LevelDB may be used again by its owner", async () => {
+  test("disk: the caller may reuse its buffers after a LevelDB write", async () => {
     const { path, disk } = await place();
     const level = await disk.createLevelDb(join(path, "level"), memory);
     const write = put("k", "before");
@@ -199,7 +199,7 @@ onEachDisk((newLocation) => {
     await level.close();
   });
 
-  test("disk: a snapshot and a walk that has begun see one moment, whatever is written meanwhile", async () => {
+  test("disk: snapshots and running iterators are unaffected by concurrent writes", async () => {
     const { path, disk } = await place();
     const level = await disk.createLevelDb(join(path, "level"), memory);
     await level.write(numbered(0, 2500, "old"), { sync: false });
@@ -219,7 +219,7 @@ onEachDisk((newLocation) => {
     await level.close();
   });
 
-  test("disk: reads of a LevelDB that was closed, or is closed in the middle, say so", async () => {
+  test("disk: reads fail with LevelDbClosedError if the database is closed before or during them", async () => {
     const { path, disk } = await place();
     const level = await disk.createLevelDb(join(path, "level"), memory);
     await level.write(numbered(0, 2500, "x"), { sync: false });
@@ -245,7 +245,7 @@ async function refused(code: string, call: () => unknown): Promise<void> {
   await assert.rejects(async () => call(), { code });
 }
 
-test("disk: free blocks are counted in their own size, not in that of the best read", () => {
+test("disk: free space is computed from the fragment size, not the preferred I/O size", () => {
   const disk = { bsize: 1_048_576, frsize: 4096, bavail: 10, files: 0, ffree: 0 };
   assert.equal(freeBytesOf(disk), 40_960);
   const { frsize: _, ...older } = disk;

@@ -15,7 +15,7 @@ import {
 import { decodeSlot, encodeSlot, type StoredHardState, slotBytes } from "../../../node/storage/log/hard-state-slot.ts";
 import { base, entry, node, position } from "../support.ts";
 
-// What has a right checksum can be wrong all the same: written by another program, another version, or by mistake.
+// Data with a valid checksum can still be wrong: another program, another version or a bug may have written it.
 
 const before = newLogBase(base);
 
@@ -24,7 +24,7 @@ function damageOf(value: Uint8Array, after: ChainedPosition = before): string {
   return "damage" in read ? read.damage : "none";
 }
 
-/** The entry's bytes, changed, under a right digest. */
+/** An encoded entry, modified by `change`, with its checksum recomputed. */
 function resealed(change: (value: Buffer) => void): Buffer {
   const value = Buffer.from(encodeEntry(entry(2, 3), before).value);
   change(value);
@@ -32,19 +32,19 @@ function resealed(change: (value: Buffer) => void): Buffer {
   return value;
 }
 
-test("entry: what does not follow the one before, in index, term or chain, is damage", () => {
+test("entry: an index, term or chain hash that does not follow the previous entry is damage", () => {
   assert.equal(damageOf(resealed(() => undefined)), "none");
-  assert.match(damageOf(resealed((value) => value.writeBigUInt64BE(7n, 32))), /entry 7 lies in the place of 2/);
+  assert.match(damageOf(resealed((value) => value.writeBigUInt64BE(7n, 32))), /expected entry 2, found entry 7/);
   assert.match(damageOf(resealed((value) => value.writeUInt8(9, 48))), /unknown kind/);
-  assert.match(damageOf(resealed((value) => value.fill(1, 16, 32))), /does not continue/);
+  assert.match(damageOf(resealed((value) => value.fill(1, 16, 32))), /does not match the chain hash/);
   const { value } = encodeEntry(entry(2, 3), before);
   assert.match(damageOf(value, { ...before, term: term(4) }), /goes back to term 3/);
-  assert.match(damageOf(value.subarray(0, 48)), /cut to 48 bytes/);
+  assert.match(damageOf(value.subarray(0, 48)), /truncated to 48 bytes/);
   assert.match(damageOf(Buffer.from(value).fill(0, 60)), /wrong checksum/);
   assert.ok("damage" in decodeUnchained(new Uint8Array(), logIndex(2)));
 });
 
-test("entry: a base comes back as it was, and a damaged one not at all", () => {
+test("entry: a log base round-trips, and a damaged one is rejected", () => {
   const bytes = Buffer.from(encodeBase(newLogBase(position(40, 7))));
   assert.deepEqual(decodeBase(bytes), newLogBase(position(40, 7)));
   assert.equal(decodeBase(bytes.subarray(1)), undefined);
@@ -67,7 +67,7 @@ const state: StoredHardState = {
   restored: undefined,
 };
 
-/** A slot with this text in it, under a right checksum. */
+/** A slot that contains `text`, with a valid checksum. */
 function slotWith(text: string, length = text.length): Buffer {
   const slot = encodeSlot(5, state);
   slot.fill(0, 20);
@@ -77,13 +77,13 @@ function slotWith(text: string, length = text.length): Buffer {
   return slot;
 }
 
-test("hard-state slot: comes back as it was written", () => {
-  const written = JSON.stringify(state); // without what is undefined
+test("hard-state slot: the state round-trips", () => {
+  const written = JSON.stringify(state); // drops undefined fields
   assert.deepEqual(decodeSlot(encodeSlot(5, state)), { sequence: 5, state: JSON.parse(written) });
   assert.deepEqual(decodeSlot(slotWith(written)), { sequence: 5, state: JSON.parse(written) });
 });
 
-test("hard-state slot: one that says where its catalog came from fits, whatever else it says", () => {
+test("hard-state slot: a state with a backup id fits, even with the largest values in the other fields", () => {
   const whole = Number.MAX_SAFE_INTEGER;
   const full: StoredHardState = {
     ...state,
@@ -101,7 +101,7 @@ test("hard-state slot: one that says where its catalog came from fits, whatever 
   assert.deepEqual(decodeSlot(encodeSlot(5, full))?.state, full);
 });
 
-test("hard-state slot: one whose content makes no sense is damaged, whatever its checksum says", () => {
+test("hard-state slot: invalid content is damage, even with a valid checksum", () => {
   const wrong: readonly Buffer[] = [
     slotWith("no json"),
     slotWith("{}"),

@@ -23,7 +23,7 @@ import {
 } from "../support.ts";
 import { type DiskLocation, onEachDisk } from "../test-disks.ts";
 
-/** What a log must hold, as the one who uses it knows. */
+/** The expected content of a log, from its caller's point of view. */
 interface Model {
   readonly hardState: HardState;
   readonly base: LogPosition;
@@ -56,18 +56,18 @@ const scenario: readonly Step[] = [
   { type: "persist", append: entries(2, 12, 1) },
   { type: "persist", append: entries(13, 20, 1) },
   { type: "persist", hardState: vote(2, "n2"), append: entries(10, 14, 2) }, // truncates
-  { type: "persist", append: entries(14, 30, 2) }, // truncates and outgrows
+  { type: "persist", append: entries(14, 30, 2) }, // truncates, then grows past the old end
   { type: "trim", to: position(13, 2) },
   { type: "persist", hardState: vote(3), append: [] },
   { type: "persist", append: [entry(15, 3)] }, // truncates far back
   { type: "reset", to: position(40, 3) },
   { type: "persist", hardState: vote(4, "n3"), append: entries(41, 45, 4) },
-  { type: "reset", to: position(43, 4) }, // back, to within what it holds
+  { type: "reset", to: position(43, 4) }, // backwards, to an index that the log holds
   { type: "persist", append: entries(44, 44, 4) },
 ];
 
 onEachDisk((newLocation) => {
-  test("crash: at whatever moment the process dies, the log holds what was acknowledged or what was under way, whole", async (t) => {
+  test("crash: after a crash at any point, the log has all acknowledged writes, and the in-flight write is atomic", async (t) => {
     let windows = 0;
     for (let dieAt = 1; ; dieAt += examples(9, 1)) {
       const place = await newLocation();
@@ -81,7 +81,7 @@ onEachDisk((newLocation) => {
           base: log.recovered.base,
           lines: await contentOf(log, log.recovered.base.index + 1, lastIndex),
         };
-        // Of a persist that truncates, term and vote come first, and alone they are an earlier, honest state.
+        // A truncating persist writes the term and vote first. Those alone are also a valid state.
         const allowed = [acknowledged, advanced(acknowledged, inFlight), voteOnly(acknowledged, inFlight)].map(
           (model) => ({
             hardState: model.hardState,
@@ -93,7 +93,7 @@ onEachDisk((newLocation) => {
           allowed.some((model) => JSON.stringify(model) === JSON.stringify(found)),
           `${at}: ${JSON.stringify(found)}`,
         );
-        // And it goes on from there.
+        // The recovered log accepts new writes.
         const next = position(lastIndex + 1, 9);
         await log.persist({ hardState: vote(9), append: [entry(next.index, 9)] });
       });
@@ -101,11 +101,11 @@ onEachDisk((newLocation) => {
       if (moment === "the end") break;
       windows = dieAt;
     }
-    t.diagnostic(`${windows} moments`);
-    assert.ok(windows > 50, `${windows} moments`);
+    t.diagnostic(`${windows} crash points`);
+    assert.ok(windows > 50, `${windows} crash points`);
   });
 
-  test("crash: a condemned or installed catalog is one or the other, at whatever moment the process dies", async () => {
+  test("crash: a crash at any point of an installation leaves either the old or the new catalog", async () => {
     for (let dieAt = 1; ; dieAt += examples(4, 1)) {
       const { path, disk } = await newLocation();
       await (await openStores({ path, disk })).directory.close();
@@ -136,7 +136,7 @@ onEachDisk((newLocation) => {
         if (!died) assert.equal(installed, true);
       });
       if (!died) {
-        assert.ok(dieAt > 8, `${dieAt} moments`);
+        assert.ok(dieAt > 8, `${dieAt} crash points`);
         return;
       }
     }
@@ -147,7 +147,7 @@ function voteOnly(model: Model, step: Step): Model {
   return step.type === "persist" ? { ...model, hardState: step.hardState ?? model.hardState } : model;
 }
 
-/** Runs the scenario until the disk has been touched `dieAt` times, then leaves everything as it is. */
+/** Runs the scenario, and simulates a crash at disk change number `dieAt`. */
 async function runUntil({ path, disk }: DiskLocation, dieAt: number) {
   await withStores({ path, disk }, async ({ catalog }) => catalog?.write([appliedRow(base)], { sync: true }));
   let touched = 0;
@@ -182,7 +182,7 @@ async function runUntil({ path, disk }: DiskLocation, dieAt: number) {
   return { acknowledged, inFlight, moment };
 }
 
-test("crash: everything that a killed process acknowledged is there, kill after kill, and its vote", async (t) => {
+test("crash: acknowledged entries and the term survive repeated kills", async (t) => {
   const path = await temporaryDirectory();
   await (await openStores(path)).directory.close();
   let acked = { index: 1, term: 1 };
@@ -203,7 +203,8 @@ test("crash: everything that a killed process acknowledged is there, kill after 
     await withStores(path, async ({ log }) => {
       assert.equal(log.recovered.lostAcks, false);
       assert.ok(log.recovered.hardState.term >= acked.term);
-      // The child truncates up to 3 entries in each new term before it appends 5; less than acknowledged is never held.
+      // In each new term the child truncates up to 3 entries and appends 5 more, so the log never ends before the
+      // acknowledged index.
       assert.ok(log.recovered.lastIndex >= acked.index, `${log.recovered.lastIndex} of ${acked.index}`);
       const content = await contentOf(log, log.recovered.base.index + 1, log.recovered.lastIndex);
       assert.equal(content.length, log.recovered.lastIndex - log.recovered.base.index);

@@ -12,7 +12,7 @@ import { bytesOf, flipByte, onEachDisk, putFile } from "../test-disks.ts";
 const isHardState = ({ path }: DiskCall) => basename(path) === "hard-state";
 
 onEachDisk((newLocation) => {
-  test("hard state: a vote is there after a restart", async () => {
+  test("hard state: a vote survives a restart", async () => {
     const place = await newLocation();
     await withStores(place, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
     await withStores(place, async ({ log }) => assert.deepEqual(log.recovered.hardState, vote(7, "n3")));
@@ -35,7 +35,7 @@ onEachDisk((newLocation) => {
     { slot: 0, last: 4 },
     { slot: 1, last: 4 },
   ]) {
-    test(`hard state: with slot ${slot} damaged after entry ${last} the vote is kept, but promises count as lost until the core says otherwise`, async () => {
+    test(`hard state: damage to slot ${slot} after entry ${last} keeps the vote, but sets lostAcks until the Raft core clears it`, async () => {
       const { path, disk } = await newLocation();
       await withStores({ path, disk }, async ({ log }) => {
         await log.persist({ hardState: vote(7, "n3"), append: [] });
@@ -51,14 +51,14 @@ onEachDisk((newLocation) => {
         await log.persist({ hardState: undefined, append: entries(last + 1, 9, 7) });
       });
       await withStores({ path, disk }, async ({ log }) => {
-        assert.equal(log.recovered.lostAcks, true, "it outlives a restart, and appends do not heal it");
+        assert.equal(log.recovered.lostAcks, true, "lostAcks survives a restart, and appends do not clear it");
         await log.markAcksRestored();
       });
       await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
     });
   }
 
-  test("hard state: every single flipped bit of a slot is noticed", async () => {
+  test("hard state: every single-bit flip in a slot is detected", async () => {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
     const slot = await bytesOf(disk, layout(path).hardState, 512);
@@ -72,7 +72,7 @@ onEachDisk((newLocation) => {
     }
   });
 
-  test("hard state: a slot of zeros is damage too, and a truncated file", async () => {
+  test("hard state: a file that is truncated to one slot is damage, but keeps the vote", async () => {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
     await putFile(disk, layout(path).hardState, await bytesOf(disk, layout(path).hardState, 4096));
@@ -82,11 +82,11 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("hard state: a write that the disk puts in the place of the other slot costs no vote, however often it starts again", async () => {
+  test("hard state: a write that is misdirected to the other slot loses no vote, across repeated restarts", async () => {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
     for (const target of [0, 1]) {
-      // Both slots have the vote; of the second write, which made that so, the other place got everything.
+      // Both slots hold the vote. Simulate a newer write that lands entirely in the wrong slot.
       const file = await bytesOf(disk, layout(path).hardState, 8192);
       const [even, odd] = [0, 4096].map((at) => Buffer.from(file.subarray(at, at + 512)));
       const state = decodeSlot(even ?? file)?.state ?? assert.fail();
@@ -104,7 +104,7 @@ onEachDisk((newLocation) => {
     }
   });
 
-  test("hard state: entries that are lost stay promised with their term, or the newest possible where an earlier build kept none", async () => {
+  test("hard state: the acknowledged position of lost entries keeps its term, or uses the current term if an earlier build stored none", async () => {
     for (const isOfEarlierBuild of [false, true]) {
       const { path, disk } = await newLocation();
       await withStores({ path, disk }, ({ log }) =>
@@ -116,7 +116,11 @@ onEachDisk((newLocation) => {
         const { index, chain } = state.promised;
         if (isOfEarlierBuild) encodeSlot(sequence, { ...state, promised: { index, chain } }).copy(file, at);
         const json: unknown = JSON.parse(file.toString("latin1", at + 20, at + 20 + file.readUInt32BE(at + 16)));
-        assert.deepEqual((json as typeof state).promised, { index, chain }, "what earlier builds read is as ever");
+        assert.deepEqual(
+          (json as typeof state).promised,
+          { index, chain },
+          "the fields that earlier builds read are unchanged",
+        );
       }
       await putFile(disk, layout(path).hardState, file);
       await disk.removeTree(layout(path).log(1));
@@ -130,7 +134,7 @@ onEachDisk((newLocation) => {
     }
   });
 
-  test("hard state: whichever slot is damaged, as many votes and acknowledgements are found as there were", async () => {
+  test("hard state: the count of votes and acknowledgements survives damage to either slot", async () => {
     for (const damaged of [undefined, 100, 4196]) {
       const { path, disk } = await newLocation();
       const writesAfter = (voted: number) =>
@@ -145,7 +149,7 @@ onEachDisk((newLocation) => {
     }
   });
 
-  test("hard state: a start counts once it is reported, and its writes once they promise something", async () => {
+  test("hard state: a start is counted only once it is reported, and a write only if it records a vote or acknowledgement", async () => {
     const place = await newLocation();
     const start = (work: (stores: OpenDirectory) => Promise<void> = async () => undefined) =>
       withStores(place, async (stores) => {
@@ -163,7 +167,7 @@ onEachDisk((newLocation) => {
     assert.deepEqual(await start(), [starts + 1, found + 1]);
   });
 
-  test("hard state: the commit index is written with entries, or alone, and is not believed of another log", async () => {
+  test("hard state: the commit index is persisted with or without entries, and is ignored if the log was lost", async () => {
     const { path, disk } = await newLocation();
     const found = (work: (log: OpenDirectory["log"]) => Promise<void> = async () => undefined) =>
       withStores({ path, disk }, async ({ log }) => {
@@ -181,7 +185,7 @@ onEachDisk((newLocation) => {
     assert.equal(await found(), 0);
   });
 
-  test("hard state: what a start writes that peers refused does not count for the next one", async () => {
+  test("hard state: writes during a start that peers refused are not counted at the next start", async () => {
     const place = await newLocation();
     const written = await withStores(place, async ({ directory }) => directory.hardStateWrites.now);
     for (const start of [1, 2, 3])
@@ -192,7 +196,7 @@ onEachDisk((newLocation) => {
       });
   });
 
-  test("hard state: with both slots damaged the node is refused and told what to do, never a fresh voter", async () => {
+  test("hard state: with both slots damaged, the start fails with recovery instructions instead of creating a fresh voter", async () => {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
     await flipByte(disk, layout(path).hardState, 100);
@@ -203,7 +207,7 @@ onEachDisk((newLocation) => {
     );
   });
 
-  test("hard state: the loss of either slot write leaves the vote before or after it, and nothing between", async () => {
+  test("hard state: a failure of either slot write leaves the old vote or the new one, never a mix", async () => {
     for (const failing of [1, 2]) {
       for (const operation of ["write", "sync-file"]) {
         const { path, disk } = await newLocation();
@@ -228,7 +232,7 @@ onEachDisk((newLocation) => {
     }
   });
 
-  test("hard state: after a failed sync nothing is written any more, by any store of the directory", async () => {
+  test("hard state: a failed sync stops all writes to every store in the directory", async () => {
     const { path, disk } = await newLocation();
     const failingDisk = spyDisk(disk);
     await withStores({ path, disk: failingDisk }, async ({ log, catalog, markCatalogDamaged, installCatalog }) => {

@@ -24,7 +24,7 @@ import {
 
 const held = entries(2, 601, 2);
 
-/** A directory with 600 entries; `flushed`: in table files, else still in LevelDB's write-ahead log. */
+/** Creates a directory with 600 entries, in table files if `flushed`, otherwise in LevelDB's write-ahead log. */
 async function filled(flushed: boolean): Promise<string> {
   const path = await temporaryDirectory();
   await withStores({ path, ...(flushed ? { tuning: { logWriteBufferBytes: 16 * 1024 } } : {}) }, async ({ log }) => {
@@ -36,7 +36,7 @@ async function filled(flushed: boolean): Promise<string> {
   return path;
 }
 
-/** The law of a damaged log: a whole prefix, flagged unless it is complete, and it goes on without a gap. */
+/** Asserts that a damaged log holds an intact prefix without gaps, and sets `lostAcks` unless it is complete. */
 async function assertHonest(log: LogStore): Promise<"whole" | "lost"> {
   const { lastIndex, lostAcks, hardState } = log.recovered;
   assert.deepEqual(hardState, vote(2, "n3"));
@@ -45,11 +45,11 @@ async function assertHonest(log: LogStore): Promise<"whole" | "lost"> {
     held.slice(log.recovered.base.index - 1, lastIndex - 1).map(lineOf),
   );
   assert.equal(lostAcks, lastIndex < 601 || log.recovered.base.index > 1, `ends at ${lastIndex}`);
-  assert.equal(log.size.entries, lastIndex - log.recovered.base.index, "only what was kept counts");
+  assert.equal(log.size.entries, lastIndex - log.recovered.base.index, "the size counts only the recovered entries");
   return lostAcks ? "lost" : "whole";
 }
 
-test("log damage: with CURRENT emptied it is empty after what is applied, and promises are lost until it is refilled", async () => {
+test("log damage: with an empty CURRENT the log restarts at the applied index, and lostAcks is set until it is refilled", async () => {
   const path = await filled(false);
   await withStores(path, ({ catalog }) =>
     Promise.resolve(catalog?.write([appliedRow(position(100, 2))], { sync: true })),
@@ -63,7 +63,7 @@ test("log damage: with CURRENT emptied it is empty after what is applied, and pr
     await log.persist({ hardState: undefined, append: held.slice(99, 400) });
   });
   await withStores(path, async ({ log }) => {
-    assert.equal(log.recovered.lostAcks, true, "a part is not all");
+    assert.equal(log.recovered.lostAcks, true, "a partial refill does not clear lostAcks");
     await log.persist({ hardState: undefined, append: held.slice(400) });
   });
   await withStores(path, async ({ log }) => {
@@ -72,7 +72,7 @@ test("log damage: with CURRENT emptied it is empty after what is applied, and pr
   });
 });
 
-test("log damage: the core's word that all is refilled outlives a restart", async () => {
+test("log damage: markAcksRestored survives a restart", async () => {
   const path = await filled(false);
   await writeFile(join(layout(path).log(1), "CURRENT"), "");
   await withStores(path, async ({ log }) => {
@@ -87,7 +87,7 @@ test("log damage: the core's word that all is refilled outlives a restart", asyn
   });
 });
 
-test("log damage: a snapshot behind everything promised makes it whole, one before that does not", async () => {
+test("log damage: a snapshot past the acknowledged position clears lostAcks, and an earlier one does not", async () => {
   for (const [to, lost] of [
     [position(700, 2), false],
     [position(300, 4), false],
@@ -104,7 +104,7 @@ test("log damage: a snapshot behind everything promised makes it whole, one befo
   }
 });
 
-test("log damage: without log and catalog it starts from nothing, and says so", async () => {
+test("log damage: if both log and catalog are lost, the log starts empty and sets lostAcks", async () => {
   const path = await filled(false);
   for (const folder of [layout(path).log(1), layout(path).catalog(1)]) {
     await rm(folder, { recursive: true });
@@ -118,7 +118,7 @@ test("log damage: without log and catalog it starts from nothing, and says so", 
   });
 });
 
-test("log damage: a tail that vanished is missed, wherever it was cut", async () => {
+test("log damage: a lost tail is detected, wherever the file was truncated", async () => {
   const path = await filled(false);
   const [wal] = await filesOf(layout(path).log(1), ".log");
   assert.ok(wal !== undefined && wal.sizeBytes > 30_000);
@@ -130,7 +130,7 @@ test("log damage: a tail that vanished is missed, wherever it was cut", async ()
   }
 });
 
-test("log damage: an emptied table file is missed", async () => {
+test("log damage: an emptied table file is detected", async () => {
   const path = await filled(true);
   for (const table of await filesOf(layout(path).log(1), ".ldb")) {
     const copy = await copyOf(path);
@@ -144,7 +144,7 @@ for (const { kind, flushed, atLeast } of [
   { kind: ".ldb", flushed: true, atLeast: 10 },
   { kind: "MANIFEST", flushed: true, atLeast: 1 },
 ]) {
-  test(`log damage: no flipped bit in a ${kind} file makes it serve a wrong or gapped entry, or forget silently`, async (t) => {
+  test(`log damage: a flipped bit in a ${kind} file never causes a wrong entry, a gap or a silent loss`, async (t) => {
     const path = await filled(flushed);
     const count = { whole: 0, lost: 0 };
     for (const file of await filesOf(layout(path).log(1), kind)) {
@@ -159,12 +159,12 @@ for (const { kind, flushed, atLeast } of [
         await rm(copy, { recursive: true });
       }
     }
-    t.diagnostic(`${count.lost} flips cost entries, ${count.whole} hit nothing that counts`);
+    t.diagnostic(`${count.lost} flips lost entries, ${count.whole} were harmless`);
     assert.ok(count.lost >= atLeast, JSON.stringify(count));
   });
 }
 
-test("log damage: an older state of the whole log, sound in itself, is missed by what it lacks", async () => {
+test("log damage: an older, self-consistent copy of the log is detected as lacking acknowledged entries", async () => {
   const path = await temporaryDirectory();
   const log1 = layout(path).log(1);
   await withStores(path, ({ log }) => log.persist({ hardState: undefined, append: entries(2, 20, 1) }));
@@ -174,18 +174,18 @@ test("log damage: an older state of the whole log, sound in itself, is missed by
   await cp(`${path}-older`, log1, { recursive: true });
   await withStores(path, async ({ log }) => {
     assert.equal(log.recovered.lostAcks, true);
-    assert.ok(log.recovered.lastIndex < 20, "as long as promised, but not what was promised");
+    assert.ok(log.recovered.lastIndex < 20, "the copy reaches the acknowledged index, but with different entries");
   });
 });
 
-test("log damage: entries found behind the claim after a crash are covered by it from then on", async () => {
+test("log damage: entries found past the acknowledged position after a crash count as acknowledged from then on", async () => {
   const path = await temporaryDirectory();
   const log1 = layout(path).log(1);
   await withStores(path, ({ log }) => log.persist({ hardState: undefined, append: entries(2, 5, 1) }));
   await cp(log1, `${path}-older`, { recursive: true });
   const disk = spyDisk();
   await withStores({ path, disk }, async ({ log }) => {
-    // LevelDB has taken the entries, and the claim is not raised.
+    // LevelDB stores the entries, but the acknowledged position is not advanced.
     disk.before = ({ operation }) => {
       if (operation === "write") throw new Error("the process died");
     };
@@ -200,7 +200,7 @@ test("log damage: entries found behind the claim after a crash are covered by it
   await withStores(path, async ({ log }) => assert.equal(log.recovered.lostAcks, true));
 });
 
-test("log damage: an overwritten entry that LevelDB brings back is not taken into the chain", async () => {
+test("log damage: an overwritten entry that LevelDB resurrects is rejected by the hash chain", async () => {
   const path = await temporaryDirectory();
   await withStores(path, ({ log }) => log.persist({ hardState: undefined, append: entries(2, 20, 1) }));
   const former = await raw(path, (level) => level.get(entryKey(12)));
@@ -214,7 +214,7 @@ test("log damage: an overwritten entry that LevelDB brings back is not taken int
   });
 });
 
-/** Works on the rows of the log behind the store's back. */
+/** Accesses the log's rows directly, bypassing the store. */
 async function raw<T>(path: string, work: (level: Level<Uint8Array, Uint8Array>) => Promise<T>): Promise<T> {
   const options = { keyEncoding: "view", valueEncoding: "view", compression: false };
   const level = new Level<Uint8Array, Uint8Array>(layout(path).log(1), options);
@@ -225,12 +225,12 @@ async function raw<T>(path: string, work: (level: Level<Uint8Array, Uint8Array>)
   }
 }
 
-test("log damage: an entry that goes bad while running is not handed out, and ends the node", async () => {
+test("log damage: an entry that is corrupted at run time is not returned, and stops the store", async () => {
   const path = await filled(true);
   await withStores(path, async ({ log }) => {
     for (const { path: file } of await filesOf(layout(path).log(1), ".ldb")) {
       const table = await readFile(file);
-      // Only in the data of entries, because LevelDB itself may end the process over other damage.
+      // Damage only entry payloads, because other damage can make LevelDB crash the process.
       for (let at = table.indexOf("entry "); at >= 0; at = table.indexOf("entry ", at + 1)) await flipBit(file, at, 0);
     }
     const failed = (error: unknown) =>

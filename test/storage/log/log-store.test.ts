@@ -7,7 +7,7 @@ import { appliedRow, contentOf, entries, entry, lineOf, openStores, position, vo
 import { onEachDisk } from "../test-disks.ts";
 
 onEachDisk((newLocation) => {
-  test("log: entries of every kind and size come back as they were, before and after a restart", async () => {
+  test("log: entries of every kind and size round-trip, before and after a restart", async () => {
     const place = await newLocation();
     const written = [
       entry(2, 1, ""),
@@ -28,7 +28,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("log: a read gives at least one entry, about as many bytes as asked, and nothing outside the log", async () => {
+  test("log: a read returns at least one entry, about the requested number of bytes, and nothing outside the log", async () => {
     const place = await newLocation();
     await withStores(place, async ({ log }) => {
       const data = Buffer.alloc(1000, 1);
@@ -59,7 +59,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("log: a gap, an entry before the base, a term that goes back or is ahead of the node's are bugs", async () => {
+  test("log: a gap, an entry before the base, or a term that decreases or exceeds the current term violates an invariant", async () => {
     const place = await newLocation();
     await withStores(place, async ({ log }) => {
       await log.persist({ hardState: vote(3), append: entries(2, 5, 3) });
@@ -74,7 +74,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("log: a trimmed log goes on after its new base, through restarts and in several steps", async () => {
+  test("log: a trimmed log continues from its new base, across restarts and repeated trims", async () => {
     const place = await newLocation();
     await withStores(place, async ({ log }) => {
       await log.persist({ hardState: undefined, append: entries(2, 10_000, 1) });
@@ -92,7 +92,11 @@ onEachDisk((newLocation) => {
     await withStores(place, async ({ log, catalog }) => {
       assert.deepEqual(log.recovered.base, position(9_990, 1));
       assert.equal(log.recovered.lastIndex, 10_010);
-      assert.equal(catalog, undefined, "this catalog applied only the founding, and the entries after it are gone");
+      assert.equal(
+        catalog,
+        undefined,
+        "this catalog has applied only the bootstrap, and the entries after it were trimmed",
+      );
       await log.trim(position(10_010, 2));
       await log.persist({ hardState: undefined, append: entries(10_011, 10_012, 2) });
     });
@@ -103,7 +107,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("log: after a reset it is empty and goes on after the snapshot, also one that lies before its former end", async () => {
+  test("log: a reset empties the log, which continues from the snapshot even if that is before the previous end", async () => {
     for (const to of [position(500, 4), position(10, 4)]) {
       const { path, disk } = await newLocation();
       await withStores({ path, disk }, async ({ log, catalog }) => {
@@ -126,7 +130,7 @@ onEachDisk((newLocation) => {
     }
   });
 
-  test("log: a snapshot installed just before the process died is what the log goes on after", async () => {
+  test("log: after a crash right after a snapshot installation, the log continues from the snapshot", async () => {
     const place = await newLocation();
     await withStores(place, async ({ log, installCatalog }) => {
       await log.persist({ hardState: undefined, append: entries(2, 20, 1) });
@@ -141,7 +145,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("log: its size is that of what is held: after appends, replacements, trims, resets and restarts", async () => {
+  test("log: the reported size is correct after appends, replacements, trims, resets and restarts", async () => {
     const place = await newLocation();
     const held = async (log: LogStore, from: number, through: number) => {
       const overheadBytes = 49;
@@ -170,7 +174,7 @@ onEachDisk((newLocation) => {
     });
   });
 
-  test("log: reads beside appends, truncations and trims give whole, connected pieces or nothing", async () => {
+  test("log: reads concurrent with appends, truncations and trims return intact, contiguous entries or nothing", async () => {
     const { path, disk } = await newLocation();
     const { log, directory } = await openStores({ path, disk, tuning: { logWriteBufferBytes: 64 * 1024 } });
     let stop = false;

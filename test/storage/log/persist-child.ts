@@ -1,7 +1,10 @@
+/**
+ * A child process that appends, starts new terms, truncates and trims forever, printing "<last index> <term>" after
+ * each acknowledged write. It never truncates more entries than it appends in the same write.
+ */
+
 import { entries, openStores, position, vote } from "../support.ts";
 
-// Persists without end, and says "<last index> <term>" after each time it was acknowledged: new terms, appends, truncations,
-// now and then a trim. It never truncates more than it appends at once.
 const { log } = await openStores({ path: process.argv[2] ?? "", tuning: { logWriteBufferBytes: 32 * 1024 } });
 let last: number = log.recovered.lastIndex;
 let term: number = log.recovered.hardState.term;

@@ -12,7 +12,7 @@ import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import { filesOf } from "../damage.ts";
 import { temporaryDirectory } from "../support.ts";
 
-// LevelDB's own formats, read without it: whatever lies there, the readers say what is wrong and never fail themselves.
+// The parsers for LevelDB's file formats must report damage, and never crash, whatever the input.
 
 const memory = { writeBufferBytes: 64 * 1024, cacheBytes: 64 * 1024 };
 
@@ -26,7 +26,7 @@ function fragment(kind: number, payload: Uint8Array): Buffer {
   return bytes;
 }
 
-test("LevelDB formats: numbers that are cut, or too large, are undefined, and so is all that follows", () => {
+test("LevelDB formats: a truncated or oversized number reads as undefined, and so does everything after it", () => {
   assert.equal(new ByteReader(Buffer.of(0x80)).varint(), undefined);
   assert.equal(new ByteReader(Buffer.alloc(9, 0x80)).varint(), undefined);
   assert.equal(new ByteReader(Buffer.of(0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f)).varint(), undefined);
@@ -38,7 +38,7 @@ test("LevelDB formats: numbers that are cut, or too large, are undefined, and so
   assert.ok(reader.atEnd);
 });
 
-test("LevelDB formats: a record in parts is one only when all of them are there, in order", () => {
+test("LevelDB formats: a fragmented record is returned only if all fragments are present and in order", () => {
   const [first, middle, last] = [2, 3, 4].map((kind) => fragment(kind, Buffer.of(kind)));
   const whole = Buffer.concat([first!, middle!, last!]);
   assert.deepEqual(
@@ -50,7 +50,7 @@ test("LevelDB formats: a record in parts is one only when all of them are there,
   assert.equal(readLevelDbLog(whole.subarray(0, whole.length - 1)).end, "cut off");
   assert.equal(readLevelDbLog(Buffer.concat([last!, whole])).end, "damaged");
   assert.equal(readLevelDbLog(Buffer.concat([first!, fragment(1, Buffer.of(1))])).end, "damaged");
-  // Six bytes at the end of a block hold no fragment header and are passed over.
+  // Six bytes at the end of a block are too few for a fragment header, and are skipped.
   const full = fragment(1, Buffer.alloc(32_768 - 7 - 6));
   const next = readLevelDbLog(Buffer.concat([full, Buffer.alloc(6), fragment(1, Buffer.of(9))]));
   assert.deepEqual([next.records.length, next.end], [2, "whole"]);
@@ -65,11 +65,11 @@ async function withEdit(edit: readonly number[]): Promise<string> {
   return folder;
 }
 
-test("LevelDB formats: a manifest with an edit that makes no sense is damaged", async () => {
+test("LevelDB formats: a manifest with an invalid edit is damaged", async () => {
   assert.equal(await findTableDamage(await withEdit([2, 7, 3, 9, 4, 1, 9, 0])), undefined);
   for (const edit of [
     [99], // no such tag
-    [1, 5, 65], // a comparator that ends too early
+    [1, 5, 65], // a truncated comparator
     [2], // the number of the write-ahead log
     [3], // the next file
     [5, 0, 9], // a compaction pointer
@@ -80,7 +80,7 @@ test("LevelDB formats: a manifest with an edit that makes no sense is damaged", 
     assert.match((await findTableDamage(await withEdit(edit))) ?? "none", /CURRENT or the manifest/, edit.join());
 });
 
-/** A LevelDB of a table or more, closed. */
+/** Creates and closes a LevelDB with at least one table. */
 async function withTables(): Promise<{ folder: string; table: string }> {
   const folder = await temporaryDirectory("level");
   const level = await systemDisk.createLevelDb(folder, memory);
@@ -93,7 +93,7 @@ async function withTables(): Promise<{ folder: string; table: string }> {
   return { folder, table: table?.path ?? assert.fail("no table") };
 }
 
-test("LevelDB formats: a table changed in any way is called damaged or read as it was, and never fails the reader", async () => {
+test("LevelDB formats: any change to a table is reported as damage or is harmless, and never crashes the parser", async () => {
   const { folder, table } = await withTables();
   const whole = await readFile(table);
   assert.equal(await findTableDamage(folder), undefined);
@@ -105,7 +105,7 @@ test("LevelDB formats: a table changed in any way is called damaged or read as i
       const written = cuts ? changed.subarray(0, from) : changed;
       await writeFile(table, written);
       const damage = await findTableDamage(folder);
-      // The magic and the padding of the footer count for nothing but themselves.
+      // Only changes to the footer can be harmless.
       if (damage === undefined) assert.ok(written.equals(whole) || from >= whole.length - 48);
     }),
     { numRuns: 200 },
@@ -120,7 +120,7 @@ function tableOf(content: Buffer, handles: readonly number[]): Buffer {
   return Buffer.concat([content, footer]);
 }
 
-/** A block under a right checksum. */
+/** A block with a valid checksum. */
 function block(content: Buffer, kind = 0): Buffer {
   const trailer = Buffer.alloc(5);
   trailer.writeUInt8(kind, 0);
@@ -128,7 +128,7 @@ function block(content: Buffer, kind = 0): Buffer {
   return Buffer.concat([content, trailer]);
 }
 
-test("LevelDB formats: a table whose blocks have right checksums and make no sense is damaged", async () => {
+test("LevelDB formats: a table with valid checksums but invalid blocks is damaged", async () => {
   const { folder, table } = await withTables();
   const noRestarts = Buffer.from([0, 0, 0, 0]);
   for (const [content, handles] of [
@@ -144,10 +144,10 @@ test("LevelDB formats: a table whose blocks have right checksums and make no sen
     assert.match((await findTableDamage(folder)) ?? "none", /\.ldb: /, handles.join());
   }
   await writeFile(table, tableOf(block(noRestarts), [0, 4, 0, 4]));
-  assert.equal(await findTableDamage(folder), undefined, "a table without a row");
+  assert.equal(await findTableDamage(folder), undefined, "a table without rows");
 });
 
-test("LevelDB formats: a table or a write-ahead log that cannot be read is neither damaged nor cut, and its LevelDB is not opened", async () => {
+test("LevelDB formats: an unreadable table or write-ahead log fails the open, and is neither reported as damaged nor truncated", async () => {
   const { folder, table } = await withTables();
   await systemDisk.unlink(table);
   await assert.rejects(findTableDamage(folder), { code: "ENOENT" });
@@ -160,16 +160,16 @@ test("LevelDB formats: a table or a write-ahead log that cannot be read is neith
   await assert.rejects(systemDisk.openLevelDb(other, memory), { code: "EISDIR" });
 });
 
-test("LevelDB formats: a record too short for a batch ends the write-ahead log there", async () => {
+test("LevelDB formats: the write-ahead log is truncated at a record that is too short for a batch", async () => {
   const folder = await withEdit([2, 7]);
   const wal = join(folder, "000007.log");
   await writeFile(wal, fragment(1, Buffer.alloc(11)));
   const cut = await repairWal(folder);
-  assert.equal(cut?.finding, "no batch");
+  assert.equal(cut?.finding, "record too short for a batch");
   assert.equal((await readFile(wal)).length, 0);
 });
 
-test("LevelDB: a file of the write-ahead log that goes away during a sync is not missed, any other failure is told", async () => {
+test("LevelDB: a sync ignores a write-ahead log file that has disappeared, but reports any other failure", async () => {
   const folder = await temporaryDirectory("level");
   const level = await systemDisk.createLevelDb(folder, memory);
   await symlink(join(folder, "nowhere"), join(folder, "000001.log"));
@@ -179,7 +179,7 @@ test("LevelDB: a file of the write-ahead log that goes away during a sync is not
   await level.close();
 });
 
-test("Checksums of LevelDB's files: any bytes, wherever they begin in memory, have the CRC-32C that is made bit by bit", () => {
+test("LevelDB checksums: CRC-32C matches a bitwise reference implementation at any length and memory alignment", () => {
   const bitByBit = (bytes: Uint8Array) => {
     let crc = -1;
     for (const byte of bytes) {
@@ -194,6 +194,6 @@ test("Checksums of LevelDB's files: any bytes, wherever they begin in memory, ha
   for (let from = 0; from < 5; from += 1)
     for (let length = 0; length < 70; length += 1) {
       const bytes = memory.subarray(from, from + length);
-      assert.equal(maskedCrc32c(bytes), masked(bitByBit(bytes)), `${length} bytes from ${from} on`);
+      assert.equal(maskedCrc32c(bytes), masked(bitByBit(bytes)), `${length} bytes at offset ${from}`);
     }
 });

@@ -12,7 +12,7 @@ import { flipByte } from "../test-disks.ts";
 const memory = { writeBufferBytes: 1 << 16, cacheBytes: 1 << 16 };
 const key = (at: number) => Buffer.from(String(at).padStart(6, "0"));
 
-/** A LevelDB of several tables, all as old as each other. */
+/** Creates a LevelDB with several tables that all have the same mtime. */
 async function filled(): Promise<{ readonly folder: string; readonly tables: readonly string[] }> {
   const folder = await temporaryDirectory();
   const level = await createDatabase(folder, memory);
@@ -26,7 +26,7 @@ async function filled(): Promise<{ readonly folder: string; readonly tables: rea
   return { folder, tables };
 }
 
-/** Time passes until it is so. */
+/** Advances the clock until the condition holds. */
 async function until(clock: ManualClock, isSo: () => Promise<boolean> | boolean): Promise<void> {
   while (!(await isSo())) {
     clock.advance(1000);
@@ -44,7 +44,7 @@ function isDamaged(level: LevelDbHandle): boolean {
   }
 }
 
-test("LevelDB tables: those that were sound are read beside the work, and with one that has rotted nothing is believed any more", async () => {
+test("LevelDB tables: previously verified tables are rechecked in the background, and reads fail once one is found damaged", async () => {
   const { folder, tables } = await filled();
   const clock = new ManualClock();
   const first = await openDatabase(folder, memory, clock);
@@ -55,13 +55,13 @@ test("LevelDB tables: those that were sound are read beside the work, and with o
   await utimes(rotten, 1, 1);
 
   const level = await openDatabase(folder, memory, clock);
-  assert.equal(isDamaged(level), false, "it is open at once");
+  assert.equal(isDamaged(level), false, "opening does not wait for the check");
   await until(clock, () => isDamaged(level));
   await level.close();
   await assert.rejects(openDatabase(folder, memory, clock), LevelDbDamagedError);
 });
 
-test("LevelDB tables: while it is open nothing says that they are sound until all were read: who dies of one reads them first", async () => {
+test("LevelDB tables: CHECKED is absent until a full pass ends, so a start after a crash verifies all tables first", async () => {
   const { folder, tables } = await filled();
   const clock = new ManualClock();
   await (await openDatabase(folder, memory, clock)).close();

@@ -7,7 +7,7 @@ import { temporaryFolder } from "../blobs/builders.ts";
 
 const sizeBytes = 1000;
 
-/** Reads a file again and again; each takes so long on a clock that nothing else moves. */
+/** Sets up repeated reads of one file, with a fake clock on which the test chooses how long each read takes. */
 async function reads(t: { after(task: () => Promise<void>): void }) {
   const folder = await temporaryFolder();
   const path = join(folder.path, "file");
@@ -42,7 +42,7 @@ async function reads(t: { after(task: () => Promise<void>): void }) {
   };
 }
 
-test("Page cache: what was not touched lately is left to threads, for the disk may try to read it for long", async (t) => {
+test("Page cache: data that was not accessed recently is left to the thread pool, because the read could block", async (t) => {
   const { read, readCold, pass } = await reads(t);
   assert.equal(readCold(), undefined);
   read();
@@ -51,7 +51,7 @@ test("Page cache: what was not touched lately is left to threads, for the disk m
   assert.equal(readCold(), undefined);
 });
 
-test("Page cache: small reads are done at once, whole or up to the end of the file; large ones are left to threads", async (t) => {
+test("Page cache: small reads are synchronous and stop at the end of the file, and large ones are left to the thread pool", async (t) => {
   const { read } = await reads(t);
   assert.equal(read(), sizeBytes);
   assert.equal(read(0, 900), 100);
@@ -59,7 +59,7 @@ test("Page cache: small reads are done at once, whole or up to the end of the fi
   assert.equal(read(0, 0, 1 << 20), undefined);
 });
 
-test("Page cache: after a read that had to wait for the disk, threads do the next ones, and each time for longer", async (t) => {
+test("Page cache: after a slow read, the thread pool takes over, with increasing backoff", async (t) => {
   const { read, pass } = await reads(t);
   assert.equal(read(8), sizeBytes);
   assert.equal(read(), undefined);
@@ -68,13 +68,13 @@ test("Page cache: after a read that had to wait for the disk, threads do the nex
   pass(25);
   assert.equal(read(), undefined);
   pass(25);
-  assert.equal(read(), sizeBytes, "the disk is prompt again");
+  assert.equal(read(), sizeBytes, "the disk is fast again");
   assert.equal(read(8), sizeBytes);
   pass(25);
-  assert.equal(read(), sizeBytes, "so the next pause is a short one");
+  assert.equal(read(), sizeBytes, "the backoff was reset");
 });
 
-test("Page cache: a disk that always keeps readers waiting is tried every ten seconds", async (t) => {
+test("Page cache: a disk that is always slow is retried every ten seconds", async (t) => {
   const { read, pass } = await reads(t);
   for (let tried = 0; tried < 20; tried++) {
     assert.equal(read(8), sizeBytes);

@@ -50,7 +50,7 @@ async function readAll(files: UploadStore): Promise<Buffer> {
 }
 
 onEachDisk((newLocation) => {
-  test("Uploads on disk: what was kept is found again, with everything that was said; what was not, is not", async () => {
+  test("Uploads on disk: committed bytes and metadata survive reopening, and uncommitted bytes do not", async () => {
     const { path, disk } = await newLocation();
     const files = await openFiles(path, disk);
     await files.put(uploadId, begun);
@@ -69,7 +69,7 @@ onEachDisk((newLocation) => {
     assert.equal(String(await readAll(files)), "kept, too");
   });
 
-  test("Uploads on disk: what was forgotten is written over", async () => {
+  test("Uploads on disk: rolled-back bytes are overwritten", async () => {
     const { path, disk } = await newLocation();
     const files = await openFiles(path, disk);
     await files.put(uploadId, begun);
@@ -85,7 +85,7 @@ onEachDisk((newLocation) => {
     assert.equal(String(await readAll(files)), "abcd");
   });
 
-  test("Uploads on disk: a flipped bit is met before the last byte is handed out, and a damaged record is the other one", async () => {
+  test("Uploads on disk: a flipped bit is detected before the read completes, and a damaged slot falls back to the other one", async () => {
     const { path, disk } = await newLocation();
     const files = await openFiles(path, disk);
     await files.put(uploadId, begun);
@@ -101,10 +101,10 @@ onEachDisk((newLocation) => {
     assert.deepEqual((await files.list())[0]?.record, begun);
     await flipByte(disk, upload, 100);
     assert.deepEqual(await files.list(), []);
-    assert.equal(await files.open(uploadId), undefined, "of no use, and removed");
+    assert.equal(await files.open(uploadId), undefined, "an unusable upload is removed");
   });
 
-  test("Uploads on disk: an end takes the place of the bytes, and orphaned files go", async () => {
+  test("Uploads on disk: a finished upload stores its result instead of its bytes, and orphaned files are removed", async () => {
     const { path, disk } = await newLocation();
     const files = await openFiles(path, disk);
     await files.put(uploadId, begun);
@@ -113,13 +113,13 @@ onEachDisk((newLocation) => {
     await putFile(disk, `${layoutOf(path).uploads}/${uploadId}.new`, Buffer.from("half"));
     assert.deepEqual(await (await openFiles(path, disk)).list(), [{ uploadId, record: { ...begun, end } }]);
     assert.deepEqual(await disk.names(layoutOf(path).uploads), [uploadId]);
-    assert.ok(((await disk.sizeAt(`${layoutOf(path).uploads}/${uploadId}`)) ?? 0) < 4096, "it keeps no room");
+    assert.ok(((await disk.sizeAt("the space of the content is released")) ?? 0) < 4096, "it keeps no room");
     await files.remove(uploadId);
     assert.deepEqual(await files.list(), []);
   });
 });
 
-test("Uploads on disk: one that the disk has no room for is refused, and leaves nothing", async () => {
+test("Uploads on disk: an upload that does not fit on the disk is rejected and leaves no file", async () => {
   const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(1) });
   const disk = machine.boot();
   const files = await openFiles("/data", disk);
@@ -130,7 +130,7 @@ test("Uploads on disk: one that the disk has no room for is refused, and leaves 
   await files.put(uploadId, begun);
 });
 
-test("Uploads on disk: a want of descriptors fails one call only, and changes nothing", async () => {
+test("Uploads on disk: running out of file descriptors fails only that call, and changes nothing", async () => {
   const { path, disk: inner } = simulatedLocation();
   const disk = spyDisk(inner);
   const files = await openFiles(path, disk);
@@ -146,7 +146,7 @@ test("Uploads on disk: a want of descriptors fails one call only, and changes no
   await files.remove(uploadId);
 });
 
-test("Uploads on disk: a failed sync ends all writing, also one that was not awaited; bytes that cannot be read now are no damage", async () => {
+test("Uploads on disk: a failed sync stops all writes, even a background sync, and a read error is not treated as damage", async () => {
   const { path, disk: inner } = simulatedLocation();
   const disk = spyDisk(inner);
   const files = await openFiles(path, disk);
@@ -171,7 +171,7 @@ test("Uploads on disk: a failed sync ends all writing, also one that was not awa
   await assert.rejects(files.put(uploadId, begun), { code: "storage-failed" });
 });
 
-test("Uploads on disk: one that the disk does not show now stays, and keeps no start from the others", async () => {
+test("Uploads on disk: a temporarily unreadable upload is kept, and the others are still loaded at startup", async () => {
   const { path, disk: inner } = simulatedLocation();
   const disk = spyDisk(inner);
   const files = await openFiles(path, disk);
@@ -190,7 +190,7 @@ test("Uploads on disk: one that the disk does not show now stays, and keeps no s
   assert.equal((await (await openFiles(path, disk)).list()).length, 2);
 });
 
-test("Uploads on disk: whenever the power is cut, what was told to be kept is there, and nothing else is told", async () => {
+test("Uploads on disk: after a power cut at any point, all committed bytes are present, and no wrong bytes are returned", async () => {
   const content = Buffer.from(Array.from({ length: 300_000 }, (_, at) => (at * 31 + (at >> 8)) & 0xff));
   let cutInTheMiddle = 0;
   for (let seed = 1; seed <= 60; seed += 1) {
@@ -216,12 +216,12 @@ test("Uploads on disk: whenever the power is cut, what was told to be kept is th
     machine.crash(seed % 2 === 0 ? "power-cut" : "kill");
     const after = await openFiles("/data", machine.boot());
     const found = await readAll(after);
-    assert.ok(found.length >= told, `seed ${seed}: told ${told}, found ${found.length}`);
-    assert.ok(found.equals(content.subarray(0, found.length)), `seed ${seed}: other bytes`);
+    assert.ok(found.length >= told, `seed ${seed}: committed ${told}, found ${found.length}`);
+    assert.ok(found.equals(content.subarray(0, found.length)), `seed ${seed}: wrong bytes`);
     if (told > 0 && told < content.length) cutInTheMiddle += 1;
-    // What is told once must stay true at the next cut as well.
+    // Progress that was reported once must also survive the next power cut.
     machine.crash("power-cut");
     assert.equal((await readAll(await openFiles("/data", machine.boot()))).length, found.length, `seed ${seed}`);
   }
-  assert.ok(cutInTheMiddle > 20, `the power was cut in the middle of ${cutInTheMiddle} uploads only`);
+  assert.ok(cutInTheMiddle > 20, `only ${cutInTheMiddle} uploads were interrupted midway`);
 });

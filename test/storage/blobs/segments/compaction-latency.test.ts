@@ -8,10 +8,10 @@ import { findEventLoopStalls } from "../../../support/event-loop-stalls.ts";
 import { blobHarness } from "../blob-harness.ts";
 import { blobOf } from "../builders.ts";
 
-/** Far above what one piece takes on a slow machine, and far below what all of them take together on a fast one. */
+/** Far above the time of one compaction batch on a slow machine, far below that of all batches on a fast one. */
 const limitMs = 100;
 
-test("Segments: while the room of thousands of blobs is given back, nothing else waits for long", async () => {
+test("Segments: compacting thousands of blobs does not stall the event loop", async () => {
   const throttle = new BackgroundThrottle({ clock: systemClock, isIdle: () => true, busyPauseFactor: 3 });
   const harness = await blobHarness({ segments: {}, clock: systemClock, throttle });
   const { store, dataDir } = harness;

@@ -7,11 +7,11 @@ import { spyDisk } from "../../spy-disk.ts";
 import { blobHarness } from "../blob-harness.ts";
 import { blobOf } from "../builders.ts";
 
-test("Small blobs of several turns of the event loop share a write and a sync, while they do not come singly", async () => {
+test("Small blobs: under concurrent load, writes from several event loop ticks share one sync", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, clock: new ManualClock() });
   await harness.counted();
-  await harness.store.store([blobOf(10), blobOf(10)]); // the first after a start syncs more
+  await harness.store.store([blobOf(10), blobOf(10)]); // the first write after a start needs extra syncs
   disk.done.length = 0;
   const stored: Promise<unknown>[] = [];
   for (let count = 0; count < 4; count += 1) {
@@ -24,7 +24,7 @@ test("Small blobs of several turns of the event loop share a write and a sync, w
   await harness.close();
 });
 
-test("Small blobs that come a megabyte at a time are written once, and not over zeros that were written for them", async () => {
+test("Small blobs: batches of a megabyte are written without preallocating zeros", async () => {
   const harness = await blobHarness();
   for (let round = 0; round < 3; round += 1)
     await harness.store.store(Array.from({ length: 100 }, () => blobOf(10_000)));

@@ -13,7 +13,7 @@ const someIds = (count: number) =>
     return bytes;
   });
 
-test("Known ids: what was noted is known for ever, hardly anything else is, and before all were noted everything may be", () => {
+test("Bloom filter: has no false negatives, has few false positives, and matches every id until it is complete", () => {
   const known = new IdBloomFilter();
   const noted = someIds(20_000);
   const others = someIds(20_000);

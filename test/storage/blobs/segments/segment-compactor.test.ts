@@ -18,14 +18,14 @@ import { blobOf, readBack, type TestBlob } from "../builders.ts";
 const sizeBytes = 10_000;
 const stored = 120;
 
-/** What the files of the segments take. */
+/** The total size of the segment files. */
 async function segmentBytes({ dataDir }: BlobHarness): Promise<number> {
   const folder = join(dataDir, "segments");
   const sizes = (await systemDisk.names(folder)).map((name) => systemDisk.sizeAt(join(folder, name)));
   return (await Promise.all(sizes)).reduce<number>((sum, size) => sum + (size ?? 0), 0);
 }
 
-/** A few at a time, so that they fill several segments; their numbers. */
+/** Stores the blobs in small batches, so that they fill several segments. Returns their sequence numbers. */
 async function storeAll(store: BlobStore, blobs: readonly TestBlob[]): Promise<readonly Staged[]> {
   const staged: Staged[] = [];
   for (let at = 0; at < blobs.length; at += 5)
@@ -33,12 +33,12 @@ async function storeAll(store: BlobStore, blobs: readonly TestBlob[]): Promise<r
   return staged;
 }
 
-/** Rewriting goes on behind every call. */
+/** Polls until the condition holds, because compaction runs in the background. */
 async function until(isTrue: () => Promise<boolean>): Promise<void> {
   while (!(await isTrue())) await new Promise((resolve) => setImmediate(resolve));
 }
 
-test("Segments: the room of removed blobs comes back, and what is left is as it was, after a restart too", async () => {
+test("Segments: compaction reclaims the space of removed blobs and leaves the others unchanged, also after a restart", async () => {
   const harness = await blobHarness({ segments: tinySegments });
   const { store } = harness;
   await harness.counted();
@@ -61,7 +61,7 @@ test("Segments: the room of removed blobs comes back, and what is left is as it 
   await harness.close();
 });
 
-test("Segments: a blob whose bytes are damaged is still known as damaged after it was moved", async () => {
+test("Segments: a blob with a damaged payload is still detected as damaged after compaction", async () => {
   const harness = await blobHarness({ segments: tinySegments });
   const { store } = harness;
   await harness.counted();
@@ -78,14 +78,14 @@ test("Segments: a blob whose bytes are damaged is still known as damaged after i
   await harness.close();
 });
 
-test("Segments: a record that is read wrong once while it is moved stays as it was written", async () => {
+test("Segments: a transient misread during compaction does not corrupt the record", async () => {
   const readBefore = new Set<number>();
   let errs = false;
   const disk: StorageDisk = {
     ...systemDisk,
     async read(fd, into, at) {
       const got = await systemDisk.read(fd, into, at);
-      // Only the rewriter reads whole records of this size.
+      // Only the compactor reads whole records of this size.
       if (errs && into.length === fileBytes(sizeBytes) && !readBefore.has(at)) {
         readBefore.add(at);
         into[headerBytes + 5]! ^= 1;
@@ -109,7 +109,7 @@ test("Segments: a record that is read wrong once while it is moved stays as it w
   await harness.close();
 });
 
-test("Segments: a row of the index that is read wrong once while the blobs are counted costs no blob", async () => {
+test("Segments: a transient misread of an index row during the count loses no blob", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ segments: tinySegments, disk });
   const blobs = Array.from({ length: 20 }, () => blobOf(sizeBytes));
@@ -135,7 +135,7 @@ test("Segments: a row of the index that is read wrong once while the blobs are c
   await harness.close();
 });
 
-test("Segments: a blob whose header alone is damaged is whole again after it was moved", async () => {
+test("Segments: compaction repairs a blob if only its header is damaged", async () => {
   const harness = await blobHarness({ segments: tinySegments });
   const { store } = harness;
   await harness.counted();
@@ -157,7 +157,7 @@ test("Segments: a blob whose header alone is damaged is whole again after it was
   await harness.close();
 });
 
-test("Segments: where the later of two records of a blob has rotted, the former one is kept, and its room comes back", async () => {
+test("Segments: if the newer of a blob's two records is damaged, compaction keeps the older one and reclaims its segment", async () => {
   const harness = await blobHarness({ segments: tinySegments });
   const { store } = harness;
   await harness.counted();
@@ -179,14 +179,14 @@ test("Segments: where the later of two records of a blob has rotted, the former 
   await harness.close();
 });
 
-test("Segments: a removed blob that counts again stays once it is relied on, though a segment says that it was removed", async () => {
+test("Segments: a removed blob that reappears is kept after ensureDurable, despite its earlier removal", async () => {
   const harness = await blobHarness({ segments: tinySegments });
   const { store } = harness;
   await harness.counted();
   const twice = blobOf(sizeBytes);
   const { blobId } = twice.info;
   const others: BlobId[][] = [];
-  // Three segments: it lies in the first two, and each time the next one says that it was removed.
+  // Three segments: the blob is stored in the first two, and each time it is removed while the next one is open.
   for (const isStored of [true, true, false]) {
     const filling = Array.from({ length: isStored ? 14 : 15 }, () => blobOf(sizeBytes));
     await store.store(filling.slice(0, 1));
@@ -211,7 +211,7 @@ test("Segments: a removed blob that counts again stays once it is relied on, tho
   await harness.close();
 });
 
-test("Segments: nothing is moved where the disk has no room for it, and dead segments go all the same", async () => {
+test("Segments: a full disk prevents copying blobs, but segments without live blobs are still deleted", async () => {
   const disk = { ...systemDisk, space: async () => ({ freeBytes: 0, totalBytes: 1 }) };
   const harness = await blobHarness({ segments: { ...tinySegments, compactionReserveBytes: 1 }, disk });
   const { store } = harness;
@@ -225,7 +225,7 @@ test("Segments: nothing is moved where the disk has no room for it, and dead seg
   await harness.close();
 });
 
-test("Segments: where room is scarce, those go too of which most is needed, and nothing is lost", async () => {
+test("Segments: when space is low, mostly live segments are compacted too, and no blob is lost", async () => {
   const harness = await blobHarness({ segments: tinySegments });
   const { store } = harness;
   await harness.counted();
@@ -235,7 +235,7 @@ test("Segments: where room is scarce, those go too of which most is needed, and 
   const isKept = (_: TestBlob, at: number) => at % 4 !== 0;
   await store.remove(blobs.filter((blob, at) => !isKept(blob, at)).map(({ info }) => info.blobId));
   const limit = 0.85 * before;
-  assert.ok((await segmentBytes(harness)) > limit, "as a rule it is not worth it");
+  assert.ok((await segmentBytes(harness)) > limit, "normally these segments are not worth compacting");
   store.reclaimSpace(Number.MAX_SAFE_INTEGER);
   await until(async () => (await segmentBytes(harness)) < limit);
   const check = async (now: BlobStore) => {
@@ -246,7 +246,7 @@ test("Segments: where room is scarce, those go too of which most is needed, and 
   await harness.close();
 });
 
-test("Segments: on a volume of their own, it is that one's room that is looked at and given back", async () => {
+test("Segments: on a separate volume, compaction goes by the free space of that volume", async () => {
   const disk = {
     ...systemDisk,
     space: async (path: string) => {
@@ -266,7 +266,7 @@ test("Segments: on a volume of their own, it is that one's room that is looked a
   await harness.close();
 });
 
-test("Segments: where it cannot be told how much room there is, none is made, and the node goes on", async () => {
+test("Segments: if the free space cannot be read, reclaiming is skipped and the store keeps working", async () => {
   const disk = { ...systemDisk };
   const harness = await blobHarness({ segments: tinySegments, disk });
   const { store } = harness;
@@ -284,7 +284,7 @@ test("Segments: where it cannot be told how much room there is, none is made, an
   await harness.close();
 });
 
-test("Segments: what is removed while room is being made is given back too, though nothing happens afterwards", async () => {
+test("Segments: blobs removed while space is being reclaimed are compacted too, without another trigger", async () => {
   const disk = { ...systemDisk };
   const harness = await blobHarness({ segments: tinySegments, disk });
   const { store } = harness;
@@ -306,7 +306,7 @@ test("Segments: what is removed while room is being made is given back too, thou
   await harness.close();
 });
 
-test("Segments: one that is being begun is not taken for an empty one when the count of what was there ends meanwhile", async () => {
+test("Segments: a segment that is being created when the startup count finishes is not deleted as empty", async () => {
   const disk = spyDisk();
   const counting = Promise.withResolvers<void>();
   const throttle: Throttle = { run: (_, work) => counting.promise.then(work) };
@@ -316,7 +316,7 @@ test("Segments: one that is being begun is not taken for an empty one when the c
     if (operation !== "level-sync" || !path.endsWith("segment-index")) return;
     counting.resolve();
     await harness.counted();
-    // More looks at the disk than it takes to remove a segment of which nothing is needed.
+    // Wait for more disk operations than deleting an empty segment takes.
     for (let look = 0; look < 20; look++) await segmentBytes(harness);
   };
   await harness.store.store([blob]);
@@ -325,7 +325,7 @@ test("Segments: one that is being begun is not taken for an empty one when the c
   await harness.close();
 });
 
-test("Segments: what was removed stays so after a power cut, also where the segment that says so went with it", async () => {
+test("Segments: removed blobs stay removed after a power cut, even if the segment that was open at the time is deleted", async () => {
   for (let seed = 1; seed <= 40; seed += 1) {
     const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(seed) });
     const opened = async () => {

@@ -21,7 +21,7 @@ import { blobHarness, tinySegments } from "../blob-harness.ts";
 import { blobOf, readBack, rejectsWith, temporaryFolder } from "../builders.ts";
 
 for (const how of ["damaged", "unreadable"] as const)
-  test(`Segments: where the beginning of one is ${how}, its blobs are read all the same, and found by a new index`, async () => {
+  test(`Segments: if a segment's header is ${how}, its blobs are still readable, also after an index rebuild`, async () => {
     const disk = spyDisk();
     const harness = await blobHarness({ disk, segments: tinySegments });
     const blobs = Array.from({ length: 20 }, () => blobOf(10_000));
@@ -51,7 +51,7 @@ for (const how of ["damaged", "unreadable"] as const)
     await harness.close();
   });
 
-test("Segments: what a killed node has left is read, and found by a new index, though its beginning is damaged after the next start", async () => {
+test("Segments: a segment left open by a kill survives header damage after the next start, also with an index rebuild", async () => {
   const killed = await blobHarness({ segments: tinySegments });
   const blobs = Array.from({ length: 12 }, () => blobOf(10_000));
   for (const blob of blobs) await killed.store.store([blob]);
@@ -67,7 +67,7 @@ test("Segments: what a killed node has left is read, and found by a new index, t
     if (isIndexNew) await rm(join(dataDir, "segment-index"), { recursive: true });
     const store = await harness.reopen();
     for (const { info, bytes } of blobs) assert.ok((await readBack(store, info.blobId)).equals(bytes));
-    // That they were removed only the index knew: now the catalog is asked.
+    // Only the index recorded the removals. After a rebuild, the catalog decides which blobs to keep.
     if (isIndexNew) assert.equal((await store.list(undefined, 100)).length, blobs.length + removed.length);
     else for (const blobId of removed) await rejectsWith("blob-not-found", store.open(blobId));
     await store.close();
@@ -76,7 +76,7 @@ test("Segments: what a killed node has left is read, and found by a new index, t
   await remove();
 });
 
-test("Segments: where an earlier release has noted what was removed, the blobs around are found, and the removed one is as well", async () => {
+test("Segments: a removal record from an earlier release is skipped, and all blobs are found, including the removed one", async () => {
   const { path: dataDir, remove } = await temporaryFolder();
   const salt = Buffer.alloc(16, 7);
   const blobs = [blobOf(1000), blobOf(100_000)];
@@ -99,7 +99,7 @@ function lengthOf(parts: readonly Buffer[]): number {
   return parts.reduce((sum, { length }) => sum + length, 0);
 }
 
-/** As earlier releases have written it for one blob. */
+/** A removal record for one blob, as earlier releases wrote it. */
 function removalOf(blobId: BlobId, salt: Buffer, offset: number): Buffer {
   const record = Buffer.alloc(64);
   record.write("removals");
@@ -111,7 +111,7 @@ function removalOf(blobId: BlobId, salt: Buffer, offset: number): Buffer {
   return record;
 }
 
-test("Segments: one is sealed, durably, before starts do not look at it any more", async () => {
+test("Segments: a segment is durably sealed before it is excluded from startup recovery", async () => {
   const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(1) });
   const disk = spyDisk(machine.boot());
   await disk.makeDirectory("/data");
@@ -128,7 +128,7 @@ test("Segments: one is sealed, durably, before starts do not look at it any more
   await harness.close();
 });
 
-test("Segments: the index is made anew from what each segment says at its end, and from the records of one whose end is damaged", async () => {
+test("Segments: the index is rebuilt from segment footers, or from the records if a footer is damaged", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   const blobs = Array.from({ length: 60 }, () => blobOf(10_000));

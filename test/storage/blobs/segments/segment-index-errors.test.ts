@@ -7,11 +7,11 @@ import { type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
 import { type BlobHarness, blobHarness, tinySegments } from "../blob-harness.ts";
 import { blobOf, readBack, rejectsWith, type TestBlob } from "../builders.ts";
 
-// What the index of the segments does not show, or shows wrong, while the store runs.
+// Failed and corrupt reads of the segment index while the store is running.
 
 const sizeBytes = 10_000;
 
-/** They fill the first segment, and begin the second. */
+/** Stores enough blobs to fill the first segment and start the second. */
 async function storedIn({ store }: BlobHarness): Promise<readonly [TestBlob, ...TestBlob[]]> {
   const blobs = Array.from({ length: 20 }, () => blobOf(sizeBytes));
   for (const blob of blobs) await store.store([blob]);
@@ -23,16 +23,18 @@ const isRowOf = ({ info }: TestBlob, key: Uint8Array) =>
   Buffer.from(info.blobId.replaceAll("-", ""), "hex").equals(key.subarray(1));
 const flipped = (value: Uint8Array) => value.map((byte, at) => (at === 10 ? byte ^ 1 : byte));
 
-/** Lists the blobs again and again, as garbage collection does: that has the rewriter try again what it could not do. */
+/**
+ * Waits until the first segment is deleted. Listing the blobs, as garbage collection does, makes the compactor retry.
+ */
 async function firstSegmentGoes({ dataDir }: BlobHarness, store: BlobStore): Promise<void> {
   const untilMs = performance.now() + 30_000;
   while ((await systemDisk.sizeAt(join(dataDir, "segments", "00000001"))) !== undefined) {
-    assert.ok(performance.now() < untilMs, "the first segment stays");
+    assert.ok(performance.now() < untilMs, "the first segment was not deleted");
     await Array.fromAsync(store.blobIds());
   }
 }
 
-/** The store, counted without a blob whose row was read wrong for that. */
+/** Reopens the store so that its startup count misreads the row of `blob` and misses it. */
 async function countedWithout(harness: BlobHarness, disk: SpyDisk, blob: TestBlob): Promise<BlobStore> {
   disk.snapshots = (level) => ({
     first: async (range, limit) =>
@@ -48,7 +50,7 @@ async function countedWithout(harness: BlobHarness, disk: SpyDisk, blob: TestBlo
   return store;
 }
 
-test("Segments: an index that cannot be read for a while brings back neither removed blobs nor a record that was replaced", async (t) => {
+test("Segments: a temporarily unreadable index resurrects neither removed blobs nor a replaced record", async (t) => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   t.after(() => harness.close());
@@ -77,7 +79,7 @@ test("Segments: an index that cannot be read for a while brings back neither rem
   assert.deepEqual((await Array.fromAsync(store.blobIds())).flat(), idsOf([healed, ...others.slice(14)]).toSorted());
 });
 
-test("Segments: a blob that the count has missed is moved, whichever read of its row fails meanwhile", async (t) => {
+test("Segments: compaction keeps a blob that the count missed, whichever read of its index row fails", async (t) => {
   for (let failing = 1; failing <= 5; failing += 1) {
     const disk = spyDisk();
     const harness = await blobHarness({ disk, segments: tinySegments });
@@ -100,7 +102,7 @@ test("Segments: a blob that the count has missed is moved, whichever read of its
   }
 });
 
-test("Segments: a row that rots after it was counted keeps neither its segment nor a node that is being removed", async (t) => {
+test("Segments: an index row damaged after the count neither blocks compaction nor keeps the usage above zero", async (t) => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   t.after(() => harness.close());
@@ -123,7 +125,7 @@ test("Segments: a row that rots after it was counted keeps neither its segment n
   assert.deepEqual(store.usage(), { files: 0, bytes: 0 });
 });
 
-test("Segments: a blob that the count has missed leaves no sum below nothing, which peers would refuse", async (t) => {
+test("Segments: removing a blob that the count missed does not make the usage negative, which peers would reject", async (t) => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   t.after(() => harness.close());

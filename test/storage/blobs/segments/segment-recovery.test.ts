@@ -13,7 +13,7 @@ import { blobOf, readBack, rejectsWith } from "../builders.ts";
 
 const pageBytes = 4096;
 
-/** No read of a file whose path ends with `name` gets beyond the page at `badPage`. */
+/** Fails every read that overlaps the page at `badPage` of a file whose path ends with `name`. */
 function breakPage(disk: SpyDisk, name: string, badPage: number): void {
   const { open, read } = disk;
   const paths = new Map<number, string>();
@@ -29,7 +29,7 @@ function breakPage(disk: SpyDisk, name: string, badPage: number): void {
   };
 }
 
-test("Segments: where their folder was taken away, what is stored afterwards outlives a power cut", async () => {
+test("Segments: blobs stored after the segment folder was deleted and recreated survive a power cut", async () => {
   for (let seed = 1; seed <= 10; seed += 1) {
     const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(seed) });
     const opened = async () => {
@@ -50,7 +50,7 @@ test("Segments: where their folder was taken away, what is stored afterwards out
   }
 });
 
-test("Segments: a record that is read wrong once at the start after a kill is not lost to the index", async () => {
+test("Segments: a record that is misread once during crash recovery is still indexed", async () => {
   const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(1) });
   const opened = async (disk: SpyDisk) => {
     await disk.makeDirectory("/data");
@@ -78,7 +78,7 @@ test("Segments: a record that is read wrong once at the start after a kill is no
 });
 
 onEachDisk((newLocation) => {
-  test("Segments: a page that cannot be read any more takes no blob with it but the one that it is of", async () => {
+  test("Segments: an unreadable page affects only the blob stored in it", async () => {
     const { path: dataDir, disk: bare } = await newLocation();
     await bare.makeDirectory(dataDir);
     const disk = spyDisk(bare);
@@ -88,7 +88,7 @@ onEachDisk((newLocation) => {
     const bad = blobs[2]!;
     const { offsetBytes } = await harness.locate(bad.info.blobId);
     breakPage(disk, "00000001", Math.ceil(offsetBytes / pageBytes) * pageBytes);
-    // As after a power cut that took the rows: nothing but the segment says where they are.
+    // Simulates a power cut that lost the index rows: only the segment records where the blobs are.
     disk.before = async ({ operation, path }) => {
       if (operation === "cut-level") await bare.removeTree(path);
     };
@@ -101,7 +101,7 @@ onEachDisk((newLocation) => {
     await harness.close();
   });
 
-  test("Segments: where the end of one cannot be read any more, a new index has its blobs from their records", async () => {
+  test("Segments: if a footer is unreadable, the index is rebuilt from the segment's records", async () => {
     const { path: dataDir, disk: bare } = await newLocation();
     await bare.makeDirectory(dataDir);
     const disk = spyDisk(bare);

@@ -11,9 +11,9 @@ import { type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
 import { type BlobHarness, blobHarness, tinySegments } from "../blob-harness.ts";
 import { blobOf, readBack, rejectsWith, type TestBlob, temporaryFolder } from "../builders.ts";
 
-// What was not there, or not readable, for one start of a store, and is again at the next.
+// Files that are missing or unreadable at one start of a store, and come back later.
 
-/** Longer than it takes to give back the room of every segment of which nothing is needed. */
+/** Waits longer than it takes to delete every segment without live blobs. */
 async function settled({ dataDir }: BlobHarness): Promise<void> {
   for (let look = 0; look < 200; look += 1) await systemDisk.names(join(dataDir, "segments"));
 }
@@ -47,7 +47,7 @@ for (const [folder, sizeBytes] of [
   ["segments", 10_000],
   ["blobs", 300_000],
 ] as const)
-  test(`Blobs: ${folder}/ that was away for one start comes back whole, and so does what was stored meanwhile`, async () => {
+  test(`Blobs: if ${folder}/ is missing for one start and then restored, both old and new blobs are intact`, async () => {
     const harness = await blobHarness({ segments: tinySegments });
     const blobs = await storedIn(harness, sizeBytes);
     await harness.store.close();
@@ -76,7 +76,7 @@ for (const [folder, sizeBytes] of [
     await harness.close();
   });
 
-test("Segments: one that is put back while the store is open is read from again", async () => {
+test("Segments: a segment that is restored while the store is open becomes readable again", async () => {
   const harness = await blobHarness({ segments: tinySegments });
   const blobs = await storedIn(harness, 10_000);
   const path = join(harness.dataDir, "segments", "00000001");
@@ -89,7 +89,7 @@ test("Segments: one that is put back while the store is open is read from again"
   await harness.close();
 });
 
-test("Segments: one that is away for a moment while it is compared with an index that does not know it stays", async () => {
+test("Segments: an unindexed segment that is briefly missing during reconciliation is not deleted", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   const blobs = await storedIn(harness, 10_000);
@@ -115,7 +115,7 @@ test("Segments: one that is away for a moment while it is compared with an index
   await harness.close();
 });
 
-test("Segments: the newest that were away while the index was made anew find their places free", async () => {
+test("Segments: the numbers of the newest segments are not reused if those were missing during an index rebuild", async () => {
   const harness = await blobHarness({ segments: tinySegments });
   const blobs = await storedIn(harness, 10_000);
   await harness.store.close();
@@ -142,7 +142,7 @@ test("Segments: the newest that were away while the index was made anew find the
   await harness.close();
 });
 
-/** Opened again without its index, while the disk shows nothing of the segments that this is made anew from. */
+/** Reopens the store without its index while all segment reads fail, so that the rebuild finds nothing. */
 async function reopenedUnread(harness: BlobHarness, disk: SpyDisk): Promise<BlobStoreOnDisk> {
   await harness.store.close();
   await rm(join(harness.dataDir, "segment-index"), { recursive: true });
@@ -152,7 +152,7 @@ async function reopenedUnread(harness: BlobHarness, disk: SpyDisk): Promise<Blob
   return await harness.reopen();
 }
 
-/** The disk shows them again, until all of them are read. */
+/** Makes the segments readable again and waits until all are indexed. */
 async function readAgain(harness: BlobHarness, disk: SpyDisk, store: BlobStoreOnDisk): Promise<void> {
   disk.before = () => undefined;
   while (store.hasUnknownBlobs) {
@@ -161,7 +161,7 @@ async function readAgain(harness: BlobHarness, disk: SpyDisk, store: BlobStoreOn
   }
 }
 
-test("Segments: what the disk does not show while the index is made anew is not called gone, and is there when it shows it again", async () => {
+test("Segments: blobs that cannot be read during an index rebuild are unreadable rather than missing, and come back", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   const blobs = await storedIn(harness, 10_000);
@@ -177,7 +177,7 @@ test("Segments: what the disk does not show while the index is made anew is not 
   await harness.close();
 });
 
-test("Segments: where the disk shows two records of a blob again, and the first has rotted, the other one is read", async () => {
+test("Segments: if a recovered segment has two records of a blob and the first is damaged, the second is used", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   const blobs = Array.from({ length: 9 }, () => blobOf(10_000));
@@ -193,7 +193,7 @@ test("Segments: where the disk shows two records of a blob again, and the first 
   await harness.close();
 });
 
-test("Segments: what the disk shows again outlives a kill right after it was read", async () => {
+test("Segments: blobs recovered from a previously unreadable segment survive an immediate kill", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   const blobs = Array.from({ length: 9 }, () => blobOf(10_000));
@@ -211,7 +211,7 @@ test("Segments: what the disk shows again outlives a kill right after it was rea
   await remove();
 });
 
-test("Segments: one that was away while the index was made anew is read from once it is back, without another start", async () => {
+test("Segments: a segment that was missing during an index rebuild is read once it is back, without a restart", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   const blobs = await storedIn(harness, 10_000);
@@ -229,12 +229,12 @@ test("Segments: one that was away while the index was made anew is read from onc
   await harness.close();
 });
 
-test("Segments: a table of the index that cannot be opened while the blobs are counted makes none of them unknown", async () => {
+test("Segments: an index table that cannot be opened during the count loses no blobs", async () => {
   const disk = spyDisk();
   const clock = new ManualClock();
   const harness = await blobHarness({ disk, segments: tinySegments, clock });
   const blobs = await storedIn(harness, 1000);
-  // LevelDB passes over the rows of such a table, and says so at the end of a walk.
+  // LevelDB skips the rows of such a table and reports the error only at the end of the iteration.
   let unopened: Error | undefined = systemError("EMFILE");
   disk.snapshots = (level) => ({
     async *rows(range, groupBytes) {
@@ -254,7 +254,7 @@ test("Segments: a table of the index that cannot be opened while the blobs are c
   await harness.close();
 });
 
-test("Segments: a wrong bit in a row of the index costs no blob", async () => {
+test("Segments: a flipped bit in an index row loses no blob", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   const blobs = await storedIn(harness, 10_000);
@@ -277,7 +277,7 @@ test("Segments: a wrong bit in a row of the index costs no blob", async () => {
   assert.deepEqual(
     [files, store.hasUnknownBlobs],
     [others.length, true],
-    "a node that is being removed is not empty yet",
+    "a node that is being removed must not appear empty yet",
   );
   shown.resolve();
   await store.remove(others.map(({ info }) => info.blobId));

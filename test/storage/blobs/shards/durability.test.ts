@@ -14,11 +14,11 @@ async function openHarness(): Promise<void> {
   disk = spyDisk();
   harness = await blobHarness({ disk, segments: onlyFiles });
   await harness.counted();
-  await harness.store.store([onOneShelf(blobOf(0))]); // so that its directory is there
+  await harness.store.store([onOneShelf(blobOf(0))]); // creates the shard directory
   disk.done.length = 0;
 }
 
-/** Blobs whose ids begin alike lie in one directory. */
+/** Gives the blob an id that starts with `name`, which puts it in that shard directory. */
 function onShelf(name: string, blob: TestBlob): TestBlob {
   return { ...blob, info: { ...blob.info, blobId: `${name}${newBlobId().slice(2)}` as BlobId } };
 }
@@ -26,7 +26,7 @@ const onOneShelf = (blob: TestBlob) => onShelf("ab", blob);
 
 const timesDone = (operation: DiskOperation) => disk.done.filter((call) => call.operation === operation).length;
 
-describe("File blob store: what is acknowledged", () => {
+describe("File blob store: durability before acknowledgement", () => {
   beforeEach(() => openHarness());
   after(() => harness.close());
 
@@ -34,7 +34,7 @@ describe("File blob store: what is acknowledged", () => {
     ["a stored blob", (blob: TestBlob) => harness.store.store([blob])],
     ["a streamed blob", (blob: TestBlob) => stream(harness.store, blob)],
   ] as const)
-    test(`${how} is written, synced, renamed and its directory synced, in this order, before the answer`, async () => {
+    test(`${how} is written, synced, renamed and its directory synced, in this order, before it is acknowledged`, async () => {
       await put(onOneShelf(blobOf(200_000)));
       const order = disk.done.map((call) => call.operation).filter((operation) => operation !== "write");
       assert.deepEqual(order, ["create", "sync-file", "rename", "sync-directory"]);
@@ -44,7 +44,7 @@ describe("File blob store: what is acknowledged", () => {
     });
 
   for (const held of ["sync-file", "rename", "sync-directory"] as const)
-    test(`no answer leaves while its ${held} has not returned`, async () => {
+    test(`a write is not acknowledged until its ${held} has returned`, async () => {
       const gate = Promise.withResolvers<void>();
       const reached = Promise.withResolvers<void>();
       disk.before = async ({ operation }) => {
@@ -64,7 +64,7 @@ describe("File blob store: what is acknowledged", () => {
       await harness.close();
     });
 
-  test("a new directory is made and synced into its own before a blob is staged for it, and once only", async () => {
+  test("a new shard directory is created once, and its parent is synced before a blob is staged for it", async () => {
     await Promise.all([1, 2, 3].map(() => harness.store.store([onShelf("cd", blobOf(10))])));
     assert.deepEqual(
       disk.done.slice(0, 3).map(({ operation, path }) => [operation, basename(path)]),
@@ -78,19 +78,19 @@ describe("File blob store: what is acknowledged", () => {
     await harness.close();
   });
 
-  test("what a killed process renamed but did not sync is synced before the store opens again", async () => {
+  test("opening the store syncs renames that a killed process may have left unsynced", async () => {
     await harness.store.store([onShelf("ef", blobOf(10))]);
     disk.done.length = 0;
     await harness.reopen();
     const syncs = disk.done.filter(({ operation }) => operation === "sync-directory");
-    // The data directory is also synced when the former process has ended.
+    // The data directory is synced too, after the previous process has exited.
     const synced = [...new Set(syncs.map(({ path }) => basename(path)))];
     assert.deepEqual(synced.slice(1).sort(), ["ab", "blobs", "ef", "segments"]);
     assert.equal(synced[0], basename(harness.dataDir));
     await harness.close();
   });
 
-  test("a removal is answered after its directory is synced, even if the name was gone already", async () => {
+  test("a removal is acknowledged after its directory is synced, even if the file does not exist", async () => {
     const { info } = onOneShelf(blobOf(1));
     await harness.store.remove([info.blobId]);
     assert.equal(disk.done.at(-1)?.operation, "sync-directory");
@@ -101,7 +101,7 @@ describe("File blob store: what is acknowledged", () => {
 describe("File blob store: group commit", () => {
   after(() => harness.close());
 
-  test("commits that wait together share directory syncs", async () => {
+  test("concurrent commits share directory syncs", async () => {
     await openHarness();
     await harness.store.store(Array.from({ length: 32 }, () => onOneShelf(blobOf(1000))));
     assert.equal(timesDone("sync-directory"), 1);
@@ -111,7 +111,7 @@ describe("File blob store: group commit", () => {
   });
 });
 
-describe("File blob store: a failed write or sync ends it", () => {
+describe("File blob store: a failed write or sync stops the store", () => {
   for (const [operation, code] of [
     ["sync-file", "EIO"],
     ["sync-file", "ENOSPC"],
@@ -120,7 +120,7 @@ describe("File blob store: a failed write or sync ends it", () => {
     ["write", "EIO"],
     ["create", "EROFS"],
   ] as const)
-    test(`${operation} failing with ${code}: storage-failed now and ever after, and never tried again`, async () => {
+    test(`${operation} failing with ${code} is not retried, and all later calls fail with storage-failed`, async () => {
       await openHarness();
       const kept = blobOf(10);
       await harness.store.store([kept]);
@@ -145,7 +145,7 @@ describe("File blob store: a failed write or sync ends it", () => {
       await harness.close();
     });
 
-  test("everyone who waits for the failed sync of a directory is told", async () => {
+  test("a failed directory sync fails every commit that waits for it", async () => {
     await openHarness();
     disk.before = ({ operation }) => {
       if (operation === "sync-directory") throw systemError("EIO");
@@ -156,7 +156,7 @@ describe("File blob store: a failed write or sync ends it", () => {
     await harness.close();
   });
 
-  test("a sync begun in the middle of a long upload that fails is not forgotten", async () => {
+  test("a failed background sync during a long upload fails the upload", async () => {
     await openHarness();
     const blob = blobOf(20 * 1024 * 1024);
     disk.before = ({ operation }) => {
@@ -167,7 +167,7 @@ describe("File blob store: a failed write or sync ends it", () => {
   });
 });
 
-describe("File blob store: a disk that is full", () => {
+describe("File blob store: full disk", () => {
   before(() => openHarness());
   after(() => harness.close());
 
@@ -176,7 +176,7 @@ describe("File blob store: a disk that is full", () => {
     ["write", 10],
     ["write", 300_000],
   ] as const)
-    test(`no space in a ${operation} of ${size} bytes fails that upload alone`, async () => {
+    test(`running out of space in a ${operation} of ${size} bytes fails only that upload`, async () => {
       disk.before = (call) => {
         if (call.operation === operation) throw systemError("ENOSPC");
       };
@@ -190,7 +190,7 @@ describe("File blob store: a disk that is full", () => {
       assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
     });
 
-  test("small blobs stored together are all kept or none", async () => {
+  test("a batch of small blobs is stored completely or not at all", async () => {
     let writes = 0;
     disk.before = ({ operation }) => {
       if (operation === "write" && ++writes === 20) throw systemError("ENOSPC");
@@ -202,7 +202,7 @@ describe("File blob store: a disk that is full", () => {
     for (const { info } of blobs) await rejectsWith("blob-not-found", harness.store.open(info.blobId));
   });
 
-  test("no space for a new directory fails that upload alone", async () => {
+  test("running out of space for a new directory fails only that upload", async () => {
     await harness.close();
     await openHarness();
     const blob = onShelf("cd", blobOf(10));

@@ -22,7 +22,7 @@ describe("File blob store: reading", () => {
   });
   after(() => harness.close());
 
-  /** Bytes and calls that reading a range takes. */
+  /** Reads a range of a new blob, and returns the size of each disk read. */
   async function readsOf(sizeBytes: number, range: { start: number; end: number }): Promise<number[]> {
     const blob = blobOf(sizeBytes);
     await stream(harness.store, blob);
@@ -33,18 +33,18 @@ describe("File blob store: reading", () => {
     return disk.done.filter(({ operation }) => operation === "read").map(({ bytes }) => bytes);
   }
 
-  test("a blob of a few blocks is one read", async () => {
+  test("a blob of a few blocks takes one disk read", async () => {
     assert.equal((await readsOf(1000, { start: 10, end: 20 })).length, 1);
     assert.equal((await readsOf(8 * blockBytes, { start: 0, end: 8 * blockBytes })).length, 1);
   });
 
-  test("a range reads the header, its own blocks and their part of the table, and nothing else", async () => {
+  test("a range reads only the header, the blocks it covers and their part of the CRC table", async () => {
     const middle = 100 * blockBytes;
     const reads = await readsOf(200 * blockBytes, { start: middle + 5, end: middle + 6 });
     assert.deepEqual(reads, [headerBytes, blockBytes, 100 * 4]);
   });
 
-  test("with buffers the chunks lie in two in turn, and the next reader has them, unless a reader broke off and may hold them yet", async () => {
+  test("a pooled reader alternates between two buffers, which are reused unless it stops early and may still hold them", async () => {
     const blob = blobOf(3_000_000);
     await stream(harness.store, blob);
     const buffers = new ReadBufferPool();
@@ -68,7 +68,7 @@ describe("File blob store: reading", () => {
     assert.ok((await read(3)).every((buffer) => !both.has(buffer)));
   });
 
-  test("where many read slowly, those who come later have small buffers, until others are through", async () => {
+  test("while many slow readers hold buffers, later readers get small ones until those finish", async () => {
     const blob = blobOf(3_000_000);
     await stream(harness.store, blob);
     const buffers = new ReadBufferPool(new FairSharePool(64 << 20));
@@ -96,7 +96,7 @@ describe("File blob store: reading", () => {
     await last.chunks.return?.();
   });
 
-  test("with buffers the next chunk is read while the reader has the former one", async () => {
+  test("a pooled reader prefetches the next chunk while the consumer holds the previous one", async () => {
     const blob = blobOf(2_000_000);
     await stream(harness.store, blob);
     const reader = await harness.store.open(blob.info.blobId);
@@ -110,7 +110,7 @@ describe("File blob store: reading", () => {
     await chunks.return?.();
   });
 
-  test("a file shorter or longer than its header says, or empty, is damaged", async () => {
+  test("a file that is empty, or shorter or longer than its header states, is detected as damaged", async () => {
     for (const size of [100, 200_000])
       for (const change of [
         (path: string) => truncate(path, headerBytes + size),
@@ -125,7 +125,7 @@ describe("File blob store: reading", () => {
       }
   });
 
-  test("another blob under the name is damaged", async () => {
+  test("a file that contains a different blob is detected as damaged", async () => {
     const [blob, other] = [blobOf(70_000), blobOf(70_000)];
     await stream(harness.store, blob);
     await stream(harness.store, other);
@@ -133,7 +133,7 @@ describe("File blob store: reading", () => {
     await rejectsWith("blob-damaged", harness.store.open(blob.info.blobId));
   });
 
-  test("a right block in the wrong place is damaged, within a blob and between two", async () => {
+  test("a valid block checksum from another offset or another blob is detected as damage", async () => {
     const part = blobOf(blockBytes).bytes;
     const [blob, other] = [blobOf(Buffer.concat([part, part, part])), blobOf(Buffer.concat([part, part, part]))];
     await stream(harness.store, blob);
@@ -152,7 +152,7 @@ describe("File blob store: reading", () => {
     await rejectsWith("blob-damaged", readBack(harness.store, blob.info.blobId));
   });
 
-  test("bytes and checksum changed together are damaged in a small blob: the table has a checksum of its own", async () => {
+  test("the CRC table's own checksum detects a small blob whose bytes and block checksum were both changed", async () => {
     const blob = blobOf(1000);
     await stream(harness.store, blob);
     const path = harness.pathOf(blob.info.blobId);
@@ -164,7 +164,7 @@ describe("File blob store: reading", () => {
     await rejectsWith("blob-damaged", harness.store.open(blob.info.blobId));
   });
 
-  test("a block that the disk does not show is not called damaged, and is read once the disk shows it again", async () => {
+  test("a disk error makes a blob unreadable rather than damaged, and the blob is readable once the disk recovers", async () => {
     const blob = blobOf(200_000);
     await stream(harness.store, blob);
     disk.before = ({ operation, bytes }) => {
@@ -181,8 +181,8 @@ describe("File blob store: reading", () => {
     assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   });
 
-  test("a reader is closed only when its read has returned: the descriptor could name another file by then", async () => {
-    const blob = blobOf(3_000_000); // more than opening reads at once
+  test("closing a reader waits for its pending read, because the descriptor could be reused for another file", async () => {
+    const blob = blobOf(3_000_000); // larger than the first read, which `open` performs
     await stream(harness.store, blob);
     const reader = await harness.store.open(blob.info.blobId);
     const gate = Promise.withResolvers<void>();
@@ -201,7 +201,7 @@ describe("File blob store: reading", () => {
     disk.before = () => undefined;
   });
 
-  test("names that are no blob ids are passed over, and damaged headers left out", async () => {
+  test("list skips files whose names are not blob ids or whose headers are damaged", async () => {
     const blob = blobOf(10);
     await harness.store.store([blob]);
     await writeFile(join(harness.pathOf(blob.info.blobId), "..", "notes.txt"), "by hand");
@@ -213,7 +213,7 @@ describe("File blob store: reading", () => {
     await harness.counted();
   });
 
-  test("usage is right again once the blobs were listed, when files were removed by hand", async () => {
+  test("listing the blobs corrects the usage after files were deleted by hand", async () => {
     const own = await blobHarness({ segments: onlyFiles });
     const [remade, removed, kept] = [blobOf(100), blobOf(20), blobOf(3)];
     await own.counted();
@@ -226,7 +226,7 @@ describe("File blob store: reading", () => {
     assert.deepEqual(usage, { files: 2, bytes: 103 });
   });
 
-  test("usage is never less than nothing, when a file that was put there by hand is removed", async () => {
+  test("removing a file that was added by hand does not make the usage negative", async () => {
     const own = await blobHarness({ segments: onlyFiles });
     const blob = blobOf(300_000);
     await stream(own.store, blob);
@@ -246,7 +246,7 @@ describe("File blob store: descriptors", () => {
   });
   after(() => harness.close());
 
-  test("no iteration leaks one, however it ends", async (t) => {
+  test("an iteration never leaks a descriptor, however it ends", async (t) => {
     const blob = blobOf(3_000_000);
     await stream(harness.store, blob);
     const before = openFilesBelow(harness.dataDir);
@@ -278,7 +278,7 @@ describe("File blob store: descriptors", () => {
     assert.equal(openFilesBelow(harness.dataDir), before);
   });
 
-  test("no upload leaks one, however it ends, and closing the store closes all", async (t) => {
+  test("an upload never leaks a descriptor, however it ends, and closing the store closes all descriptors", async (t) => {
     const blob = blobOf(100_000);
     await stream(harness.store, blob); // its directory stays open
     const before = openFilesBelow(harness.dataDir);
@@ -297,7 +297,7 @@ describe("File blob store: descriptors", () => {
 });
 
 describe("File blob store: memory", () => {
-  test("a writer whose disk stalls takes two lots of 256 KiB, and then no more until it goes on", async () => {
+  test("a writer buffers two batches of 256 KiB while the disk stalls, and then applies backpressure", async () => {
     disk = spyDisk();
     harness = await blobHarness({ disk, segments: onlyFiles });
     const stall = Promise.withResolvers<void>();
@@ -316,7 +316,7 @@ describe("File blob store: memory", () => {
     await harness.close();
   });
 
-  test("a writer never has more than one sync under way: on a slow disk it waits", async () => {
+  test("a writer has at most one sync in flight, and waits on a slow disk", async () => {
     disk = spyDisk();
     harness = await blobHarness({ disk, segments: onlyFiles });
     const writer = await harness.store.stage(newBlobId(), undefined);

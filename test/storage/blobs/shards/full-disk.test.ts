@@ -22,13 +22,13 @@ describe("File blob store: a real disk of 8 MiB", { skip }, () => {
     await disk.close();
   });
 
-  test("what does not fit is refused and leaves no trace; what fitted stays, and the store goes on", async () => {
+  test("a blob that does not fit is rejected without leftovers, earlier blobs are intact, and the store keeps working", async () => {
     const kept: TestBlob[] = [];
-    await (await harness.store.stage(newBlobId(), undefined)).cancel(); // the first reserves numbers, in a file that stays
+    await (await harness.store.stage(newBlobId(), undefined)).cancel(); // the first call creates the sequence number file, which stays
     const freeBefore = statfsSync(disk.path).bfree;
     await rejectsWith("not-enough-space", stream(harness.store, blobOf(12 * MiB), MiB));
     assert.equal(await harness.stagesOnDisk(), 0);
-    assert.equal(statfsSync(disk.path).bfree, freeBefore, "the room is free again");
+    assert.equal(statfsSync(disk.path).bfree, freeBefore, "the space is free again");
 
     const fill = async () => {
       for (;;) {

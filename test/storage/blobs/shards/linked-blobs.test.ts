@@ -15,7 +15,7 @@ import { flipByte, onEachDisk, putFile, simulatedLocation } from "../../test-dis
 import { type BlobHarness, blobHarness, onlyFiles } from "../blob-harness.ts";
 import { blobOf, openFilesBelow, readBack, rejectsWith, stream, type TestBlob } from "../builders.ts";
 
-/** Parts that end inside blocks and chunks; the last two lie in a segment. */
+/** Part sizes that are not aligned to blocks or chunks; the last two parts are stored in a segment. */
 const sizes = [1_200_001, 300_000, 0, 1000];
 
 async function storeParts(store: BlobStore, partSizes: readonly number[] = sizes): Promise<readonly TestBlob[]> {
@@ -35,7 +35,7 @@ async function link(store: BlobStore, parts: readonly TestBlob[], whole = joined
   return whole;
 }
 
-/** A linked blob whose parts are gone. */
+/** Creates a linked blob and removes its parts. */
 async function linkAlone(store: BlobStore, partSizes?: readonly number[]): Promise<TestBlob> {
   const parts = await storeParts(store, partSizes);
   const whole = await link(store, parts);
@@ -62,7 +62,7 @@ onEachDisk((newLocation) => {
     return { disk, harness, [Symbol.asyncDispose]: () => harness.close() };
   }
 
-  test("Linked blob: only parts in segments are written again, and any range is read after the parts are gone", async () => {
+  test("Linked blob: only parts in segments are copied, and any range is readable after the parts are removed", async () => {
     await using opened = await open();
     const { disk, harness } = opened;
     const parts = await storeParts(harness.store);
@@ -79,14 +79,14 @@ onEachDisk((newLocation) => {
     assert.deepEqual(listed, { ...info, staged: listed?.staged });
   });
 
-  test("Linked blob: parts that begin at the edge of a block get the same CRCs as if their bytes were written", async () => {
+  test("Linked blob: block-aligned parts get the same CRCs as if their bytes had been written", async () => {
     await using opened = await open();
     const { store } = opened.harness;
     const { info, bytes } = await linkAlone(store, [5 * 65_536, 17 * 65_536 + 1, 6 * 65_536 - 1, 5 * 65_536 + 7]);
     assert.ok((await readBack(store, info.blobId)).equals(bytes));
   });
 
-  test("Linked blob: it counts with its plain bytes, also after a start, and collecting it leaves nothing", async () => {
+  test("Linked blob: the usage counts its payload bytes, also after a restart, and garbage collection removes all its files", async () => {
     await using opened = await open();
     const { disk, harness } = opened;
     const whole = await linkAlone(harness.store);
@@ -100,7 +100,7 @@ onEachDisk((newLocation) => {
     assert.deepEqual([store.usage(), await namesOf(disk, harness, whole)], [{ files: 0, bytes: 0 }, []]);
   });
 
-  test("Linked blob: a reader reaches the end of one that is removed meanwhile, and then its folder goes", async () => {
+  test("Linked blob: an open reader can finish after the blob is removed, and the link folder is deleted afterwards", async () => {
     await using opened = await open();
     const { disk, harness } = opened;
     const whole = await linkAlone(harness.store);
@@ -113,7 +113,7 @@ onEachDisk((newLocation) => {
     assert.deepEqual(await namesOf(disk, harness, whole), []);
   });
 
-  test("Linked blob: a repair puts a plain file in its place, and its folder goes", async () => {
+  test("Linked blob: a repair replaces it with a plain file and deletes the link folder", async () => {
     await using opened = await open();
     const { disk, harness } = opened;
     const whole = await linkAlone(harness.store);
@@ -123,7 +123,7 @@ onEachDisk((newLocation) => {
     assert.ok((await readBack(harness.store, whole.info.blobId)).equals(whole.bytes));
   });
 
-  test("Linked blob: damage to any byte of its file is found, and its plain bytes can still be saved", async () => {
+  test("Linked blob: damage to any byte of its file is detected, and the payload can still be salvaged", async () => {
     await using opened = await open();
     const { disk, harness } = opened;
     const { info, bytes } = await linkAlone(harness.store, [270_000, 10]);
@@ -147,7 +147,7 @@ onEachDisk((newLocation) => {
     await rejectsWith("blob-damaged", readBack(harness.store, info.blobId));
   });
 
-  test("Linked blob: nothing is kept of one whose part is damaged, missing, or not the one that was hashed", async () => {
+  test("Linked blob: nothing is stored if a part is damaged or missing, or the parts do not match the digest or size", async () => {
     await using opened = await open();
     const { disk, harness } = opened;
     const { store } = harness;
@@ -161,7 +161,7 @@ onEachDisk((newLocation) => {
     assert.deepEqual([await namesOf(disk, harness, whole), await harness.stagesOnDisk()], [[], 0]);
   });
 
-  test("Linked blob: an id that exists is refused, and its blob stays", async () => {
+  test("Linked blob: an existing id is rejected, and the existing blob is unchanged", async () => {
     await using opened = await open();
     const { store } = opened.harness;
     const { info, bytes } = await linkAlone(store);
@@ -179,7 +179,7 @@ onEachDisk((newLocation) => {
     assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
   });
 
-  test("Linked blob: of a stream, only what follows the linked extent is written", async () => {
+  test("Linked blob: a streamed write stores only the bytes after the linked extent", async () => {
     await using opened = await open();
     const { disk, harness } = opened;
     const { info, bytes } = blobOf(300_001);
@@ -196,7 +196,7 @@ onEachDisk((newLocation) => {
   });
 });
 
-test("Linked blob: writing and reading one of many parts keeps few files open", async (t) => {
+test("Linked blob: writing and reading a blob with many parts keeps few files open", async (t) => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: onlyFiles });
   t.after(() => harness.close());
@@ -214,7 +214,7 @@ test("Linked blob: writing and reading one of many parts keeps few files open", 
   assert.ok(most <= before + 3, `${most} files were open, ${before} before`);
 });
 
-test("Linked blob: closing the store removes one that is not committed", async () => {
+test("Linked blob: closing the store removes an uncommitted blob", async () => {
   const { disk, path } = simulatedLocation();
   await disk.makeDirectory(path);
   const harness = await blobHarness({ disk, dataDir: path });
@@ -235,7 +235,7 @@ test("Linked blob: its folder is durable before its file appears, and stays unti
   const { blobId } = (await link(harness.store, parts)).info;
   const file = harness.pathOf(blobId);
   const reader = await harness.store.open(blobId);
-  // A folder that could not be listed is examined when its last reader leaves: here, while the removal is not synced yet.
+  // A folder that could not be listed is rechecked when its last reader closes: here, before the removal is synced.
   t.mock.method(disk, "names", () => Promise.reject(systemError("EIO")), { times: 1 });
   disk.before = async ({ operation }) => {
     if (operation !== "sync-directory") return;
@@ -264,7 +264,7 @@ test("Linked blob: its folder is durable before its file appears, and stays unti
 });
 
 for (const ending of ["removed", "replaced"] as const)
-  test(`Linked blob: after a power cut at any step until it is ${ending}, it is whole or gone, and no folder is left over`, async () => {
+  test(`Linked blob: a power cut at any step until it is ${ending} leaves it intact or absent, with no orphaned folder`, async () => {
     for (let run = 0, isCut = true; isCut; run += 1) {
       const simulated = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(run) });
       const disk = spyDisk(simulated.boot());
@@ -273,7 +273,7 @@ for (const ending of ["removed", "replaced"] as const)
       const parts = await storeParts(store, [3000, 5000, 10]);
       const whole = joined(parts);
       const cut = Promise.withResolvers<true>();
-      // Each step several times, since chance decides what a power cut takes.
+      // Repeat each step, because what a power cut loses is random.
       let stepsLeft = Math.floor(run / 4);
       disk.before = async (call) => {
         if (!isChange(call) || stepsLeft-- > 0) return;
